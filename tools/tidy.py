@@ -46,6 +46,19 @@ EDGE = {
 MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}
 MAY_USE["app"] = set(MAY_USE) | {"app"}
 
+# The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
+SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
+    "plan": {
+        "fleet": set(),
+        "demand": set(),
+        "sizing": {"demand"},
+        "classic": {"fleet", "demand", "sizing"},
+        "pipeline": {"fleet", "demand", "sizing"},
+    },
+}
+# The headers directly in such a layer that its subfolders may include.
+SHARED_WITH_SUBFOLDERS = {"plan/scaling_policy.hpp"}
+
 # Pure code has no clock, no I/O, no threads, no log, no randomness, and nothing that depends on the locale.
 BANNED_INCLUDES = re.compile(
     r"#\s*include\s*<(boost/|zmq|nats|prometheus/|spdlog/|CLI/|thread|mutex|shared_mutex|condition_variable|future|stop_token|"
@@ -180,6 +193,23 @@ def layer_arrows(tree: Tree) -> Iterator[Finding]:
                 yield Finding(file.path, number, "layers", f'include it with its folder: "{layer}/{include}"')
             elif slash and first in MAY_USE and first not in MAY_USE[layer]:
                 yield Finding(file.path, number, "layers", f"{layer} may not use {first}")
+
+
+def subfolder_uses(tree: Tree) -> Iterator[Finding]:
+    for file in tree.cpp:
+        layer = file.layer
+        if file.parts[0] != "src" or layer not in SUBFOLDER_USES:
+            continue
+        folder, *below = file.parts[file.parts.index(layer) + 1:]
+        if not below:
+            continue
+        if folder not in SUBFOLDER_USES[layer]:
+            yield Finding(file.path, 1, "layers", f"unknown subfolder '{layer}/{folder}': add it to SUBFOLDER_USES in tools/tidy.py")
+            continue
+        allowed = tuple(f"{layer}/{name}/" for name in SUBFOLDER_USES[layer][folder] | {folder})
+        for number, include in includes(file):
+            if include.startswith((f"{layer}/", "../")) and not include.startswith(allowed) and include not in SHARED_WITH_SUBFOLDERS:
+                yield Finding(file.path, number, "layers", f"{layer}/{folder} may not use {include}")
 
 
 def layer_links(tree: Tree) -> Iterator[Finding]:
@@ -320,7 +350,7 @@ def set_up(tree: Tree) -> Iterator[Finding]:
                     yield Finding(file.path, number, "set-up", f"tools/setup has no line 'library {name} ...'")
 
 
-RULES = (layer_arrows, layer_links, purity, headers, no_circles, file_length, words, steady_flags, documents, set_up)
+RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length, words, steady_flags, documents, set_up)
 
 
 def findings(tree: Tree) -> list[Finding]:

@@ -8,3 +8,9 @@ endforeach
 test('clang_format', python, args: [files('clang_checks.py'), 'format', source_root, meson.project_build_root()], suite: 'lint')
 test('clang_tidy', python, args: [files('clang_checks.py'), 'tidy', source_root, meson.project_build_root()], suite: 'lint',
   timeout: 600, priority: 100)
+# Stricter checks for the files that exempt_files.txt does not list.
+foreach tool : ['clang-tidy', 'flake8', 'mypy', 'shellcheck', 'eslint']
+  test('new files ' + tool, python, args: [files('new_files.py'), '--tool', tool, '--build', meson.project_build_root()],
+    suite: 'lint', timeout: 1800, priority: 100)
+endforeach
+test('new_files_test', python, args: [files('new_files_test.py'), meson.project_build_root()], suite: 'lint', timeout: 300)

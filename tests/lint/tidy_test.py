@@ -64,6 +64,19 @@ class TidyTest(unittest.TestCase):
         self.assert_only({"tests/unit/model/x_test.cpp": '#include "plan/planner.hpp"\n'},
                          "tests/unit/model/x_test.cpp:1: layers: model may not use plan")
 
+    def test_includes_that_the_subfolder_table_allows(self):
+        self.assert_only({"src/pure/plan/x.cpp": '#include "plan/classic/a.hpp"\n',
+                          "src/pure/plan/sizing/x.cpp": '#include "plan/sizing/a.hpp"\n#include "plan/demand/a.hpp"\n'
+                                                        '#include "plan/scaling_policy.hpp"\n#include "core/units.hpp"\n'})
+
+    def test_includes_that_the_subfolder_table_forbids(self):
+        for include in ("plan/classic/rules.hpp", "../classic/rules.hpp", "plan/planner.hpp"):
+            self.assert_only({"src/pure/plan/pipeline/x.cpp": f'#include "{include}"\n'},
+                             f"src/pure/plan/pipeline/x.cpp:1: layers: plan/pipeline may not use {include}")
+
+    def test_a_subfolder_that_the_table_lacks(self):
+        self.assert_only({"src/pure/plan/magic/x.cpp": "int a;\n"}, "src/pure/plan/magic/x.cpp:1: layers: unknown subfolder")
+
     def test_a_layer_without_arrows(self):
         found = self.check({"src/pure/magic/x.cpp": "int a;\n"})
         self.assertTrue(any("unknown layer 'magic'" in finding for finding in found), found)

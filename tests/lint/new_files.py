@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy, flake8, mypy, shellcheck and ESLint on the files that exempt_files.txt does not list."""
+
+import argparse
+import collections
+import concurrent.futures
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+from dataclasses import dataclass
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+sys.path.insert(0, str(ROOT / "tools"))
+
+import clang_checks  # noqa: E402
+import tidy  # noqa: E402
+
+LANGUAGE_OF_TOOL = {"clang-tidy": "c++", "flake8": "python", "mypy": "python", "shellcheck": "shell", "eslint": "javascript"}
+LANGUAGE_OF_SUFFIX = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell", ".js": "javascript",
+                      ".cjs": "javascript", ".mjs": "javascript"}
+# States that the static analyzer explores per function. With the default of 225,000, each doctest case takes seconds.
+ANALYZER_NODES = 25_000
+ANALYZER_NODES_IN_TESTS = 2_000
+DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: warning: (.*)$", re.MULTILINE)
+
+
+def language(path: pathlib.Path) -> str | None:
+    if not path.is_file():
+        return None
+    if path.suffix:
+        return LANGUAGE_OF_SUFFIX.get(path.suffix)
+    with path.open("rb") as file:
+        first_line = file.readline(200)
+    if re.match(rb"#!.*\bpython", first_line):
+        return "python"
+    return "shell" if re.match(rb"#!.*\b(ba|da)?sh\b", first_line) else None
+
+
+def read_exempt(text: str) -> set[str]:
+    rows = (line.split(":") for line in text.splitlines() if line and not line.startswith("#"))
+    return {f"{folder}/{name}" for folder, names in rows for name in names.split()}
+
+
+def select_new(present: set[str], exempt: set[str]) -> set[str]:
+    """An exempt file that is missing has moved to the nearest unlisted file of the same name. A tie exempts neither."""
+    by_name = collections.defaultdict(list)
+    for path in present - exempt:
+        by_name[os.path.basename(path)].append(path)
+    moved = set()
+    for missing in exempt - present:
+        shared = {path: len(os.path.commonpath([path, missing])) for path in by_name[os.path.basename(missing)]}
+        nearest = [path for path, length in shared.items() if length == max(shared.values())]
+        if len(nearest) == 1:
+            moved.update(nearest)
+    return present - exempt - moved
+
+
+@dataclass
+class Linters:
+    root: pathlib.Path
+    build: pathlib.Path
+
+    def program(self, tool: str) -> str | None:
+        return shutil.which(str(self.build / "eslint/node_modules/.bin/eslint") if tool == "eslint" else tool)
+
+    def unavailable(self, tool: str) -> str | None:
+        if not self.program(tool):
+            return f"{tool} is not installed: run ./tools/setup"
+        if tool == "clang-tidy" and f"version {clang_checks.VERSION}." not in self.run(tool, "--version").stdout:
+            return f"clang-tidy {clang_checks.VERSION} is required, because other versions have different checks"
+        return None
+
+    def run(self, tool: str, *arguments: str) -> subprocess.CompletedProcess:
+        return subprocess.run([self.program(tool), *arguments], cwd=self.root, text=True, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              env={**os.environ, "NODE_PATH": str(self.build / "eslint/node_modules")})
+
+    def files_for(self, tool: str, paths: set[str]) -> list[str]:
+        return sorted(path for path in paths if language(self.root / path) == LANGUAGE_OF_TOOL[tool]
+                      and not (tool == "mypy" and path.startswith("tests/")))
+
+    def check(self, tool: str, files: list[str]) -> list[str]:
+        if not files:
+            return []
+        if tool == "clang-tidy":
+            return self.check_cpp(files)
+        options = {
+            "flake8": ["--isolated", "--max-line-length=140"],
+            # Silent imports keep findings in exempt modules out of the result.
+            "mypy": ["--strict", "--follow-imports=silent", f"--cache-dir={self.build / 'mypy'}"],
+            "shellcheck": ["--format=gcc", "--external-sources"],
+            "eslint": ["--max-warnings=0", f"--config={HERE / 'eslint/eslint.config.cjs'}"],
+        }[tool]
+        # mypy rejects two scripts of the same name in one run.
+        batches = [[file] for file in files] if tool == "mypy" else [files]
+        results = [self.run(tool, *options, *batch) for batch in batches]
+        return [result.stdout.strip() or f"{tool} exited with {result.returncode}" for result in results if result.returncode]
+
+    def check_cpp(self, files: list[str]) -> list[str]:
+        # A header is checked through its .cpp file where that is checked too, and otherwise on its own.
+        units = [file for file in files if file.endswith(".cpp") or file.removesuffix(".hpp") + ".cpp" not in files]
+        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+            results = list(pool.map(self.clang_tidy, units))
+        findings = set()
+        for unit, result in zip(units, results):
+            if result.returncode:
+                findings.add(f"{unit}: clang-tidy failed:\n{result.stdout.strip()}")
+                continue
+            for name, line, message in DIAGNOSTIC.findall(result.stdout):
+                path = os.path.relpath((self.build / name).resolve(), self.root)
+                if path in files:
+                    findings.add(f"{path}:{line}: {message}")
+        return sorted(findings)
+
+    def clang_tidy(self, unit: str) -> subprocess.CompletedProcess:
+        nodes = ANALYZER_NODES_IN_TESTS if unit.startswith("tests/") else ANALYZER_NODES
+        # Compiler warnings are left to the build. A header borrows the flags of a nearby file, which may lack a root.
+        flags = ["-w", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}",
+                 *(f"-I{self.root / folder}" for folder in ("src/pure", "src/edge", "src", "tests"))]
+        return self.run("clang-tidy", "--quiet", f"-p={self.build}", f"--config-file={HERE / 'clang-tidy.yaml'}",
+                        "--header-filter=.*", *(f"--extra-arg={flag}" for flag in flags), unit)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("files", nargs="*", type=pathlib.Path, help="check only the new files among these files and folders")
+    parser.add_argument("--tool", choices=LANGUAGE_OF_TOOL, help="run only this tool")
+    parser.add_argument("--root", type=pathlib.Path, default=ROOT, help="the source tree")
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a folder that tools/setup configured")
+    options = parser.parse_args()
+    root = options.root.resolve()
+    linters = Linters(root, options.build.resolve())
+    for file in options.files:
+        if not file.exists() or not file.resolve().is_relative_to(root):
+            parser.error(f"{file} is not in {root}")
+    present = {path for path in tidy.repository_files(root) if (root / path).exists()}
+    new = select_new(present, read_exempt((HERE / "exempt_files.txt").read_text()))
+    if options.files:
+        new = {path for path in new if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
+    codes = set()
+    for tool in [options.tool] if options.tool else LANGUAGE_OF_TOOL:
+        files = linters.files_for(tool, new)
+        if files and (reason := linters.unavailable(tool)):
+            codes.add(clang_checks.skip(reason))
+            continue
+        findings = linters.check(tool, files)
+        print(*findings, f"{tool}: {len(files)} new files, {'FAILED' if findings else 'no findings'}", sep="\n")
+        codes.add(1 if findings else 0)
+    return 1 if 1 in codes else max(codes)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
