@@ -72,6 +72,7 @@ foreach name : ['report_program_test', 'simulate_program_test']
 endforeach
 subdir('browser')
 subdir('docs')
+subdir('stored')
 subdir('lint')
 subdir('data')
 # Likewise: build/tests/bus_bench.

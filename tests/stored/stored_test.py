@@ -1,0 +1,256 @@
+#!/usr/bin/env python3
+"""Opens copies of the data that released versions stored. Usage: stored_test.py DYNAPLAN [TEST...]"""
+
+import hashlib
+import http.server
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from typing import NamedTuple
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / part) for part in ("lint", "unit/app", "live")]
+
+import case_runner  # noqa: E402
+from live_programs import BOUND_S, Planner, Program, until  # noqa: E402
+from live_servers import Etcd, need  # noqa: E402
+
+DYNAPLAN = pathlib.Path(sys.argv.pop(1)).resolve()
+V9_SUMS_SHA256 = "796c4f8acb726dfecf4bbd1df81b2c255495c004a011cbfeca911be73bb197e6"
+
+
+class Recorded(NamedTuple):
+    """What the released program reported for a journal."""
+    reports: int
+    effects: int
+    decisions: int
+    samples: int  # in the model of each role
+    startup_s: dict[str, float]
+
+
+JOURNALS = {
+    "dynaplan-disagg/journal": Recorded(428, 110, 3, 64, {"prefill": 4.32}),
+    "dynaplan-prefill/journal": Recorded(432, 132, 3, 64, {"prefill": 6.06}),
+    "dynaplan-decode/journal": Recorded(295, 140, 3, 64, {"decode": 5.75}),
+    "dynaplan-agg/journal": Recorded(285, 125, 2, 64, {"decode": 6.06}),
+    "dynamo-disagg/journal": Recorded(426, 101, 2, 54, {"prefill": 4.0, "decode": 4.0}),
+    "dynamo-prefill/journal": Recorded(213, 101, 2, 54, {"prefill": 4.0}),
+    "dynamo-decode/journal": Recorded(252, 102, 3, 64, {"decode": 4.0}),
+    "dynamo-agg/journal": Recorded(213, 101, 2, 54, {"decode": 4.0}),
+    "budget/journal/chat": Recorded(274, 70, 2, 64, {"decode": 6.0}),
+    "budget/journal/code": Recorded(274, 70, 2, 64, {"decode": 6.0}),
+    "etcd/journal": Recorded(52, 6, 0, 64, {"prefill": 3.37}),
+}
+DECISION_FIELDS = ("decision_id", "prefill", "decode", "reason", "state")
+
+
+class Frontend(http.server.BaseHTTPRequestHandler):
+    """Serves the metrics of a frontend that handles 5 requests per second."""
+
+    def do_GET(self) -> None:
+        requests = int(time.monotonic() * 5)
+        samples = {"requests_started_total": requests,
+                   "input_sequence_tokens_count": requests, "input_sequence_tokens_sum": requests * 1000,
+                   "output_sequence_tokens_count": requests, "output_sequence_tokens_sum": requests * 100}
+        self.send_response(200)
+        self.send_header("Content-Type", "text/plain; version=0.0.4")
+        self.end_headers()
+        self.wfile.write("".join(f'dynamo_frontend_{name}{{model="m"}} {value}\n' for name, value in samples.items()).encode())
+
+    def log_message(self, *_) -> None:
+        pass
+
+
+class Restarted(Planner):
+    def __init__(self, config: pathlib.Path):
+        Program.__init__(self, DYNAPLAN, "serve", "--config", config)
+        self.url = self.err.until(r" plans .*(http://[0-9.]+:[0-9]+)")
+
+
+class WithCopy(unittest.TestCase):
+    def setUp(self) -> None:
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.scratch = pathlib.Path(scratch.name)
+        self.copy = shutil.copytree(HERE / "v9", self.scratch / "v9")
+
+    def dynaplan(self, *words) -> str:
+        result = subprocess.run([DYNAPLAN, *words], cwd=self.copy, capture_output=True, text=True, timeout=BOUND_S)
+        self.assertEqual(result.returncode, 0, result.stderr + result.stdout[-2000:])
+        return result.stdout
+
+    def segments(self, journal: str) -> list[pathlib.Path]:
+        return sorted((self.copy / journal).glob("*.journal"))
+
+    def replay(self, *words) -> dict:
+        result = json.loads(self.dynaplan("replay", *words, "--json"))
+        self.assertEqual((result["problems"], result["summary"]["refused"]), ([], 0))
+        return result["summary"]
+
+
+class Offline(WithCopy):
+    def test_the_files_are_unchanged(self) -> None:
+        listed = {name: digest for digest, name in map(str.split, (self.copy / "SHA256SUMS").read_text().splitlines())}
+        found = {str(path.relative_to(self.copy)): hashlib.sha256(path.read_bytes()).hexdigest()
+                 for path in self.copy.rglob("*") if path.is_file()}
+        self.assertEqual(found, {**listed, "SHA256SUMS": V9_SUMS_SHA256})
+
+    def test_replay_verifies_every_effect(self) -> None:
+        for journal, recorded in JOURNALS.items():
+            with self.subTest(journal):
+                summary = self.replay(*self.segments(journal))
+                self.assertEqual((summary["fpm"]["taken"], summary["effects_verified"], summary["published"]),
+                                 (recorded.reports, recorded.effects, recorded.decisions))
+
+    def test_each_segment_replays_from_its_own_checkpoint(self) -> None:
+        effects = {journal: recorded.effects for journal, recorded in JOURNALS.items()} | {"budget/journal/_budget": 6}
+        for journal, expected in effects.items():
+            with self.subTest(journal):
+                self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in self.segments(journal)), expected)
+
+    def test_replay_with_other_settings_reads_every_report(self) -> None:
+        for journal, recorded in JOURNALS.items():
+            with self.subTest(journal):
+                summary = self.replay(*self.segments(journal), "--set", "itl=40", "--set", "ttft=400")
+                self.assertEqual(summary["fpm"]["taken"], recorded.reports)
+                self.assertGreater(summary["ticks"], 0)
+
+    def test_report_shows_the_reports_decisions_and_models(self) -> None:
+        page = self.scratch / "report.html"
+        for journal, recorded in JOURNALS.items():
+            with self.subTest(journal):
+                self.dynaplan("report", journal, "--out", page)
+                data = json.loads(re.search(r'id="data"[^>]*>(.*?)</script', page.read_text(), re.DOTALL)[1])
+                self.assertEqual((data["totals"]["reports"], data["totals"]["published"]), (recorded.reports, recorded.decisions))
+                # The report's model can lag behind the planner's by one tick of up to three engines.
+                self.assertGreaterEqual(min(len(model["samples"]) for model in data["models"]), recorded.samples - 3)
+
+    def test_simulate_takes_the_configuration_and_load_from_the_journal(self) -> None:
+        for journal in JOURNALS:
+            with self.subTest(journal):
+                name = journal.split("/")[0]
+                # Decode engines without a traffic source record no requests.
+                load = ["sine", "--minutes", "1"] if name == "budget" else []
+                result = json.loads(self.dynaplan("simulate", *load, "--from", journal, "--seeds", "1", "--json"))
+                self.assertEqual(result["mode"], json.loads((self.copy / name / "planner.json").read_text())["mode"])
+                self.assertGreater(result["rows"][0]["requests"], 0)
+
+
+class Serve(WithCopy):
+    def serve(self, name: str, **settings) -> Restarted:
+        """Starts paused and without engines, so all that the planner knows comes from the stored data."""
+        folder = self.copy / name
+        config = json.loads((folder / "planner.json").read_text()) | {"pause_prefill": True, "pause_decode": True} | settings
+        config["journal"]["dir"] = str(folder / "journal")
+        config["decisions"]["path"] = str(folder / "decisions")
+        if "scale_requests" in config:
+            config["scale_requests"]["path"] = str(folder / "granted.json")
+        for deployment in config.get("deployments", [config]):
+            for endpoint in deployment.get("bus", {}).get("endpoints", []):
+                endpoint["url"] = f"ipc://{self.scratch}/{endpoint['role']}"
+        if "traffic" in config:
+            frontend = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Frontend)
+            threading.Thread(target=frontend.serve_forever, args=(0.05,), daemon=True).start()
+            self.addCleanup(frontend.server_close)
+            self.addCleanup(frontend.shutdown)
+            config["traffic"]["scrape_urls"] = [f"http://127.0.0.1:{frontend.server_port}/metrics"]
+        (folder / "planner.json").write_text(json.dumps(config))
+        planner = Restarted(folder / "planner.json")
+        self.addCleanup(planner.close)
+        return planner
+
+    def stored_decisions(self, folder: str) -> list[dict]:
+        lines = (HERE / "v9" / folder / "decisions").read_text().splitlines()[1:]
+        transactions = [json.loads(line.split(" ", 2)[2]) for line in lines]
+        return list({record["decision_id"]: record for one in transactions for record in one.get("put", [])}.values())
+
+    def assert_restored(self, planner: Restarted, recorded: Recorded, stored: list[dict]) -> None:
+        until(lambda: "leader" not in str(planner.call("GET", "/readyz")[1]) and planner.decisions(), "the store is read")
+        newest = stored[-1]
+        self.assertEqual(newest["state"], "published")
+        # The open decision has the longest timeout that the release allowed, which is one year.
+        if time.time() > newest["published_wall_ms"] / 1000 + newest["timeout_s"]:
+            planner.settled(newest["decision_id"])
+            newest["state"] = "timed_out"
+        self.assertEqual([[decision[field] for field in DECISION_FIELDS] for decision in planner.decisions()],
+                         [[decision.get(field) for field in DECISION_FIELDS] for decision in stored])
+        metrics = planner.call("GET", "/metrics")[1]
+
+        def by_role(name: str) -> dict[str, float]:
+            return {role: round(float(value), 2) for role, value in re.findall(name + r'\{.*role="(\w+)".*\} (\S+)', metrics)}
+
+        self.assertEqual(set(by_role("dynaplan_model_samples").values()), {recorded.samples}, planner.err.text)
+        self.assertEqual(set(by_role("dynaplan_model_ready").values()), {1})
+        self.assertEqual(by_role("dynaplan_startup_seconds"), recorded.startup_s)
+
+    def assert_ids_continue(self, planner: Restarted, newest: dict) -> None:
+        """Raises the minimum to force a decision that does not depend on the load."""
+        planner.call("POST", f"/v1/decisions/{newest['decision_id']}/complete")
+        inventory = {role: {"ready": newest[role], "expected": newest[role]} for role in ("prefill", "decode") if role in newest}
+        self.assertLess(planner.call("PUT", "/v1/inventory", inventory)[0], 300)
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 9, "pause_prefill": False, "pause_decode": False})[0], 200)
+        planner.decision(newest["decision_id"] + 1)
+
+    def test_a_restart_keeps_the_learned_state_and_the_decisions(self) -> None:
+        names = [f"{preset}-{mode}" for preset in ("dynaplan", "dynamo") for mode in ("disagg", "prefill", "decode", "agg")]
+        for name in names:
+            with self.subTest(name):
+                planner = self.serve(name)
+                stored = self.stored_decisions(f"{name}/decisions")
+                self.assert_restored(planner, JOURNALS[f"{name}/journal"], stored)
+                if name.startswith("dynaplan"):  # preset dynamo decides nothing without engines
+                    self.assert_ids_continue(planner, stored[-1])
+                self.assertEqual(planner.stop(), 0)
+                self.replay(*self.segments(f"{name}/journal"))  # old and new segments together
+
+    def test_a_restart_keeps_the_forecast_history(self) -> None:
+        # A prediction interval needs past errors, so a new predictor has none for its first forecast.
+        planner = self.serve("dynaplan-disagg")
+        pattern = r'dynaplan_forecast_requests_per_second\{bound="(\w+)"\} (\S+)'
+        forecast = dict(until(lambda: re.findall(pattern, planner.call("GET", "/metrics")[1]), "a forecast"))
+        self.assertLess(float(forecast["low"]), float(forecast["high"]))
+
+    def test_a_restart_keeps_each_deployment_of_a_shared_budget(self) -> None:
+        planner = self.serve("budget")
+        root = planner.url
+        for name in ("chat", "code"):
+            planner.url = f"{root}/deployments/{name}"
+            self.assert_restored(planner, JOURNALS[f"budget/journal/{name}"], self.stored_decisions(f"budget/decisions/{name}"))
+        self.assertEqual(planner.stop(), 0)
+        self.replay(*self.segments("budget/journal/_budget"))
+
+    def test_a_restart_keeps_the_decisions_in_etcd(self) -> None:
+        need("etcd")
+        etcd = Etcd(self.scratch)
+        self.addCleanup(etcd.stop)
+        etcd.start()
+        keys = json.loads((self.copy / "etcd/keys.json").read_text())
+        until(lambda: all(etcd.takes(key, value) for key, value in keys.items()), "etcd accepts writes")
+        stored = [json.loads(value) for key, value in keys.items() if "/decisions/" in key]
+        planner = self.serve("etcd", etcd={"endpoints": [etcd.url]})
+        self.assert_restored(planner, JOURNALS["etcd/journal"], stored)
+        self.assert_ids_continue(planner, stored[-1])
+        self.assertGreater(int(etcd.get("v1/dynamo/planner/decision_id")), stored[-1]["decision_id"])
+
+    def test_a_restart_keeps_the_granted_replicas(self) -> None:
+        planner = self.serve("scale-requests")
+
+        def ask_for_prefill(replicas: int) -> dict:
+            body = {"caller_namespace": "ns-chat", "graph_deployment_name": "chat", "k8s_namespace": "ns",
+                    "target_replicas": [{"sub_component_type": "prefill", "desired_replicas": replicas}]}
+            return planner.call("POST", "/v1/scale-requests", body)[1]
+
+        until(lambda: planner.metric("dynaplan_leader"), "the planner leads")
+        self.assertEqual(ask_for_prefill(3)["status"], "rejected")  # the stored grants use all 16 GPUs
+        self.assertEqual(ask_for_prefill(1)["current_replicas"], {"prefill": 1, "decode": 4})
+
+
+if __name__ == "__main__":
+    case_runner.run()
