@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "app/command_replay_job.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 #include "replay/core_scenario.hpp"
 
 namespace dynaplan::app {

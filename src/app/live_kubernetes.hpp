@@ -3,7 +3,7 @@
 // it ended; and tells the core what the graph says of its replicas.
 //
 // A decision is acknowledged when the API server has accepted its counts, and failed when it has not.
-// Replicas that then start are the core's to wait for (plan/guard.hpp). One that was open when the last
+// Replicas that then start are the core's to wait for (plan/fleet/guard.hpp). One that was open when the last
 // process died is carried out again: it sets counts, and does not add to them.
 //
 // The loop's thread.

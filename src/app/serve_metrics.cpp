@@ -5,7 +5,7 @@
 #include "app/dynamo_metrics.hpp"
 #include "app/version.hpp"
 #include "observe/exposition.hpp"
-#include "plan/forecast_span.hpp"
+#include "plan/demand/forecast_span.hpp"
 
 namespace dynaplan::app {
 

@@ -8,7 +8,7 @@
 
 #include "bench/row.hpp"
 #include "core/assert.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 #include "replay/core_scenario.hpp"
 
 namespace dynaplan::bench {

@@ -3,7 +3,7 @@
 
 #include "bench/row.hpp"
 #include "bench/samples.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 
 namespace dynaplan::bench {
 

@@ -6,7 +6,7 @@
 
 #include "check_vectors/kinds.hpp"
 #include "check_vectors/model_json.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 #include "replay/core_scenario.hpp"
 
 namespace dynaplan::check_vectors {

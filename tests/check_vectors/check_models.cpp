@@ -15,8 +15,8 @@
 #include "model/engine_model.hpp"
 #include "model/estimate.hpp"
 #include "model/welford.hpp"
-#include "plan/budget.hpp"
-#include "plan/roster.hpp"
+#include "plan/fleet/roster.hpp"
+#include "plan/sizing/budget.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "core/reasons.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 #include "reference/differences.hpp"
 #include "reference/random_world.hpp"
 #include "reference/twin.hpp"

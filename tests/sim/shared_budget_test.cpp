@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "budget/arbiter.hpp"
-#include "plan/budget.hpp"
+#include "plan/sizing/budget.hpp"
 #include "sim/random.hpp"
 
 using namespace dynaplan;

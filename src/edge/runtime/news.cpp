@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "plan/forecast_span.hpp"
+#include "plan/demand/forecast_span.hpp"
 #include "runtime/decision_json.hpp"
 
 namespace dynaplan::runtime {

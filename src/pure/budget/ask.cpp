@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "plan/budget.hpp"
+#include "plan/sizing/budget.hpp"
 
 namespace dynaplan::budget {
 

@@ -54,7 +54,7 @@ inline constexpr Gpus unlimited_gpus{std::int64_t{1} << 50};
 [[nodiscard]] Gpus held_by(const Ask&);
 
 // The GPUs that the deployment's planner would use of `limit`: replicas are whole, and its own clamp
-// (plan/budget.hpp) says how many of each role it would run.
+// (plan/sizing/budget.hpp) says how many of each role it would run.
 [[nodiscard]] Gpus usable(const Ask&, Gpus limit);
 // What of `limit` is worth giving: no more than is used, unless the planner's clamp would then use less
 // still. It shares in proportion and rounds down, so that some of a pair's GPUs can lie idle.

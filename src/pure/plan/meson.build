@@ -1,6 +1,15 @@
-plan_lib = static_library('plan',
-  files('agenda.cpp', 'arrival_meter.cpp', 'budget.cpp', 'demand_forecast.cpp', 'final_clamp.cpp', 'forecast_span.cpp', 'guard.cpp', 'live_need.cpp', 'load_pass.cpp', 'planner.cpp', 'planner_tick.cpp', 'reference_clamp.cpp', 'replica_need.cpp', 'roster.cpp', 'rules.cpp', 'signal.cpp',
-        'throughput_pass.cpp', 'tracker.cpp', 'vote.cpp'),
+plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_state.cpp', 'planner_tick.cpp')
+
+plan_sources += files('fleet/guard.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
+
+plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
+
+plan_sources += files('sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
+
+plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp',
+  'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
+
+plan_lib = static_library('plan', plan_sources,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
 plan_dep = declare_dependency(link_with: plan_lib, include_directories: pure,
   dependencies: [core_dep, model_dep, forecast_dep, profile_dep])

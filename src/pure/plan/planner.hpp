@@ -21,9 +21,9 @@
 #include "core/event.hpp"
 #include "core/result.hpp"
 #include "plan/agenda.hpp"
-#include "plan/guard.hpp"
-#include "plan/rules.hpp"
-#include "plan/tracker.hpp"
+#include "plan/classic/rules.hpp"
+#include "plan/fleet/guard.hpp"
+#include "plan/fleet/tracker.hpp"
 
 namespace dynaplan::plan {
 

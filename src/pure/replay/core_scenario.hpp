@@ -20,7 +20,7 @@
 #include "core/result.hpp"
 #include "core/role.hpp"
 #include "core/tick.hpp"
-#include "plan/rules.hpp"
+#include "plan/classic/rules.hpp"
 
 namespace dynaplan::replay {
 

@@ -1,3 +1,3 @@
-plan_test = executable('plan_test', 'agenda_test.cpp', 'budget_test.cpp', 'final_clamp_test.cpp', 'forecast_span_test.cpp', 'guard_test.cpp', 'live_need_test.cpp',
-  'roster_test.cpp', 'startup_meter_test.cpp', 'tracker_test.cpp', 'vote_test.cpp', dependencies: [plan_dep, test_dep])
+plan_test = executable('plan_test', 'agenda_test.cpp', 'sizing/budget_test.cpp', 'classic/final_clamp_test.cpp', 'demand/forecast_span_test.cpp', 'fleet/guard_test.cpp', 'classic/live_need_test.cpp',
+  'fleet/roster_test.cpp', 'fleet/startup_meter_test.cpp', 'fleet/tracker_test.cpp', 'classic/vote_test.cpp', dependencies: [plan_dep, test_dep])
 test('plan', plan_test, suite: 'unit')

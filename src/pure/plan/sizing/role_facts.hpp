@@ -1,0 +1,27 @@
+// The counts, capabilities and models of one role at a tick.
+#pragma once
+
+#include <optional>
+
+#include "core/capabilities.hpp"
+#include "core/units.hpp"
+#include "model/role_model.hpp"
+
+namespace dynaplan::plan {
+
+// What the rules know of a role at a tick.
+struct RoleFacts {
+    Replicas ready{0};
+    std::optional<Replicas> expected;
+    Replicas minimum{1};
+    Replicas floor{1};                       // of throughput scaling
+    bool floor_known = false;                // a throughput pass has set it
+    std::optional<Replicas> floor_in_force;  // what the step bound let through of it when it was set
+    Seconds starting_for{0.0};               // the oldest replicas that were ordered and do not serve yet
+    double ranks = 1.0;                      // engines of a replica
+    Capabilities capabilities;
+    const model::RoleModel* models = nullptr;
+    [[nodiscard]] Replicas standing() const { return expected.value_or(ready); }
+};
+
+}  // namespace dynaplan::plan

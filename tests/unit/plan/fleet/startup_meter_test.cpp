@@ -1,0 +1,42 @@
+#include "plan/fleet/startup_meter.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace dynaplan;
+using namespace dynaplan::plan;
+
+namespace {
+
+void order(StartupMeter& m, std::int64_t target, double at) {
+    m.ordered(Replicas{target}, Replicas{2}, at_seconds(at));
+}
+
+}  // namespace
+
+TEST_CASE("start-up: orders that follow each other are measured each by itself") {
+    StartupMeter m;
+    order(m, 3, 100.0);
+    order(m, 5, 160.0);
+    CHECK(m.waiting(at_seconds(200.0)) == Seconds{100.0});
+    m.counted(Replicas{2}, true, at_seconds(300.0));
+    CHECK_FALSE(m.measured());
+    m.counted(Replicas{3}, true, at_seconds(400.0));
+    CHECK(m.measured() == Seconds{300.0});
+    m.counted(Replicas{5}, true, at_seconds(470.0));
+    CHECK(m.measured() == Seconds{310.0});
+    CHECK(m.waiting(at_seconds(500.0)) == Seconds{0.0});
+}
+
+TEST_CASE("start-up: what was taken back is not waited for, engines that are heard again did not start") {
+    StartupMeter m;
+    order(m, 3, 100.0);
+    order(m, 6, 160.0);
+    order(m, 4, 200.0);  // two of the three are not wanted any more
+    m.counted(Replicas{3}, true, at_seconds(210.0));
+    CHECK(m.measured() == Seconds{110.0});
+    CHECK(m.waiting(at_seconds(260.0)) == Seconds{100.0});
+    m.counted(Replicas{4}, false, at_seconds(300.0));
+    CHECK(m.measured() == Seconds{110.0});
+    order(m, 2, 400.0);
+    CHECK(m.waiting(at_seconds(500.0)) == Seconds{0.0});
+}
