@@ -10,17 +10,15 @@ std::vector<EngineValues> engine_values(const plan::Planner& planner) {
     std::vector<EngineValues> all;
     for (const Role role : all_roles) {
         const auto reported = planner.engines().reported(role);
-        const model::RoleModel& models = planner.rules().models(role);
         const std::size_t shown = std::min(reported.size(), engines_shown);
         all.reserve(all.size() + shown);
         for (std::size_t i = 0; i < shown; ++i) {
             EngineKey key = planner.engines().key_of(role, i);
             const ForwardPass& pass = reported[i].pass;
-            const EngineIndex engine = reported[i].engine;
+            const plan::EngineSummary model = planner.policy().engine_summary(role, reported[i].engine);
             all.push_back({role, std::move(key.worker_id), key.dp_rank, pass.queued.sum_prefill_tokens,
                            pass.queued.sum_decode_kv_tokens, pass.scheduled.sum_decode_kv_tokens,
-                           models.num_observations(engine), models.pass_time_factor(engine),
-                           models.trusted(engine)});
+                           model.samples, model.pass_time_factor, model.trusted});
         }
     }
     return all;

@@ -154,20 +154,20 @@ void add_knowledge(Exposition& out, const runtime::Service& service) {
         out.gauge(name, help);
         for (const Role role : all_roles) {
             if (!has_role(service.planner().config().mode, role)) continue;
-            const std::optional<double> known = value(service.planner().rules().models(role));
+            const std::optional<double> known = value(service.planner().policy().model_summary(role));
             if (known) out.sample(*known, {{"role", to_string(role)}});
         }
     };
     by_role("dynaplan_model_samples", "Passes that the fleet's model of a role stands on.",
-            [](const model::RoleModel& m) { return std::optional{number(m.fleet().num_observations())}; });
+            [](const plan::ModelSummary& m) { return std::optional{number(m.samples)}; });
     by_role("dynaplan_model_ready", "1 while the fleet's model of a role answers.",
-            [](const model::RoleModel& m) { return std::optional{m.fleet().fit().accepted() ? 1.0 : 0.0}; });
+            [](const plan::ModelSummary& m) { return std::optional{m.ready ? 1.0 : 0.0}; });
     by_role("dynaplan_model_residual_ratio",
             "Mean difference between the samples of a role's model and its line, as a share of the samples.",
-            [](const model::RoleModel& m) { return m.fleet().regression().residual(); });
+            [](const plan::ModelSummary& m) { return m.residual; });
     by_role("dynaplan_model_untrusted_engines",
             "Engines whose own model is off by more than model_error_max.",
-            [](const model::RoleModel& m) { return std::optional{number(m.engines_untrusted())}; });
+            [](const plan::ModelSummary& m) { return std::optional{number(m.engines_untrusted)}; });
 }
 
 void add_watch(Exposition& out, const MetricSources& from) {

@@ -108,7 +108,7 @@ void News::look_at_silent(Role role, std::vector<NewsLine>& lines) {
 }
 
 void News::look_at_models(Role role, std::vector<NewsLine>& lines) {
-    const std::int64_t off = service_.planner().rules().models(role).engines_untrusted();
+    const std::int64_t off = service_.planner().policy().model_summary(role).engines_untrusted;
     if ((off > 0) == models_off_[role]) return;
     models_off_[role] = off > 0;
     if (off > 0) {

@@ -290,7 +290,7 @@ void Service::ask_traffic(Seconds window) {
 void Service::note(const DiagnosticsReport& report) {
     diagnostics_ = report;
     diagnostics_at_ = now_;
-    const PerRole<Capabilities>& known = planner_.rules().capabilities();
+    const PerRole<Capabilities>& known = planner_.policy().capabilities();
     found_.take(report, planner_.config().mode, {known.prefill.num_gpu, known.decode.num_gpu}, now_);
     if (planner_.config().advisory) found_.decided(report.recommended);
     counts_.load_ticks += report.ran_load ? 1 : 0;
@@ -306,7 +306,7 @@ std::vector<Missing> Service::missing() const {
     for (const Role role : all_roles) {
         if (!has_role(config.mode, role)) continue;
         engines = engines && planner_.engines().workers_heard(role, now(), engines_missing_after) > 0;
-        model = model && (config.easy() || planner_.rules().models(role).fleet().sufficient());
+        model = model && (config.easy() || planner_.policy().model_summary(role).sufficient);
     }
     if (!engines) missing.push_back(Missing::engines);
     if (!model) missing.push_back(Missing::model);

@@ -86,7 +86,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         const Replicas standing =
             seat.ask && seat.ask->role[role] ? seat.ask->role[role]->target : Replicas{0};
         targets[role] = wanted.value_or(standing);
-        all = all + targets[role] * planner.rules().capabilities()[role].num_gpu.value_or(Gpus{1});
+        all = all + targets[role] * planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
     }
     const budget::Permission permission =
         call({{}, budget::Proposed{static_cast<std::int64_t>(member), all}}).permission;
@@ -111,7 +111,7 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
         if (!has_role(planner.config().mode, role)) continue;
         if (!planner.without_budget()[role]) return std::nullopt;
         budget::RoleAsk& r = ask.role[role].emplace();
-        r.each = planner.rules().capabilities()[role].num_gpu.value_or(Gpus{1});
+        r.each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
         r.minimum = planner.config().minimum(role);
         r.wanted = *planner.without_budget()[role];
         r.running = planner.ready_at(role, service.now());

@@ -89,7 +89,7 @@ ordered_json number(const std::optional<double>& value) {
 ordered_json forecast_by(const Service& service) {
     ordered_json out = ordered_json::object();
     for (const Series series : all_series) {
-        const std::string reason = service.planner().rules().demand().reason(series);
+        const std::string reason = service.planner().policy().demand().reason(series);
         if (!reason.empty()) out[std::string{to_string(series)}] = reason;
     }
     return out;

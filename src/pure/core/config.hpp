@@ -31,6 +31,13 @@ struct PlannerConfig {
     std::optional<double> itl_percentile;
     std::int64_t load_scaling_down_sensitivity = 80;  // percent of the target
 
+    // Pipeline policy only.
+    double slo_attainment = 99.0;              // percent of requests
+    std::optional<double> target_utilization;  // percent; empty: set by feedback
+    Seconds scale_down_window{0.0};            // 0: derived from the start-up time
+    double scale_down_rate = 50.0;             // percent of a role's replicas per minute
+    Seconds startup_time{120.0};               // assumed until it has been measured
+
     std::int64_t max_gpu_budget = 8;                   // GPUs; negative = unlimited
     std::int64_t min_endpoint = 1;                     // replicas
     std::optional<std::int64_t> prefill_min_endpoint;  // overrides min_endpoint for the role

@@ -10,6 +10,7 @@
 #include "core/event.hpp"
 #include "core/reasons.hpp"
 #include "core/role.hpp"
+#include "core/stages.hpp"
 #include "core/units.hpp"
 
 namespace dynaplan {
@@ -69,6 +70,7 @@ struct RoleWhy {
     // shrink yet, by what this tick and those of the last minutes needed.
     std::optional<Reason> held;
     std::optional<Replicas> needed;
+    std::optional<Stages> stages;  // pipeline policy only
 };
 struct Why {
     PerRole<std::optional<RoleWhy>> role;

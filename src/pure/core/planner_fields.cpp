@@ -103,6 +103,32 @@ std::vector<Field> scaling_rows() {
     };
 }
 
+std::vector<Field> pipeline_rows() {
+    constexpr double day_s = 86'400.0;
+    return {
+        row<&C::slo_attainment>("", "slo_attainment",
+                                {.unit = "percent", .minimum = 50, .maximum = 99.99, .while_running = true},
+                                "Share of requests that should meet ttft and itl. A higher value keeps more "
+                                "headroom and uses more GPUs."),
+        row<&C::target_utilization>(
+            "", "target_utilization",
+            {.unit = "percent", .minimum = 5, .maximum = 100, .while_running = true},
+            "Fixed share of a replica's capacity to plan for; null: headroom follows slo_attainment."),
+        row<&C::scale_down_window>(
+            "", "scale_down_window_s",
+            {.unit = "s", .minimum = 0, .maximum = day_s, .zero_word = "auto", .while_running = true},
+            "How long a lower replica count must have been enough before a role scales down. auto: derived "
+            "from the start-up time, and longer after a scale-down had to be reversed."),
+        row<&C::scale_down_rate>("", "scale_down_rate",
+                                 {.unit = "percent", .minimum = 1, .maximum = 100, .while_running = true},
+                                 "Largest share of a role's replicas to remove per minute. One replica per "
+                                 "minute is always allowed."),
+        row<&C::startup_time>(
+            "", "startup_time_s", {.unit = "s", .minimum = 0, .maximum = day_s, .while_running = true},
+            "Expected time from a decision to a ready replica. Used until a start-up has been measured."),
+    };
+}
+
 std::vector<Field> limit_rows() {
     return {
         row<&C::max_gpu_budget>(
@@ -254,7 +280,7 @@ void add_capabilities(std::vector<Field>& rows, std::string_view section, bool a
 
 std::vector<Field> top_level_rows() {
     std::vector<Field> all;
-    for (const auto& part : {scaling_rows(), limit_rows(), forecast_rows(), model_rows()}) {
+    for (const auto& part : {scaling_rows(), pipeline_rows(), limit_rows(), forecast_rows(), model_rows()}) {
         all.insert(all.end(), part.begin(), part.end());
     }
     return all;

@@ -4,6 +4,7 @@ namespace dynaplan {
 
 Policy dynamo_policy() {
     Policy p;
+    p.algorithm = Algorithm::classic;
     p.fpm_sampling = FpmSampling::latest_per_tick;
     p.regression_scope = RegressionScope::fleet;
     p.averages = Averages::counted;

@@ -11,6 +11,7 @@ namespace dynaplan {
 
 enum class Preset : std::uint8_t { dynamo, dynaplan };
 
+enum class Algorithm : std::uint8_t { choose, classic };  // choose: "auto"
 enum class FpmSampling : std::uint8_t { latest_per_tick, every };
 enum class RegressionScope : std::uint8_t { fleet, engine };
 enum class Averages : std::uint8_t { counted, timed };
@@ -44,6 +45,7 @@ enum class EstimateFloor : std::uint8_t { reference, fit_range };
 
 // The initialisers are those of `preset: dynaplan`; dynamo_policy() gives the reference's.
 struct Policy {
+    Algorithm algorithm = Algorithm::choose;
     FpmSampling fpm_sampling = FpmSampling::every;
     RegressionScope regression_scope = RegressionScope::engine;
     Averages averages = Averages::timed;

@@ -10,6 +10,7 @@ namespace dynaplan::fields {
         static constexpr auto list = std::to_array<std::string_view>({__VA_ARGS__}); \
     }
 
+DYNAPLAN_NAMES(Algorithm, "auto", "classic");
 DYNAPLAN_NAMES(FpmSampling, "latest_per_tick", "every");
 DYNAPLAN_NAMES(RegressionScope, "fleet", "engine");
 DYNAPLAN_NAMES(Averages, "counted", "timed");
@@ -58,6 +59,10 @@ Traits seconds(double minimum, bool above, double maximum) {
 
 std::vector<Field> model_rules() {
     return {
+        rule<&P::algorithm>(
+            "algorithm",
+            "The scaling policy. auto selects the pipeline, unless the preset is dynamo, optimization_target "
+            "is not sla, or a rule switch of the classic policy is changed."),
         rule<&P::fpm_sampling>(
             "fpm_sampling",
             "Which passes teach the model: the newest of each engine at a tick, or every one."),

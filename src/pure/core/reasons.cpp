@@ -35,6 +35,12 @@ constexpr std::array<std::string_view, reason_count> names{
     "store_unavailable",
     "paused",
     "input_not_finite",
+    "latency_breach",
+    "backlog",
+    "growth_ineffective",
+    "scale_down_stabilizing",
+    "scale_down_disabled",
+    "engines_stuck",
 };
 }  // namespace
 

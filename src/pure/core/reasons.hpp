@@ -40,8 +40,14 @@ enum class Reason : std::uint8_t {
     store_unavailable,
     paused,
     input_not_finite,
+    latency_breach,
+    backlog,
+    growth_ineffective,
+    scale_down_stabilizing,
+    scale_down_disabled,
+    engines_stuck,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::input_not_finite) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::engines_stuck) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

@@ -138,6 +138,11 @@ struct TickResult {
     std::optional<Millis> best_reachable_itl;
     std::int64_t engines_silent = 0;  // left out of the load pass
     std::int64_t engines_stuck = 0;
+    // Pipeline policy only. Engines are positions in the FPM snapshot; the planner adds their names.
+    PerRole<std::optional<std::size_t>> hot_engine;
+    PerRole<std::optional<std::size_t>> slow_engine;
+    std::vector<Hold> holds;  // in addition to those of the guard
+    std::optional<Seconds> scale_down_window;
     ScheduledTick next_tick;
     Diagnostics diagnostics;
     Why why;

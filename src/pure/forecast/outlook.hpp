@@ -47,6 +47,9 @@ public:
     // How many errors are known of forecasts so far ahead.
     [[nodiscard]] std::int64_t errors_known(std::int64_t windows) const;
 
+    // The most recent values, oldest first.
+    [[nodiscard]] std::span<const double> history() const { return history_.all(); }
+
     // For studies and the last value. Values come in through add() alone.
     [[nodiscard]] Predictor& predictor() { return *predictor_; }
     [[nodiscard]] const Predictor& predictor() const { return *predictor_; }

@@ -7,7 +7,8 @@ plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 
 plan_sources += files('sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
 
 plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp',
-  'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
+  'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
+  'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
 plan_lib = static_library('plan', plan_sources,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])

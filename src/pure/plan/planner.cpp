@@ -3,10 +3,13 @@
 #include <algorithm>
 
 #include "core/config_field.hpp"
+#include "plan/classic/rules.hpp"
 
 namespace dynaplan::plan {
 
-Planner::Planner(const PlannerConfig& c) : rules_{c}, guard_{c}, agenda_{c} { refresh_capabilities(); }
+Planner::Planner(const PlannerConfig& c) : policy_{std::make_unique<Rules>(c)}, guard_{c}, agenda_{c} {
+    refresh_capabilities();
+}
 
 TimePoint Planner::next_wake() const { return started_ ? agenda_.next() : Agenda::never; }
 
@@ -42,7 +45,7 @@ void Planner::resume(TimePoint now) {
     agenda_.resume(now_);
     guard_.resume(now_);
     tracker_.forget_joined();  // whoever tells of engines now, begins anew
-    rules_.resume();
+    policy_->resume();
     early_.reset();
     announced_ = Agenda::never;  // whoever runs it now has been told of no wake-up
 }
@@ -95,8 +98,7 @@ void Planner::take(const FpmArrived& e) {
         return;
     }
     ++observed_[e.role];
-    if (rules_.observes_every() && !rules_.observe(e.role, seen.engine->engine, e.fpm.pass, now_))
-        ++outliers_;
+    if (!policy_->take_report(e.role, *seen.engine, now_)) ++outliers_;
     if (config().policy.trigger == Trigger::event) note_breach(e.role, *seen.engine);
 }
 
@@ -106,13 +108,13 @@ void Planner::take(const FpmArrived& e) {
 void Planner::note_breach(Role role, const EngineObservation& engine) {
     Breach& breach = breach_[role];
     if (breach.witness && *breach.witness != engine.engine) return;
-    if (!rules_.in_breach(role, engine, now_)) {
+    if (!policy_->in_breach(role, engine, now_)) {
         breach = Breach{engine.engine, false};
         return;
     }
     if (breach.everywhere) return;
     for (const EngineObservation& other : tracker_.reported(role)) {
-        if (rules_.in_breach(role, other, now_)) continue;
+        if (policy_->in_breach(role, other, now_)) continue;
         breach.witness = other.engine;
         return;
     }
@@ -122,7 +124,7 @@ void Planner::note_breach(Role role, const EngineObservation& engine) {
 }
 
 void Planner::forget(Role role, EngineIndex engine) {
-    rules_.forget(role, engine);
+    policy_->forget(role, engine);
     if (breach_[role].witness == engine) breach_[role].witness.reset();  // the next report looks for another
 }
 
@@ -142,8 +144,8 @@ void Planner::take(const TrafficObserved& e) {
         return;
     }
     // Nobody asked: it still tells the hit rate, and a fleet at zero that requests are coming.
-    rules_.observe_traffic(e.traffic, e.window);
-    if (at_zero() && rules_.arrivals()) {
+    policy_->observe_traffic(e.traffic, e.window);
+    if (at_zero() && policy_->arrivals()) {
         agenda_.pull_load(now_);
         announce_wake(now_);
     }
@@ -183,7 +185,7 @@ void Planner::take(const DiscoveryChanged& e) {
     guard_.discovery(e.complete, now_);
 }
 
-void Planner::take(const SeriesStudied& e) { rules_.demand().studied(e.series); }
+void Planner::take(const SeriesStudied& e) { policy_->demand().studied(e.series); }
 
 void Planner::take(const ConfigChanged& e) {
     PlannerConfig changed = config();
@@ -197,7 +199,7 @@ void Planner::take(const ConfigChanged& e) {
     }
     const std::int64_t gpus = config().max_gpu_budget;
     const bool more_gpus = gpus >= 0 && (changed.max_gpu_budget > gpus || changed.max_gpu_budget < 0);
-    rules_.reconfigure(changed);
+    policy_->reconfigure(changed);
     guard_.reconfigure(changed, now_);
     refresh_capabilities();
     // Somebody may be waiting for them.
@@ -223,7 +225,7 @@ void Planner::refresh_capabilities() {
         if (card.max_kv_tokens) c.max_kv_tokens = card.max_kv_tokens;
         if (card.speculative_nextn) c.speculative_nextn = card.speculative_nextn;
     }
-    rules_.set_capabilities(all);
+    policy_->set_capabilities(all);
 }
 
 }  // namespace dynaplan::plan

@@ -1,8 +1,8 @@
 // The core as everyone else uses it: events in, effects out (DESIGN 5.1).
 //
-// Planner keeps the engines, the inventory, the guard and the schedule, hands each due tick to the Rules, and
-// turns the answer into effects. Service, journal, step protocol, simulation and scenarios drive this face
-// only.
+// Planner keeps the engines, the inventory, the guard and the schedule, hands each due tick to its policy,
+// and turns the answer into effects. Service, journal, step protocol, simulation and scenarios drive this
+// face only.
 //
 // step() first runs every wake-up due strictly before the event, each at its own time, then takes the event;
 // a TickDue event runs what is due at or before it. Events come in time order; one that is late is taken at
@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -21,9 +22,10 @@
 #include "core/event.hpp"
 #include "core/result.hpp"
 #include "plan/agenda.hpp"
-#include "plan/classic/rules.hpp"
+#include "plan/demand/demand_forecast.hpp"
 #include "plan/fleet/guard.hpp"
 #include "plan/fleet/tracker.hpp"
+#include "plan/scaling_policy.hpp"
 
 namespace dynaplan::plan {
 
@@ -63,11 +65,11 @@ public:
     // When step() has to be called at the latest; never before the first event.
     [[nodiscard]] TimePoint next_wake() const;
 
-    [[nodiscard]] const PlannerConfig& config() const { return rules_.config(); }
-    [[nodiscard]] const Rules& rules() const { return rules_; }
+    [[nodiscard]] const PlannerConfig& config() const { return policy_->config(); }
+    [[nodiscard]] const ScalingPolicy& policy() const { return *policy_; }
     [[nodiscard]] const Tracker& engines() const { return tracker_; }
     // What keeps which role from acting at `now`.
-    [[nodiscard]] std::vector<Hold> holds(TimePoint now) const { return guard_.holds(now); }
+    [[nodiscard]] std::vector<Hold> holds(TimePoint now) const;
     // What is taken for the role's counts at `now`: the inventory's, else who runs (running()) and what was
     // published.
     [[nodiscard]] Replicas ready_at(Role, TimePoint now) const;
@@ -83,17 +85,17 @@ public:
     [[nodiscard]] const Inventory& inventory(Role role) const { return inventory_[role]; }
 
     // Benchmark passes and traffic before the first event.
-    void bootstrap(Role role, std::span<const ForwardPass> passes) { rules_.bootstrap(role, passes); }
-    void warm(std::span<const Traffic> observations) { rules_.warm(observations); }
+    void bootstrap(Role role, std::span<const ForwardPass> passes) { policy_->bootstrap(role, passes); }
+    void warm(std::span<const Traffic> observations) { policy_->warm(observations); }
     Result<void> use_profile(const std::optional<profile::PrefillSweep>& prefill,
                              const std::optional<profile::DecodeSweep>& decode) {
-        return rules_.use_profile(prefill, decode);
+        return policy_->use_profile(prefill, decode);
     }
 
     // Studies that study_wanted asked for: what to hand to plan::study(), and its result, before the event.
-    [[nodiscard]] std::string study_state(Series s) { return rules_.demand().state_of(s); }
+    [[nodiscard]] std::string study_state(Series s) { return policy_->demand().state_of(s); }
     bool hand_in_study(Series s, std::string_view from, std::string result) {
-        return rules_.demand().hand_in(s, from, std::move(result));
+        return policy_->demand().hand_in(s, from, std::move(result));
     }
 
     // The whole state with the configuration in force, as versioned plain bytes.
@@ -101,6 +103,8 @@ public:
     [[nodiscard]] static Result<Planner> load(std::string_view state);
 
 private:
+    friend class StoredState;  // reads and writes checkpoints
+
     void start(TimePoint at);
     void run_due(TimePoint limit, bool inclusive);
     void run(const Agenda::Due&, TimePoint now, const Reading<Traffic>&);
@@ -138,11 +142,11 @@ private:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(rules_, tracker_, guard_, agenda_, inventory_, early_, started_, now_, announced_, next_proposal_,
-          breach_, observed_, repeated_, outliers_, ignored_, traffic_wanted_);
+        a(tracker_, guard_, agenda_, inventory_, early_, started_, now_, announced_, next_proposal_, breach_,
+          observed_, repeated_, outliers_, ignored_, traffic_wanted_);
     }
 
-    Rules rules_;
+    std::unique_ptr<ScalingPolicy> policy_;
     Tracker tracker_;
     Guard guard_;
     Agenda agenda_;
@@ -158,8 +162,10 @@ private:
     std::int64_t outliers_ = 0;
     std::int64_t ignored_ = 0;                 // of a role that the mode does not have
     std::optional<TimePoint> traffic_wanted_;  // load scaling alone: when it was last asked for
+    bool pipeline_ = false;                    // follows from the configuration
     // Told, never read by a step: a state that is loaded begins without it.
     PerRole<std::optional<Replicas>> without_budget_;
+    std::vector<Hold> policy_holds_;  // of the last tick
     Effects effects_;
     std::size_t saved_bytes_ = 0;  // of the last save(): room for the next one
 };

@@ -6,6 +6,7 @@ namespace dynaplan::plan {
 
 namespace {
 constexpr std::uint32_t state_version = 9;
+constexpr std::array policy_sections{PolicySection::models, PolicySection::forecasts, PolicySection::policy};
 }  // namespace
 
 std::string Planner::save() {
@@ -13,6 +14,7 @@ std::string Planner::save() {
     std::uint32_t version = state_version;
     std::vector<NamedValue> fields = values_of(config());
     out(version, fields);
+    for (const PolicySection section : policy_sections) policy_->save(section, out);
     archive(out);
     std::string state = out.take();
     saved_bytes_ = state.size();
@@ -30,10 +32,12 @@ Result<Planner> Planner::load(std::string_view state) {
     std::vector<NamedValue> fields;
     in(fields);
     PlannerConfig config;
+    config.policy.algorithm = Algorithm::classic;  // a checkpoint without this setting predates the pipeline
     if (!in.ok()) return failure("checkpoint: the configuration is cut short");
     const std::vector<std::string> problems = set_fields(config, fields, false);
     if (!problems.empty()) return failure("checkpoint: " + problems.front());
     Planner planner{config};
+    for (const PolicySection section : policy_sections) planner.policy_->load(section, in);
     planner.archive(in);
     if (!in.at_end()) return failure("checkpoint: the state is damaged, or of another configuration");
     return planner;

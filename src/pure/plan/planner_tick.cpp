@@ -100,7 +100,14 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         }
     }
 
-    const TickResult result = rules_.on_tick(tick, input);
+    TickResult result = policy_->on_tick(tick, input);
+    for (const Role role : all_roles) {
+        if (const auto& at = result.hot_engine[role])
+            result.why.role[role]->stages->hot_engine = tracker_.key_of(role, *at);
+        if (const auto& at = result.slow_engine[role])
+            result.why.role[role]->stages->slow_engine = tracker_.key_of(role, *at);
+    }
+    policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
     guard_.asked(result, due.throughput, config().enable_throughput_scaling, now);
     DiagnosticsReport diagnostics;
@@ -110,7 +117,8 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         diagnostics.expected[role] = input.worker_counts->expected[role];
     }
     diagnostics.startup = input.startup;
-    if (input.startup) diagnostics.shrink_after = Guard::shrink_after(input.startup);
+    if (input.startup)
+        diagnostics.shrink_after = result.scale_down_window.value_or(Guard::shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);
     report(result, due, std::move(diagnostics));
     if (due.throughput) want_studies(now);
@@ -122,7 +130,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
 void Planner::want_studies(TimePoint now) {
     if (config().policy.forecast_study == ForecastStudy::when_asked || !config().enable_throughput_scaling)
         return;
-    for (const Series series : rules_.demand().studies_due()) emit(now, StudyWanted{series});
+    for (const Series series : policy_->demand().studies_due()) emit(now, StudyWanted{series});
 }
 
 // Without throughput ticks nobody asks for traffic, and load scaling still needs to know how much of a prompt
@@ -160,9 +168,15 @@ void Planner::propose(const TickResult& result, DiagnosticsReport& diagnostics) 
     emit(now_, std::move(scale));
 }
 
+std::vector<Hold> Planner::holds(TimePoint now) const {
+    std::vector<Hold> all = guard_.holds(now);
+    all.insert(all.end(), policy_holds_.begin(), policy_holds_.end());
+    return all;
+}
+
 void Planner::report(const TickResult& result, const Agenda::Due& due, DiagnosticsReport diagnostics) {
     diagnostics.diagnostics = result.diagnostics;
-    diagnostics.holds = guard_.holds(now_);
+    diagnostics.holds = holds(now_);
     diagnostics.ran_load = due.load;
     diagnostics.ran_throughput = due.throughput;
     diagnostics.fpm_observed = observed_.prefill + observed_.decode;

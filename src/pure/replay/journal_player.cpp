@@ -124,6 +124,10 @@ JournalPlayer::Status JournalPlayer::take_checkpoint(const wire::JournalItem& it
     if (pending()) return diverge(item.offset, {}, render(effects_[next_effect_]));
     if (planner_ && !take_state_) {
         if (planner_->save() == item.planner_state) return Status::more;
+        // An older program stores the same state in other bytes.
+        if (auto stored = plan::Planner::load(item.planner_state);
+            stored && stored->save() == planner_->save())
+            return Status::more;
         return diverge(item.offset, "a checkpoint with another state", "the state that the events lead to");
     }
     auto loaded = plan::Planner::load(item.planner_state);

@@ -2,12 +2,16 @@
 
 #include <utility>
 
+#include "plan/classic/rules.hpp"
+
 namespace dynaplan::report {
 
 std::vector<ModelPicture> picture_of(const plan::Planner& planner) {
     std::vector<ModelPicture> pictures;
+    const auto* rules = dynamic_cast<const plan::Rules*>(&planner.policy());
+    if (rules == nullptr) return pictures;
     for (const Role role : all_roles) {
-        const model::RoleModel& models = planner.rules().models(role);
+        const model::RoleModel& models = rules->models(role);
         const model::EngineModel& fleet = models.fleet();
         if (!has_role(planner.config().mode, role) || fleet.num_observations() == 0) continue;
         ModelPicture picture;

@@ -19,62 +19,70 @@
 #include "plan/classic/load_pass.hpp"
 #include "plan/classic/reference_clamp.hpp"
 #include "plan/classic/throughput_pass.hpp"
+#include "plan/scaling_policy.hpp"
 #include "plan/sizing/budget.hpp"
 #include "plan/sizing/latency_audit.hpp"
 
 namespace dynaplan::plan {
 
-class Rules {
+class Rules final : public ScalingPolicy {
 public:
     explicit Rules(const PlannerConfig&);
 
     // Replaces what is known of the engines. `num_gpu` unknown: the configuration's count stands in under no
     // preset; hand it in.
-    void set_capabilities(const PerRole<Capabilities>&);
-    [[nodiscard]] const PerRole<Capabilities>& capabilities() const { return capabilities_; }
+    void set_capabilities(const PerRole<Capabilities>&) override;
+    [[nodiscard]] const PerRole<Capabilities>& capabilities() const override { return capabilities_; }
     // Traffic before anything else: feeds the predictors of requests, ISL and OSL.
-    void warm(std::span<const Traffic>);
+    void warm(std::span<const Traffic>) override;
     // Benchmark passes of a role, before anything else.
-    void bootstrap(Role, std::span<const ForwardPass>);
+    void bootstrap(Role, std::span<const ForwardPass>) override;
     // A profile of one engine, before anything else: the models begin with its passes, and throughput scaling
     // may size by it. Fails where the decode sweep cannot be interpolated.
     Result<void> use_profile(const std::optional<profile::PrefillSweep>&,
-                             const std::optional<profile::DecodeSweep>&);
+                             const std::optional<profile::DecodeSweep>&) override;
 
     ScheduledTick initial_tick(TimePoint start);
-    TickResult on_tick(const ScheduledTick&, const TickInput&);
+    TickResult on_tick(const ScheduledTick&, const TickInput&) override;
 
     // fpm_sampling: every. A report as it arrives; false if it was set aside as a warm-up outlier.
     bool observe(Role, EngineIndex, const ForwardPass&, TimePoint now);
-    void forget(Role, EngineIndex);
-    [[nodiscard]] bool observes_every() const { return every_; }
+    void forget(Role, EngineIndex) override;
+    bool take_report(Role role, const EngineObservation& e, TimePoint now) override {
+        return !every_ || observe(role, e.engine, e.pass, now);
+    }
 
     // True when the engine's own estimate is above its target now: what pulls a load tick nearer.
-    [[nodiscard]] bool in_breach(Role, const EngineObservation&, TimePoint now) const;
+    [[nodiscard]] bool in_breach(Role, const EngineObservation&, TimePoint now) const override;
 
     // Fields that may change while running; state stays.
-    void reconfigure(const PlannerConfig&);
+    void reconfigure(const PlannerConfig&) override;
 
-    [[nodiscard]] const PlannerConfig& config() const { return config_; }
+    [[nodiscard]] const PlannerConfig& config() const override { return config_; }
     [[nodiscard]] const model::RoleModel& models(Role role) const { return models_[role]; }
     [[nodiscard]] std::optional<double> last_kv_hit_rate() const { return throughput_.last_kv_hit_rate(); }
     [[nodiscard]] Replicas floor(Role role) const { return floors_[role]; }
-    [[nodiscard]] bool arrivals() const { return throughput_.arrivals(); }
-    [[nodiscard]] DemandForecast& demand() { return throughput_.demand(); }
-    [[nodiscard]] const DemandForecast& demand() const { return throughput_.demand(); }
+    [[nodiscard]] bool arrivals() const override { return throughput_.arrivals(); }
+    [[nodiscard]] DemandForecast& demand() override { return throughput_.demand(); }
+    [[nodiscard]] const DemandForecast& demand() const override { return throughput_.demand(); }
     // A reading that no tick asked for: keeps its hit rate and whether requests arrive.
-    void observe_traffic(const Reading<Traffic>&, Seconds window);
+    void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     // The process has not run for a while.
-    void resume() { throughput_.live_need().resume(); }
+    void resume() override { throughput_.live_need().resume(); }
 
-    template <class Archive>
-    void archive(Archive& a) {
-        for (const Role role : all_roles) a(models_[role]);
-        a(throughput_, ready_, expected_, capabilities_, floors_, floor_known_, floor_in_force_, ranks_,
-          next_load_, next_throughput_, ttft_audit_, itl_audit_);
-    }
+    [[nodiscard]] std::uint32_t revision() const override { return 1; }
+    [[nodiscard]] ModelSummary model_summary(Role) const override;
+    [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override;
+    [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
+    [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
+                                                 const ScheduledRequests&) const override;
+    void save(PolicySection, StateWriter&) override;
+    void load(PolicySection, StateReader&) override;
 
 private:
+    template <class Archive>
+    void archive_section(PolicySection, Archive&);
+
     struct Models {  // of each role; an aggregated deployment has one, under decode
         model::RoleModel prefill;
         model::RoleModel decode;

@@ -52,6 +52,9 @@ public:
     // Between which numbers of requests eight of ten windows lie that are so far ahead.
     [[nodiscard]] Interval interval(std::int64_t ahead);
 
+    // The most recent values of a series, oldest first. Idle windows add no lengths.
+    [[nodiscard]] std::span<const double> history(Series s) const { return outlook(s).history(); }
+
     [[nodiscard]] std::vector<Series> studies_due() const;
     [[nodiscard]] std::string state_of(Series);
     // False, and not taken, when the predictor is not in the state `from` any more.

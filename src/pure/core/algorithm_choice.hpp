@@ -1,0 +1,17 @@
+// Which scaling policy a configuration selects.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/config.hpp"
+
+namespace dynaplan {
+
+// The rule switches of the classic policy that differ from the default preset, as dotted field names.
+[[nodiscard]] std::vector<std::string> changed_classic_switches(const PlannerConfig&);
+
+// False for `preset: dynamo`, `policy.algorithm: classic`, a threshold target or a changed rule switch.
+[[nodiscard]] bool uses_pipeline(const PlannerConfig&);
+
+}  // namespace dynaplan

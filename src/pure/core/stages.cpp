@@ -1,0 +1,19 @@
+#include "core/stages.hpp"
+
+#include <array>
+
+namespace dynaplan {
+
+std::string_view to_string(DemandBasis basis) {
+    constexpr auto names = std::to_array<std::string_view>(
+        {"unknown", "idle", "measured", "saturation", "recurrence", "predictor", "traffic"});
+    return names[static_cast<std::size_t>(basis)];
+}
+
+std::string_view to_string(Bottleneck bottleneck) {
+    constexpr auto names =
+        std::to_array<std::string_view>({"compute", "itl", "ttft", "sequences", "kv_cache"});
+    return names[static_cast<std::size_t>(bottleneck)];
+}
+
+}  // namespace dynaplan

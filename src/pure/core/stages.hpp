@@ -1,0 +1,53 @@
+// What each stage of the pipeline policy found for one role at one tick. This is the explanation of a
+// decision.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/engine.hpp"
+#include "core/reasons.hpp"
+#include "core/units.hpp"
+
+namespace dynaplan {
+
+// The input that set the demand forecast.
+enum class DemandBasis : std::uint8_t { unknown, idle, measured, saturation, recurrence, predictor, traffic };
+// The resource that an engine runs out of first.
+enum class Bottleneck : std::uint8_t { compute, itl, ttft, sequences, kv_cache };
+std::string_view to_string(DemandBasis);
+std::string_view to_string(Bottleneck);
+
+// Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
+struct DemandResult {
+    DemandBasis basis = DemandBasis::unknown;
+    std::optional<double> load;      // arriving now
+    std::optional<double> forecast;  // the peak within the horizon, with a margin for forecast error
+    Seconds horizon{0.0};
+    bool traffic_disagrees = false;  // the last traffic reading contradicts the engines and is not used
+};
+
+struct CapacityResult {
+    Bottleneck bottleneck = Bottleneck::compute;
+    std::optional<double> utilization;  // 0..1, planned load of each replica; the rest is headroom
+    std::optional<double> attainment;   // 0..1, recent SLO attainment as estimated from FPMs
+};
+
+struct StageResult {
+    Replicas replicas{};
+    Reason reason = Reason::no_change;
+};
+
+struct Stages {
+    DemandResult demand;
+    CapacityResult capacity;
+    StageResult recommend;
+    StageResult stabilize;
+    StageResult hold;
+    StageResult limit;
+    std::optional<EngineKey> hot_engine;   // overloaded while most others are not
+    std::optional<EngineKey> slow_engine;  // needs much longer than the others for the same pass
+};
+
+}  // namespace dynaplan
