@@ -429,6 +429,45 @@ components:
         published_at: {type: string, format: date-time, nullable: true, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
         timeout_s: {type: number, minimum: 0, description: Time for an acknowledgement.}
         why: {type: object, nullable: true, description: What it was decided on; its members depend on the policy.}
+    Stages:
+      type: object
+      description: The result of each stage of the pipeline policy. Absent under the classic policy.
+      required: [demand, capacity, recommend, stabilize, hold, limit]
+      properties:
+        demand:
+          type: object
+          required: [basis, horizon_s, traffic_disagrees]
+          properties:
+            basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic]}
+            load: {type: number, description: "Work arriving now, in replicas."}
+            forecast: {type: number, description: Peak load expected within the horizon.}
+            horizon_s: {type: number, minimum: 0}
+            traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
+        capacity:
+          type: object
+          required: [bottleneck]
+          properties:
+            bottleneck: {type: string, enum: [compute, itl, ttft, sequences, kv_cache]}
+            utilization: {type: number, description: "Planned load of each replica, 0 to 1."}
+            attainment: {type: number, description: "Recent SLO attainment as estimated from FPMs, 0 to 1."}
+        recommend: {$ref: '#/components/schemas/StageResult'}
+        stabilize: {$ref: '#/components/schemas/StageResult'}
+        hold: {$ref: '#/components/schemas/StageResult'}
+        limit: {$ref: '#/components/schemas/StageResult'}
+        hot_engine: {$ref: '#/components/schemas/EngineName'}
+        slow_engine: {$ref: '#/components/schemas/EngineName'}
+    StageResult:
+      type: object
+      required: [replicas, reason]
+      properties:
+        replicas: {type: integer, minimum: 0}
+        reason: {type: string}
+    EngineName:
+      type: object
+      required: [worker_id, dp_rank]
+      properties:
+        worker_id: {type: string}
+        dp_rank: {type: integer}
     ForgottenDecision:
       type: object
       additionalProperties: false
@@ -516,7 +555,11 @@ components:
             required: [text, why]
             properties:
               text: {type: string, description: For people.}
-              why: {type: object, description: "As in `why` of a decision, one role."}
+              why:
+                type: object
+                description: As in `why` of a decision, one role.
+                properties:
+                  stages: {$ref: '#/components/schemas/Stages'}
         holds:
           type: array
           description: What keeps a role from acting.

@@ -1,17 +1,24 @@
-// What a planner has learnt of how long passes take, to be looked at: the samples that its regressions stand
-// on, the line through them, and the lines of single engines.
+// The pass-time models of a planner for display: their samples with predictions, and a linear approximation
+// for the role and for each engine.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/engine.hpp"
 #include "core/role.hpp"
 #include "model/regression.hpp"
-#include "model/sample_store.hpp"
 #include "plan/planner.hpp"
 
 namespace dynaplan::report {
+
+struct ModelSample {
+    std::array<std::int64_t, 2> x{};  // prompt tokens (decode engines: requests), and decode KV tokens
+    double wall = 0.0;                // seconds
+    std::optional<Seconds> predicted;
+};
 
 struct EngineFit {
     EngineKey engine;
@@ -22,7 +29,7 @@ struct EngineFit {
 struct ModelPicture {
     Role role{};
     model::ModelKind kind{};  // says what the two features of samples and fits are
-    std::vector<model::SampleStore::Sample> samples;
+    std::vector<ModelSample> samples;
     model::Fit fleet;
     std::vector<EngineFit> engines;  // those whose own fit answers for them; engines_most at most
     std::int64_t engines_left_out = 0;

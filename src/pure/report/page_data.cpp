@@ -238,6 +238,8 @@ private:
             w_.key("samples").begin_array();
             for (const auto& s : m.samples)
                 w_.begin_array().value(s.x[0]).value(s.x[1]).value(s.wall).end_array();
+            w_.end_array().key("predicted_s").begin_array();
+            for (const auto& s : m.samples) s.predicted ? w_.value(s.predicted->count()) : w_.null();
             w_.end_array().key("engines").begin_array();
             for (const EngineFit& e : m.engines) {
                 w_.begin_object().member("worker_id", std::string_view{e.engine.worker_id});

@@ -92,11 +92,118 @@ std::string holds_part(Role role, const DiagnosticsReport& report) {
     return out;
 }
 
+std::string percent(double share) { return brief(100.0 * share) + "%"; }
+
+std::string source_of(DemandBasis basis) {
+    switch (basis) {
+        case DemandBasis::saturation: return "saturated engines";
+        case DemandBasis::recurrence: return "a recurring pattern";
+        case DemandBasis::predictor: return "the load predictor";
+        case DemandBasis::traffic: return "traffic metrics";
+        case DemandBasis::idle: return "idle engines";
+        case DemandBasis::unknown: return "incomplete data";
+        case DemandBasis::measured: break;
+    }
+    return "measured work";
+}
+
+std::string resource_of(Bottleneck bottleneck) {
+    switch (bottleneck) {
+        case Bottleneck::itl: return "the ITL target";
+        case Bottleneck::ttft: return "the TTFT target";
+        case Bottleneck::sequences: return "its maximum batch size";
+        case Bottleneck::kv_cache: return "its KV cache";
+        case Bottleneck::compute: break;
+    }
+    return "compute";
+}
+
+// A clause that completes "because". Empty for reasons that need no explanation.
+std::string_view cause_of(Reason reason) {
+    switch (reason) {
+        case Reason::no_fpm_data: return "no engine reports";
+        case Reason::insufficient_data:
+        case Reason::model_not_ready: return "too few passes have been measured";
+        case Reason::scaling_in_progress: return "an earlier change is in progress";
+        case Reason::scale_down_refused_consolidation: return "fewer replicas could not carry the load";
+        case Reason::decision_pending: return "the last decision is not acknowledged";
+        case Reason::minimum_applied: return "the minimum applies";
+        case Reason::step_capped: return "the step size is limited";
+        case Reason::budget_capped: return "the GPU budget allows no more";
+        case Reason::sla_unreachable: return "more replicas cannot meet the target";
+        case Reason::worker_count_mismatch:
+        case Reason::engines_missing: return "some engines do not report";
+        case Reason::scale_from_zero: return "requests arrive and no replica runs";
+        case Reason::standby: return "this planner is not the leader";
+        case Reason::store_unavailable: return "the decision store is unavailable";
+        case Reason::paused: return "the role is paused";
+        case Reason::latency_breach: return "engines miss a latency target";
+        case Reason::backlog: return "requests are queued";
+        case Reason::growth_ineffective: return "the last scale-up did not help";
+        case Reason::scale_down_stabilizing: return "a lower count has not held long enough";
+        case Reason::scale_down_disabled: return "scale-down is disabled";
+        case Reason::engines_stuck: return "engines have work but run no passes";
+        default: return {};
+    }
+}
+
+std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
+    std::string out = " Demand: the load is " + (demand.load ? brief(*demand.load) + " replicas" : "unknown");
+    if (demand.load && y.demand_rps) out += " (" + brief(*y.demand_rps) + " requests/s)";
+    if (demand.forecast) {
+        out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
+               brief(*demand.forecast) + ", based on " + source_of(demand.basis);
+    }
+    if (demand.traffic_disagrees) out += "; traffic metrics contradict the engines and are ignored";
+    return out + ".";
+}
+
+std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) {
+    if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
+    std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
+    if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
+    if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
+    if (capacity.attainment) out += ", estimated SLO attainment is " + percent(*capacity.attainment);
+    if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
+    return out + ".";
+}
+
+std::string stage_sentence(const std::string& name, const StageResult& stage, const StageResult* input) {
+    std::string out = " " + name + ": " + replicas(stage.replicas);
+    out += stage.replicas == Replicas{1} ? " replica" : " replicas";
+    const bool passed_on =
+        input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
+    if (passed_on || stage.reason == Reason::no_change) return out + ".";
+    if (const std::string_view cause = cause_of(stage.reason); !cause.empty())
+        out.append(", because ").append(cause);
+    return out + " (" + std::string{to_string(stage.reason)} + ").";
+}
+
+std::string engine_sentence(const std::optional<EngineKey>& engine, const char* finding) {
+    if (!engine) return "";
+    return " Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) + ") " + finding;
+}
+
+std::string stages_part(Role role, const RoleWhy& y, const Stages& s) {
+    std::string out;
+    if (y.estimate_max && y.target) {
+        out = std::string{role == Role::prefill ? " TTFT" : " ITL"} + " is estimated at " +
+              brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
+    }
+    return out + demand_sentence(y, s.demand) + capacity_sentence(y, s.capacity) +
+           stage_sentence("Recommend", s.recommend, nullptr) +
+           stage_sentence("Stabilize", s.stabilize, &s.recommend) +
+           stage_sentence("Hold", s.hold, &s.stabilize) + stage_sentence("Limit", s.limit, &s.hold) +
+           engine_sentence(s.hot_engine, "is overloaded while most others are not.") +
+           engine_sentence(s.slow_engine, "is much slower than the others.");
+}
+
 }  // namespace
 
 std::string explanation_of(Role role, const DiagnosticsReport& report) {
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return "";
+    if (y->stages) return counts(*y) + stages_part(role, *y, *y->stages) + holds_part(role, report);
     return counts(*y) + load_part(role, *y) + throughput_part(*y) + bounds_part(*y) +
            holds_part(role, report);
 }

@@ -13,6 +13,35 @@ std::optional<std::string_view> name_of(const std::optional<Reason>& r) {
     return r ? std::optional{to_string(*r)} : std::nullopt;
 }
 
+void write_stage(JsonWriter& w, std::string_view name, const StageResult& stage) {
+    w.key(name).begin_object().member("replicas", stage.replicas.count());
+    w.member("reason", to_string(stage.reason)).end_object();
+}
+
+void write_engine(JsonWriter& w, std::string_view name, const std::optional<EngineKey>& engine) {
+    if (!engine) return;
+    w.key(name).begin_object().member("worker_id", std::string_view{engine->worker_id});
+    w.member("dp_rank", engine->dp_rank).end_object();
+}
+
+void write_stages(JsonWriter& w, const Stages& s) {
+    w.key("stages").begin_object();
+    w.key("demand").begin_object().member("basis", to_string(s.demand.basis));
+    w.member_if("load", s.demand.load).member_if("forecast", s.demand.forecast);
+    w.member("horizon_s", s.demand.horizon.count());
+    w.member("traffic_disagrees", s.demand.traffic_disagrees).end_object();
+    w.key("capacity").begin_object().member("bottleneck", to_string(s.capacity.bottleneck));
+    w.member_if("utilization", s.capacity.utilization);
+    w.member_if("attainment", s.capacity.attainment).end_object();
+    write_stage(w, "recommend", s.recommend);
+    write_stage(w, "stabilize", s.stabilize);
+    write_stage(w, "hold", s.hold);
+    write_stage(w, "limit", s.limit);
+    write_engine(w, "hot_engine", s.hot_engine);
+    write_engine(w, "slow_engine", s.slow_engine);
+    w.end_object();
+}
+
 void write_role_why(JsonWriter& w, const RoleWhy& y) {
     w.begin_object().member("ready", y.ready.count()).member_if("expected", count_of(y.expected));
     w.member("engines", y.engines).member("engines_left_out", y.engines_left_out);
@@ -33,6 +62,7 @@ void write_role_why(JsonWriter& w, const RoleWhy& y) {
         w.end_array();
     }
     w.member_if("held", name_of(y.held)).member_if("needed", count_of(y.needed));
+    if (y.stages) write_stages(w, *y.stages);
     w.end_object();
 }
 

@@ -137,6 +137,7 @@ TEST_CASE("journal run: the models are those that the planner had at the end") {
         for (std::size_t e = 0; e < read[i].engines.size(); ++e)
             CHECK(read[i].engines[e].fit.coefficient_0 == had[i].engines[e].fit.coefficient_0);
         REQUIRE(read[i].samples.size() == had[i].samples.size());
+        for (const ModelSample& shown : read[i].samples) CHECK(shown.predicted > Seconds{0.0});
     }
 }
 

@@ -57,3 +57,44 @@ TEST_CASE("explanation: forecast, clamps and holds are named") {
     CHECK(json.ends_with(
         R"("holds":[{"role":"decode","reason":"decision_pending","since":5,"deadline":605}]})"));
 }
+
+TEST_CASE("explanation: each stage has a sentence and a JSON member") {
+    DiagnosticsReport report = quiet_tick();
+    RoleWhy& why = *report.why.role.decode;
+    why.demand_rps = 10.0;
+    why.engine_rps = 4.0;
+    why.stages = Stages{{DemandBasis::recurrence, 2.5, 4.5, Seconds{120.0}, false},
+                        {Bottleneck::itl, 0.8, 0.99},
+                        {Replicas{6}, Reason::scale_up},
+                        {Replicas{6}, Reason::scale_up},
+                        {Replicas{6}, Reason::no_change},
+                        {Replicas{5}, Reason::budget_capped},
+                        EngineKey{"7", 1},
+                        EngineKey{"8", 0}};
+    CHECK(wire::explanation_of(Role::decode, report) ==
+          "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. "
+          "Demand: the load is 2.5 replicas (10 requests/s), and the forecast for the next 120 s is 4.5, "
+          "based on a recurring pattern. Capacity: a replica is limited by the ITL target to 4 requests/s, "
+          "planned utilization is 80%, estimated SLO attainment is 99%. "
+          "Recommend: 6 replicas (scale_up). Stabilize: 6 replicas. Hold: 6 replicas. "
+          "Limit: 5 replicas, because the GPU budget allows no more (budget_capped). "
+          "Engine 7 (rank 1) is overloaded while most others are not. "
+          "Engine 8 (rank 0) is much slower than the others.");
+    std::string json;
+    wire::append_explanation_json(json, at_seconds(5.0), report);
+    CHECK(json.find(R"("stages":{"demand":{"basis":"recurrence","load":2.5,"forecast":4.5,"horizon_s":120,)"
+                    R"("traffic_disagrees":false},"capacity":{"bottleneck":"itl","utilization":0.8,)"
+                    R"("attainment":0.99},"recommend":{"replicas":6,"reason":"scale_up"},)"
+                    R"("stabilize":{"replicas":6,"reason":"scale_up"},)"
+                    R"("hold":{"replicas":6,"reason":"no_change"},)"
+                    R"("limit":{"replicas":5,"reason":"budget_capped"},)"
+                    R"("hot_engine":{"worker_id":"7","dp_rank":1},)"
+                    R"("slow_engine":{"worker_id":"8","dp_rank":0}})") != std::string::npos);
+}
+
+TEST_CASE("explanation: stages without data say so") {
+    DiagnosticsReport report;
+    report.why.role.decode.emplace().stages.emplace();
+    CHECK(wire::explanation_of(Role::decode, report)
+              .starts_with("0 ready. Demand: the load is unknown. Capacity: unknown."));
+}

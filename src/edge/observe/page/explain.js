@@ -42,6 +42,27 @@ function fate(decision) {
   return `#${decision.decision_id} ${decision.outcome ? decision.outcome + after : 'open'}`;
 }
 
+// One line for each stage of the pipeline policy.
+function stageLines(stages) {
+  const {demand = {}, capacity = {}} = stages;
+  const known = (value, text) => typeof value === 'number' ? [text(value)] : [];
+  const lines = [
+    [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas`),
+     ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
+     ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
+    [`capacity: limited by ${capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
+     ...known(capacity.attainment, (v) => `SLO attainment ${number(100 * v)}%`)].join(', '),
+  ];
+  for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
+    if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
+  }
+  for (const kind of ['hot', 'slow']) {
+    const engine = stages[`${kind}_engine`];
+    if (engine) lines.push(`${kind} engine: ${engine.worker_id} rank ${engine.dp_rank}`);
+  }
+  return lines;
+}
+
 // One role's part of the planner's own explanation, as sentences. A key that is not known here is shown as it stands.
 function whyOf(role, why) {
   const told = new Set(['ready', 'expected', 'engines']);
@@ -55,10 +76,12 @@ function whyOf(role, why) {
                (threshold === undefined ? '' : `, shrinks below ${number(threshold)} ms`));
   }
   const [demand, each] = ['demand_rps', 'engine_rps'].map(take);
-  if (demand !== undefined && each !== undefined) lines.push(`forecast ${number(demand)} requests/s, one replica carries ${number(each)}`);
+  const stages = take('stages');
+  if (demand !== undefined && each !== undefined) lines.push(`${stages ? 'measured' : 'forecast'} ${number(demand)} requests/s, one replica carries ${number(each)}`);
+  if (stages) lines.push(...stageLines(stages));
   for (const kind of ['load', 'throughput']) {
     const [reason, desired] = [take(`${kind}_reason`), take(`${kind}_desired`)];
-    if (reason !== undefined) lines.push(`${kind} scaling: ${reason}` + (desired === undefined ? '' : `, wants ${desired}`));
+    if (reason !== undefined && !stages) lines.push(`${kind} scaling: ${reason}` + (desired === undefined ? '' : `, wants ${desired}`));
   }
   const reachable = take('best_reachable_ms');
   if (reachable !== undefined) lines.push(`an empty engine takes ${number(reachable)} ms already`);

@@ -177,6 +177,8 @@ const modelOf = (run, role) => run.data.models.find((model) => model.role === ro
 
 const expected = (fit, sample) => Math.max(fit.s_least, fit.s + fit.s_per_x[0] * sample[0] + fit.s_per_x[1] * sample[1]);
 
+const predicted = (model, i) => model.predicted_s[i] ?? expected(model.fit, model.samples[i]);
+
 // Where samples lie from left to right, and the line of a fit there. Passes that decode have two features: the line goes through
 // those with as many requests for each KV token as the samples have on average. Passes that do both kinds of work have no such
 // middle: they lie where the fit expects them, and the line is what they would be if it were right.
@@ -185,7 +187,7 @@ function modelView(model) {
     return {title: 'prompt tokens of the pass', x: (sample) => sample[0], line: (fit, x) => 1000 * expected(fit, [x, 0])};
   }
   if (model.kind === 'agg' && model.fit.state === 'accepted') {
-    return {title: 'ms expected', x: (sample) => 1000 * expected(model.fit, sample), line: (fit, x) => fit === model.fit ? x : null};
+    return {title: 'ms expected', x: (_, i) => 1000 * predicted(model, i), line: (fit, x) => fit === model.fit ? x : null};
   }
   const sum = (at) => model.samples.reduce((total, sample) => total + sample[at], 0);
   const share = sum(0) / Math.max(sum(1), 1);
@@ -196,7 +198,7 @@ function modelAbout(run, role) {
   const model = modelOf(run, role);
   if (!model) return '';
   if (model.fit.state !== 'accepted') return `The samples that the planner keeps. It has no line through them yet: ${model.fit.state.replace('_', ' ')}.`;
-  const off = model.samples.reduce((total, sample) => total + Math.abs(sample[2] - expected(model.fit, sample)) / sample[2], 0) / model.samples.length;
+  const off = model.samples.reduce((total, sample, i) => total + Math.abs(sample[2] - predicted(model, i)) / sample[2], 0) / model.samples.length;
   return `The ${model.samples.length} samples that the planner keeps, and its line through them: ${number(100 * off, 2)} % off on average.`;
 }
 
@@ -220,7 +222,10 @@ function modelTraces(run, role) {
     marker: {color: look.color(role), size: 6, opacity: 0.75}, text: model.samples.map(work), hovertemplate: '%{text}: %{y:.1f} ms<extra></extra>',
   });
   if (model.fit.state === 'accepted') {
-    traces.push({type: 'scatter', mode: 'lines', name: 'what the planner expects', x: edges, y: edges.map((edge) => view.line(model.fit, edge)),
+    // A prefill model can have knees, so its line follows the prediction for each sample.
+    const points = model.kind === 'prefill' ? x.map((at, i) => [at, 1000 * predicted(model, i)]).sort((a, b) => a[0] - b[0])
+                                            : edges.map((edge) => [edge, view.line(model.fit, edge)]);
+    traces.push({type: 'scatter', mode: 'lines', name: 'what the planner expects', x: points.map((p) => p[0]), y: points.map((p) => p[1]),
                  line: {color: look.color('fleet'), width: 2}, hovertemplate: '%{y:.1f} ms expected<extra></extra>'});
   }
   return traces;
