@@ -326,6 +326,14 @@ other{quantile="0.5"} NaN
     put("metrics_text", "quoted_names", b'{"f.requests","a b"="c"} 5\nf_{} 1\n')
 
 
+def put_checkpoints():
+    put("checkpoint", "version_9_of_zeros", struct.pack("<I", 9) + bytes(2048))
+    put("checkpoint", "version_10_with_a_long_section", struct.pack("<IQ7sIQ5sIQ", 10, 7, b"classic", 1, 5, b"fleet", 1, 2 ** 63))
+    for state in range(4):
+        edits = b"".join(offset.to_bytes(3, "little") + bytes([mask]) for offset, mask in ((6000, 1), (9000, 128), (12000, 255)))
+        put("checkpoint", f"edits_of_state_{state}", bytes([state]) + edits)
+
+
 def main():
     lines = {}
     for vector in json.loads((VECTORS / "event-plane/fpm_payload.json").read_text())["vectors"]:
@@ -363,6 +371,7 @@ def main():
     put_request_traces()
     put_step_lines()
     put_journals()
+    put_checkpoints()
     put_configs()
     put_envelopes()
     put_frames()

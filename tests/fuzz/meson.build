@@ -9,6 +9,7 @@ fuzz_targets = {
   'request_trace': files('request_trace_target.cpp'),
   'step_line': files('step_line_target.cpp'),
   'journal': files('journal_target.cpp'),
+  'checkpoint': files('checkpoint_target.cpp'),
   'config': files('config_target.cpp'),
   'envelope': files('envelope_target.cpp', 'envelope_twin.cpp'),
   'event_frames': files('event_frames_target.cpp'),
@@ -23,7 +24,7 @@ foreach target, sources : fuzz_targets
 endforeach
 fuzz_test = executable('fuzz_test', fuzz_src, 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')],
-  dependencies: [core_dep, wire_dep, profile_dep, app_config_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
+  dependencies: [core_dep, wire_dep, plan_dep, profile_dep, app_config_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)
 test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long'],
   timeout: 1200)
@@ -31,10 +32,10 @@ if get_option('fuzzers')
   fuzz_args = ['-fsanitize=fuzzer,address,undefined']
   # What is tried is compiled again, so that libFuzzer sees which of its branches an input takes.
   fuzz_traced = static_library('fuzz_traced', wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src,
-    wire_metrics_src, app_config_src,
+    wire_metrics_src, plan_sources, app_config_src,
     include_directories: [pure, include_directories('../../src')], implicit_include_directories: false,
     cpp_args: ['-fsanitize=fuzzer-no-link,address,undefined'],
-    dependencies: [core_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep])
+    dependencies: [core_dep, model_dep, forecast_dep, profile_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep])
   foreach target, sources : fuzz_targets
     executable('fuzz_' + target, sources, 'libfuzzer.cpp', link_with: fuzz_traced,
       include_directories: [fuzz_inc, pure, include_directories('../../src')],

@@ -22,6 +22,8 @@ std::string try_step_line(std::string_view line);
 // JournalReader, on the bytes and on the same with right checksums: places within the segment, errors that
 // stay; what was read survives writing.
 std::string try_journal(std::string_view bytes);
+// Planner::load, on the bytes and on a valid checkpoint that they edit. A loaded state survives saving.
+std::string try_checkpoint(std::string_view bytes);
 // parse_yaml and parse_json: bounds and lines; then the whole way to a configuration, and back by what
 // `config show` says.
 std::string try_config(std::string_view text);
@@ -45,12 +47,13 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 13> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 14> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
                                                  {"step_line", try_step_line},
                                                  {"journal", try_journal},
+                                                 {"checkpoint", try_checkpoint},
                                                  {"config", try_config},
                                                  {"envelope", try_envelope},
                                                  {"event_frames", try_event_frames},

@@ -1,4 +1,4 @@
-plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_state.cpp', 'planner_tick.cpp')
+plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_carry_over.cpp', 'planner_state.cpp', 'planner_tick.cpp')
 
 plan_sources += files('fleet/guard.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
 

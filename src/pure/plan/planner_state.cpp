@@ -1,46 +1,249 @@
 // Saves and loads the planner. Every stored state version is handled here.
+#include "plan/planner_state.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <optional>
+#include <utility>
+
 #include "core/config_field.hpp"
-#include "plan/planner.hpp"
 
 namespace dynaplan::plan {
 
 namespace {
-constexpr std::uint32_t state_version = 9;
-constexpr std::array policy_sections{PolicySection::models, PolicySection::forecasts, PolicySection::policy};
+
+constexpr std::uint32_t state_version = 10;
+constexpr std::uint32_t unsectioned_version = 9;
+
+// When the layout of a section changes, increase its version and keep a reader for the old one.
+struct SectionId {
+    std::string_view name;
+    std::uint32_t version = 0;
+};
+constexpr SectionId configuration_section{"configuration", 1};
+constexpr SectionId fleet_section{"fleet", 1};
+constexpr SectionId models_section{"models", 1};
+constexpr SectionId forecasts_section{"forecasts", 1};
+constexpr SectionId policy_section{"policy", 1};
+constexpr std::array policy_sections{std::pair{PolicySection::models, models_section},
+                                     std::pair{PolicySection::forecasts, forecasts_section},
+                                     std::pair{PolicySection::policy, policy_section}};
+
+// Returns `before` followed by a section whose content `write` produces.
+template <class Write>
+std::string section(const SectionId& id, const Write& write, std::string_view before = {},
+                    std::size_t reserved = 0) {
+    StateWriter out{reserved};
+    std::uint64_t length = 0;
+    out.plain_array(before.data(), before.size());
+    out.text(std::string{id.name});
+    out.plain(id.version);
+    out.plain(length);
+    write(out);
+    std::string bytes = out.take();
+    const std::size_t length_at = before.size() + sizeof(std::uint64_t) + id.name.size() + sizeof id.version;
+    length = bytes.size() - length_at - sizeof length;
+    std::memcpy(&bytes[length_at], &length, sizeof length);
+    return bytes;
+}
+
+template <Plain T>
+bool take(std::string_view& rest, T& value) {
+    if (rest.size() < sizeof value) return false;
+    std::memcpy(&value, rest.data(), sizeof value);
+    rest.remove_prefix(sizeof value);
+    return true;
+}
+
+bool take(std::string_view& rest, std::string_view& text) {
+    std::uint64_t length = 0;
+    if (!take(rest, length) || length > rest.size()) return false;
+    text = rest.substr(0, length);
+    rest.remove_prefix(length);
+    return true;
+}
+
+// Stored text, made safe for one line of a log.
+std::string printable(std::string_view text) {
+    constexpr std::size_t longest = 160;
+    std::string out{text.substr(0, longest)};
+    std::ranges::replace_if(
+        out, [](char c) { return c < ' ' || c > '~'; }, '?');
+    return out;
+}
+
+struct Section {
+    SectionId id;
+    std::string_view content;
+};
+
+struct Container {
+    std::string_view policy;
+    std::uint32_t revision = 0;
+    std::vector<Section> sections;
+
+    // Empty if the section has another version.
+    [[nodiscard]] std::optional<std::string_view> find(const SectionId& id) const {
+        for (const Section& s : sections) {
+            if (s.id.name == id.name && s.id.version == id.version) return s.content;
+        }
+        return std::nullopt;
+    }
+};
+
+tl::unexpected<Error> bad_section(const SectionId& id, const char* problem) {
+    return failure("checkpoint: section " + std::string{id.name} + " " + problem);
+}
+
+Result<Container> split(std::string_view rest) {
+    Container container;
+    bool whole = take(rest, container.policy) && take(rest, container.revision);
+    while (whole && !rest.empty()) {
+        Section& s = container.sections.emplace_back();
+        whole = take(rest, s.id.name) && take(rest, s.id.version) && take(rest, s.content);
+    }
+    if (!whole) return failure("checkpoint: the state is cut short");
+    for (const SectionId& id :
+         {configuration_section, fleet_section, models_section, forecasts_section, policy_section}) {
+        const auto count = std::count_if(container.sections.begin(), container.sections.end(),
+                                         [&](const Section& s) { return s.id.name == id.name; });
+        if (count != 1) return bad_section(id, count == 0 ? "is missing" : "is repeated");
+    }
+    return container;
+}
+
+Result<PlannerConfig> read_config(StateReader& in, std::vector<std::string>& differences) {
+    std::vector<NamedValue> fields;
+    in(fields);
+    if (!in.ok()) return failure("checkpoint: the configuration is cut short");
+    std::erase_if(fields, [&](const NamedValue& field) {
+        if (find_field(field.first) != nullptr) return false;
+        differences.push_back("the unknown setting " + printable(field.first) + " is ignored");
+        return true;
+    });
+    PlannerConfig config;
+    config.policy.algorithm = Algorithm::classic;  // a checkpoint without this setting predates the pipeline
+    const std::vector<std::string> problems = set_fields(config, fields, false);
+    if (!problems.empty()) return failure("checkpoint: " + printable(problems.front()));
+    return config;
+}
+
+void compare_revision(LoadedState& loaded, std::string_view policy, std::uint32_t revision) {
+    const std::string own_policy = StoredState::policy_name(loaded.planner);
+    const std::uint32_t own_revision = loaded.planner.policy().revision();
+    if (policy == own_policy && revision == own_revision) return;
+    loaded.differences.push_back("written by policy " + printable(policy) + " revision " +
+                                 std::to_string(revision) + ", and this program has " + own_policy +
+                                 " revision " + std::to_string(own_revision));
+}
+
 }  // namespace
 
-std::string Planner::save() {
-    StateWriter out{saved_bytes_ + saved_bytes_ / 8};
-    std::uint32_t version = state_version;
-    std::vector<NamedValue> fields = values_of(config());
-    out(version, fields);
-    for (const PolicySection section : policy_sections) policy_->save(section, out);
-    archive(out);
-    std::string state = out.take();
-    saved_bytes_ = state.size();
+std::string StoredState::policy_name(const Planner& planner) {
+    return planner.pipeline_ ? "pipeline" : "classic";
+}
+
+std::string StoredState::write(Planner& planner) {
+    StateWriter head;
+    head.plain(state_version);
+    head.text(policy_name(planner));
+    head.plain(planner.policy_->revision());
+    std::vector<NamedValue> fields = values_of(planner.config());
+    const auto from_policy = [&planner](PolicySection part) {
+        return [&planner, part](StateWriter& out) { planner.policy_->save(part, out); };
+    };
+    std::string state = head.take();
+    state += section(configuration_section, [&](StateWriter& out) { out(fields); });
+    state += section(fleet_section, [&](StateWriter& out) { planner.archive(out); });
+    // The models are most of the state, so they are written straight into the final buffer.
+    state = section(models_section, from_policy(PolicySection::models), state,
+                    planner.saved_bytes_ + planner.saved_bytes_ / 8);
+    state += section(forecasts_section, from_policy(PolicySection::forecasts));
+    state += section(policy_section, from_policy(PolicySection::policy));
+    planner.saved_bytes_ = state.size();
     return state;
 }
 
-Result<Planner> Planner::load(std::string_view state) {
-    StateReader in{state};
+Result<LoadedState> StoredState::read(std::string_view state) {
     std::uint32_t version = 0;
-    in(version);
-    if (!in.ok() || version != state_version) {
-        return failure("checkpoint: state version " + std::to_string(version) + " is not " +
-                       std::to_string(state_version) + ", the one that this program reads");
-    }
-    std::vector<NamedValue> fields;
-    in(fields);
-    PlannerConfig config;
-    config.policy.algorithm = Algorithm::classic;  // a checkpoint without this setting predates the pipeline
-    if (!in.ok()) return failure("checkpoint: the configuration is cut short");
-    const std::vector<std::string> problems = set_fields(config, fields, false);
-    if (!problems.empty()) return failure("checkpoint: " + problems.front());
-    Planner planner{config};
-    for (const PolicySection section : policy_sections) planner.policy_->load(section, in);
-    planner.archive(in);
+    if (!take(state, version)) return failure("checkpoint: the state is cut short");
+    if (version == unsectioned_version) return read_version_9(state);
+    if (version == state_version) return read_version_10(state);
+    return failure("checkpoint: state version " + std::to_string(version) +
+                   " is not supported; this program reads versions 9 and 10");
+}
+
+Result<LoadedState> StoredState::read_version_9(std::string_view body) {
+    StateReader in{body};
+    std::vector<std::string> differences;
+    const Result<PlannerConfig> config = read_config(in, differences);
+    if (!config) return tl::unexpected{config.error()};
+    LoadedState loaded{Planner{*config}, std::move(differences)};
+    for (const auto& part : policy_sections) loaded.planner.policy_->load(part.first, in);
+    loaded.planner.archive(in);
     if (!in.at_end()) return failure("checkpoint: the state is damaged, or of another configuration");
-    return planner;
+    compare_revision(loaded, "classic", 1);
+    return loaded;
+}
+
+Result<LoadedState> StoredState::read_version_10(std::string_view body) {
+    const Result<Container> stored = split(body);
+    if (!stored) return tl::unexpected{stored.error()};
+    const auto settings = stored->find(configuration_section);
+    const auto fleet = stored->find(fleet_section);
+    if (!settings) return bad_section(configuration_section, "has an unsupported version");
+    if (!fleet) return bad_section(fleet_section, "has an unsupported version");
+
+    StateReader in{*settings};
+    std::vector<std::string> differences;
+    const Result<PlannerConfig> config = read_config(in, differences);
+    if (!config) return tl::unexpected{config.error()};
+    if (!in.at_end()) return bad_section(configuration_section, "is damaged");
+    LoadedState loaded{Planner{*config}, std::move(differences)};
+    Planner& planner = loaded.planner;
+    compare_revision(loaded, stored->policy, stored->revision);
+
+    in = StateReader{*fleet};
+    planner.archive(in);
+    if (!in.at_end()) return bad_section(fleet_section, "is damaged");
+    planner.refresh_capabilities();
+    for (const auto& [part, id] : policy_sections) {
+        const auto content = stored->find(id);
+        if (!content || stored->policy != policy_name(planner)) {
+            loaded.differences.push_back("section " + std::string{id.name} +
+                                         " has an unsupported layout and starts empty");
+            continue;
+        }
+        in = StateReader{*content};
+        planner.policy_->load(part, in);
+        if (!in.at_end()) return bad_section(id, "is damaged");
+    }
+    return loaded;
+}
+
+void StoredState::make_advisory(Planner& planner) {
+    if (planner.config().advisory) return;
+    PlannerConfig config = planner.config();
+    config.advisory = true;
+    planner.policy_->reconfigure(config);
+}
+
+void StoredState::adopt(Planner& planner, const ScaleTo& scale) {
+    const ScalingTarget target{scale.prefill, scale.decode};
+    if (scale.proposal < INT64_MAX) planner.next_proposal_ = scale.proposal + 1;
+    planner.guard_.proposed(scale.proposal, target, planner.now_);
+    for (const Role role : all_roles) {
+        if (target[role]) planner.inventory_[role].asked = target[role];
+    }
+}
+
+std::string Planner::save() { return StoredState::write(*this); }
+
+Result<Planner> Planner::load(std::string_view state) {
+    Result<LoadedState> loaded = StoredState::read(state);
+    if (!loaded) return tl::unexpected{loaded.error()};
+    return std::move(loaded->planner);
 }
 
 }  // namespace dynaplan::plan
