@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,8 +17,13 @@
 #include "replay/run_report.hpp"
 #include "replay/scenario_player.hpp"
 #include "replay/session.hpp"
+#include "replay/shadow_run.hpp"
 #include "replay/tape.hpp"
 #include "replay/trace_roles.hpp"
+
+namespace dynaplan::replay {
+struct Sizing;
+}
 
 namespace dynaplan::app {
 
@@ -53,6 +59,10 @@ struct ReplayJob {
     std::vector<std::string> warnings;  // exit code stays 0
     std::vector<std::string> problems;  // exit code 1
     std::vector<Difference> differences;
+    // Set if a journal has another policy revision. These do not change the exit code.
+    std::optional<std::vector<replay::ChangedDecision>> changed_decisions;
+    std::shared_ptr<const replay::Sizing> sizing;  // of FPM traces
+    std::optional<std::string> policy;
     std::optional<Mode> mode;
     std::optional<std::string> preset;
     PerRole<std::int64_t> engines;

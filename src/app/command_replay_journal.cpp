@@ -6,6 +6,7 @@
 
 #include "app/command_replay_job.hpp"
 #include "core/config_field.hpp"
+#include "plan/planner_state.hpp"
 #include "replay/budget_player.hpp"
 #include "replay/event_feed.hpp"
 #include "replay/journal_player.hpp"
@@ -41,6 +42,7 @@ std::vector<Segment> in_order(ReplayJob& job) {
 }
 
 void count_engines(ReplayJob& job, const plan::Planner& planner) {
+    job.policy = plan::StoredState::policy_name(planner);
     job.mode = planner.config().mode;
     job.preset = preset_name(planner.config().preset);
     for (const Role role : all_roles)
@@ -259,6 +261,7 @@ void replay_journals(ReplayJob& job) {
     });
     if (player.planner() != nullptr) count_engines(job, *player.planner());
     job.effects_verified = player.effects_verified();
+    if (player.saw_other_revision()) job.changed_decisions = player.changed_decisions();
     if (player.effects_unverified() > 0) {
         job.warnings.push_back(std::to_string(player.effects_unverified()) +
                                " effects could not be compared, since events before them were dropped");

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "app/command_replay_job.hpp"
+#include "app/command_replay_sizing.hpp"
 #include "app/version.hpp"
 #include "wire/explanation.hpp"
 #include "wire/json_effect.hpp"
@@ -113,6 +114,22 @@ void write_summary(JsonWriter& w, const ReplayJob& job) {
     w.member("interrupted", job.stopped).end_object();
 }
 
+void write_changed_decisions(JsonWriter& w, const std::vector<replay::ChangedDecision>& changes) {
+    const auto write_target = [&w](std::string_view name, const ScalingTarget& target) {
+        w.key(name).begin_object().member_or_null("prefill", count_of(target.prefill));
+        w.member_or_null("decode", count_of(target.decode)).end_object();
+    };
+    w.key("changed_decisions").begin_array();
+    for (const replay::ChangedDecision& c : changes) {
+        w.begin_object().member("t", seconds_of(c.first)).member("last_t", seconds_of(c.last));
+        w.member("ticks", c.ticks);
+        write_target("recorded", c.recorded);
+        write_target("replayed", c.replayed);
+        w.end_object();
+    }
+    w.end_array();
+}
+
 void write_texts(JsonWriter& w, std::string_view name, const std::vector<std::string>& texts) {
     w.key(name).begin_array();
     for (const std::string& text : texts) w.value(std::string_view{text});
@@ -132,6 +149,7 @@ std::string render_json(const ReplayJob& job) {
     job.mode ? w.value(to_string(*job.mode)) : w.null();
     w.key("preset");
     job.preset ? w.value(std::string_view{*job.preset}) : w.null();
+    if (job.policy) w.member("policy", std::string_view{*job.policy});
     write_texts(w, "inferred", job.notes);
     write_decisions(w, job.report);
     if (const auto& explained = job.report.explained()) {
@@ -141,6 +159,8 @@ std::string render_json(const ReplayJob& job) {
     }
     write_holds(w, job.report);
     write_summary(w, job);
+    if (job.sizing) write_sizing(w, *job.sizing);
+    if (job.changed_decisions) write_changed_decisions(w, *job.changed_decisions);
     w.key("differences").begin_array();
     for (const Difference& d : job.differences) {
         w.begin_object()

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "app/command_replay_job.hpp"
+#include "app/command_replay_sizing.hpp"
 #include "wire/explanation.hpp"
 #include "wire/json_effect.hpp"
 
@@ -171,6 +172,7 @@ void append_summary(std::string& out, const ReplayJob& job) {
     if (job.mode) what += fmt::format(", mode {}", to_string(*job.mode));
     if (job.preset) what += ", preset " + *job.preset;
     out += fmt::format("  input       {}\n", what);
+    if (job.policy) out += fmt::format("  policy      {}\n", *job.policy);
     for (const std::string& note : job.notes) out += fmt::format("  inferred    {}\n", note);
     out += fmt::format("  span        {} to {}", clock_text(r.first()), clock_text(r.last()));
     constexpr double ms_per_second = 1000.0;
@@ -199,7 +201,7 @@ void append_summary(std::string& out, const ReplayJob& job) {
     if (job.engines.prefill + job.engines.decode > 0)
         out += fmt::format("  engines     {} prefill, {} decode\n", job.engines.prefill, job.engines.decode);
     append_refusals(out, job.refusals);
-    if (job.effects_verified) {
+    if (job.effects_verified && (*job.effects_verified > 0 || !job.changed_decisions)) {
         out += fmt::format("  verified    {} effects{}\n", *job.effects_verified,
                            job.differences.empty() ? ", all the same" : " before the first difference");
     }
@@ -228,6 +230,25 @@ void append_block(std::string& out, std::string_view label, std::string_view tex
 
 namespace {
 
+std::string target_text(const ScalingTarget& target) {
+    std::string text;
+    for (const Role role : all_roles) {
+        if (const auto& count = target[role])
+            text += fmt::format("{}{} {}", text.empty() ? "" : ", ", to_string(role), count->count());
+    }
+    return text.empty() ? "no change" : text;
+}
+
+void append_changed_decisions(std::string& out, const std::vector<replay::ChangedDecision>& changes) {
+    out += fmt::format("\nThe journal has another policy revision. Decisions that would now differ: {}\n",
+                       changes.size());
+    for (const replay::ChangedDecision& c : changes) {
+        out += fmt::format("{:>11}  recorded: {}; now: {}", clock_text(c.first), target_text(c.recorded),
+                           target_text(c.replayed));
+        out += c.ticks > 1 ? fmt::format(" ({} ticks, until {})\n", c.ticks, clock_text(c.last)) : "\n";
+    }
+}
+
 void append_explanation(std::string& out, const ReplayJob& job) {
     if (!job.options.explain) return;
     const auto& explained = job.report.explained();
@@ -249,6 +270,8 @@ std::string render_text(const ReplayJob& job) {
     append_decisions(out, job.report);
     append_holds(out, job.report);
     append_summary(out, job);
+    if (job.sizing) out += sizing_text(*job.sizing);
+    if (job.changed_decisions) append_changed_decisions(out, *job.changed_decisions);
     append_explanation(out, job);
     for (const Difference& d : job.differences) {
         out += fmt::format("\n{}\n", d.where);

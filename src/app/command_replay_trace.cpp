@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "app/command_replay_job.hpp"
+#include "core/algorithm_choice.hpp"
+#include "plan/planner_state.hpp"
 #include "replay/event_feed.hpp"
 #include "replay/recording.hpp"
+#include "replay/sizing_run.hpp"
 #include "replay/timeline.hpp"
 #include "replay/trace_feed.hpp"
 #include "wire/fpm_trace_reader.hpp"
@@ -85,6 +88,16 @@ std::string inferred_config(Mode mode) {
     return text;
 }
 
+// The largest KV use in a recording is only a lower bound of the cache size. The pipeline would take it for a
+// full cache.
+void leave_kv_limit_open(ReplayJob& job, const PlannerConfig& config, replay::TraceFacts& facts) {
+    facts.role.prefill.kv_tokens_max = 0;
+    const std::int64_t seen = std::exchange(facts.role.decode.kv_tokens_max, 0);
+    if (seen == 0 || !has_decode(config.mode) || config.capabilities.decode.max_kv_tokens) return;
+    job.notes.push_back("decode: no KV cache limit (" + std::to_string(seen) +
+                        " tokens seen); set capabilities.decode.max_kv_tokens to apply one");
+}
+
 // The configuration with all that the recording tells; empty when there is none to be had.
 std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& recording) {
     auto loaded = load_for(job, request_for(job, recording.has_traffic()));
@@ -122,6 +135,7 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
         job.notes.emplace_back(
             "policy.guard_deadline_s is the throughput interval: a recorded fleet does not follow decisions");
     }
+    if (uses_pipeline(loaded->config.planner)) leave_kv_limit_open(job, loaded->config.planner, facts);
     for (std::string& note : complete(loaded->config.planner, facts)) job.notes.push_back(std::move(note));
     if (const auto problems = problems_of(loaded->config.planner); !problems.empty()) {
         for (const std::string& p : problems) std::fprintf(stderr, "%s\n", p.c_str());
@@ -149,6 +163,24 @@ void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Reco
     // What is due at the very end belongs to the recording.
     if (const auto fed = feed.finish(); !fed)
         recording.refusals().add("step_line", "", 0, fed.error().message);
+}
+
+void size_fleet(ReplayJob& job, const replay::Timeline& timeline, const PlannerConfig& config,
+                const WarmUp& past, Progress& progress) {
+    if (config.easy()) return;  // threshold targets have no model
+    constexpr std::size_t progress_interval = 4096;
+    replay::SizingRun sizing{config};
+    if (const auto given = past.give_to(sizing.planner()); !given) return job.problem(given.error().message);
+    Event event;
+    for (std::size_t i = 0; i < timeline.size(); ++i) {
+        if (i % progress_interval == 0) {
+            if (interrupted()) return;
+            progress.show("sizing", i, timeline.size());
+        }
+        timeline.event(i, event);
+        sizing.feed(event);
+    }
+    job.sizing = std::make_shared<const replay::Sizing>(sizing.result());
 }
 
 }  // namespace
@@ -186,6 +218,8 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
         replay::EventFeed events{session, job.report, tape};
         replay::TraceFeed feed{session, events};
         run(timeline, feed, recording, journal, progress);
+        job.policy = plan::StoredState::policy_name(session.planner());
+        size_fleet(job, timeline, config, *past, progress);
     }
     job.refusals = recording.refusals();
     job.run_time = Clock::now() - read;

@@ -9,7 +9,7 @@ app_config_dep = declare_dependency(link_with: app_config_lib, include_directori
   dependencies: [core_dep])
 
 app_replay_lib = static_library('app_replay',
-  files('command_replay.cpp', 'command_replay_core.cpp', 'command_replay_journal.cpp', 'command_replay_json.cpp',
+  files('command_replay.cpp', 'command_replay_core.cpp', 'command_replay_journal.cpp', 'command_replay_json.cpp', 'command_replay_sizing.cpp',
     'command_replay_steps.cpp', 'command_replay_text.cpp', 'command_replay_trace.cpp', 'command_report.cpp', 'command_step.cpp', 'files.cpp', 'journal_files.cpp', 'profile_files.cpp', 'report_files.cpp',
     'request_files.cpp', 'trace_files.cpp', 'traffic_history.cpp', 'warm_up.cpp'),
   include_directories: include_directories('..'), implicit_include_directories: false,

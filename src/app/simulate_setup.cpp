@@ -27,9 +27,14 @@ std::string joined(const std::vector<std::string>& lines) {
 std::string recorded_config(const std::string& json, const std::vector<Override>& settings) {
     const bool other_preset =
         std::ranges::any_of(settings, [](const Override& o) { return o.field == "preset"; });
-    if (!other_preset) return json;
     auto fields = nlohmann::ordered_json::parse(json, nullptr, false);
-    if (fields.is_object()) fields.erase("policy");
+    if (!fields.is_object()) return json;
+    if (other_preset) {
+        fields.erase("policy");
+    } else if (fields.contains("policy") && fields["policy"].is_object()) {
+        // A journal without this setting predates the pipeline.
+        fields["policy"].emplace("algorithm", "classic");
+    }
     return fields.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 

@@ -4,8 +4,10 @@
 #include <utility>
 #include <variant>
 
+#include "plan/planner_state.hpp"
 #include "replay/time_gate.hpp"
 #include "wire/json_effect.hpp"
+#include "wire/json_effect_compare.hpp"
 #include "wire/json_event.hpp"
 
 namespace dynaplan::replay {
@@ -89,6 +91,10 @@ JournalPlayer::Status JournalPlayer::take_event(std::size_t offset) {
     has_event_ = true;
     last_at_ = std::max(last_at_, event_.at);
     event_offset_ = offset;
+    if (other_revision_) {
+        shadow_.take_event(*planner_, event_);
+        return Status::more;
+    }
     effects_ = planner_->step(event_);
     next_effect_ = 0;
     if (effects_.empty() && std::holds_alternative<FpmArrived>(event_.body)) {
@@ -107,6 +113,10 @@ std::string JournalPlayer::render(const Effect& effect) {
 }
 
 JournalPlayer::Status JournalPlayer::take_effect(const wire::JournalItem& item) {
+    if (other_revision_ && planner_) {
+        shadow_.take_effect(*planner_, item.text);
+        return Status::more;
+    }
     if (!comparing_) {
         ++effects_unverified_;
         return Status::more;
@@ -114,7 +124,7 @@ JournalPlayer::Status JournalPlayer::take_effect(const wire::JournalItem& item) 
     if (next_effect_ >= effects_.size()) return diverge(item.offset, std::string{item.text}, {});
     line_.clear();
     wire::append_effect_json(line_, effects_[next_effect_]);
-    if (line_ != item.text) return diverge(item.offset, std::string{item.text}, line_);
+    if (!wire::effect_matches(item.text, line_)) return diverge(item.offset, std::string{item.text}, line_);
     ++next_effect_;
     ++effects_verified_;
     return Status::more;
@@ -122,20 +132,24 @@ JournalPlayer::Status JournalPlayer::take_effect(const wire::JournalItem& item) 
 
 JournalPlayer::Status JournalPlayer::take_checkpoint(const wire::JournalItem& item) {
     if (pending()) return diverge(item.offset, {}, render(effects_[next_effect_]));
-    if (planner_ && !take_state_) {
-        if (planner_->save() == item.planner_state) return Status::more;
+    const bool continues = planner_ && !take_state_ && !other_revision_;
+    if (continues && planner_->save() == item.planner_state) return Status::more;
+    auto loaded = plan::StoredState::read(item.planner_state);
+    if (continues && (!loaded || loaded->differences.empty())) {
         // An older program stores the same state in other bytes.
-        if (auto stored = plan::Planner::load(item.planner_state);
-            stored && stored->save() == planner_->save())
-            return Status::more;
+        if (loaded && loaded->planner.save() == planner_->save()) return Status::more;
         return diverge(item.offset, "a checkpoint with another state", "the state that the events lead to");
     }
-    auto loaded = plan::Planner::load(item.planner_state);
     if (!loaded) {
         planner_.reset();
         return damaged("journal offset " + std::to_string(item.offset) + ": " + loaded.error().message);
     }
-    planner_.emplace(std::move(*loaded));
+    planner_.emplace(std::move(loaded->planner));
+    if (!other_revision_)
+        remarks_.insert(remarks_.end(), loaded->differences.begin(), loaded->differences.end());
+    other_revision_ = !loaded->differences.empty();
+    saw_other_revision_ |= other_revision_;
+    shadow_.restart();
     take_state_ = false;
     comparing_ = true;
     started_ = false;

@@ -2,6 +2,9 @@
 // compares what it answers with the recorded effects, byte for byte. The first difference ends the run and is
 // told with both sides.
 //
+// A field that was added to an effect is no difference. A segment of another policy revision is not verified:
+// changed_decisions() lists where this program decides differently.
+//
 // Segments are opened in their order. The state goes on from one to the next, and each later checkpoint has
 // to equal it; after a gap in the numbering, damage, events that were dropped, or a restart with another
 // configuration, the state is taken from the checkpoint instead, and a remark says so.
@@ -22,6 +25,7 @@
 #include "core/result.hpp"
 #include "plan/planner.hpp"
 #include "replay/run_report.hpp"
+#include "replay/shadow_run.hpp"
 #include "wire/journal_reader.hpp"
 
 namespace dynaplan::replay {
@@ -45,7 +49,7 @@ public:
         diverged,  // divergence() has both sides; nothing more can be said
     };
 
-    explicit JournalPlayer(RunReport& report) : report_{report} {}
+    explicit JournalPlayer(RunReport& report) : report_{report}, shadow_{report} {}
 
     // `segment` must outlive the playing of it.
     Result<void> open(std::string_view segment);
@@ -62,6 +66,8 @@ public:
     [[nodiscard]] std::uint64_t effects_unverified() const { return effects_unverified_; }
     [[nodiscard]] std::uint64_t events_dropped() const { return events_dropped_; }
     [[nodiscard]] const plan::Planner* planner() const { return planner_ ? &*planner_ : nullptr; }
+    [[nodiscard]] bool saw_other_revision() const { return saw_other_revision_; }
+    [[nodiscard]] const std::vector<ChangedDecision>& changed_decisions() const { return shadow_.changes(); }
 
 private:
     Status take_event(std::size_t offset);
@@ -74,6 +80,9 @@ private:
     std::string render(const Effect&);
 
     RunReport& report_;
+    ShadowRun shadow_;
+    bool other_revision_ = false;  // of the last checkpoint
+    bool saw_other_revision_ = false;
     std::optional<wire::JournalReader> reader_;
     std::optional<plan::Planner> planner_;
     Event event_;

@@ -1,6 +1,6 @@
 # The JSON step protocol and the journal; the FPM's forms stand in a list of their own.
 wire_step_src = files('journal_fpm.cpp', 'journal_reader.cpp', 'journal_writer.cpp', 'json_effect.cpp', 'json_effect_reader.cpp', 'json_event.cpp',
-  'json_event_writer.cpp', 'json_nearest.cpp', 'json_scenario.cpp', 'json_writer.cpp')
+  'json_effect_compare.cpp', 'json_event_writer.cpp', 'json_nearest.cpp', 'json_scenario.cpp', 'json_writer.cpp')
 wire_fpm_src = files('fpm_admit.cpp', 'fpm_as_written.cpp', 'fpm_decode.cpp', 'fpm_encode.cpp', 'fpm_error.cpp', 'fpm_json.cpp',
   'fpm_trace.cpp', 'fpm_trace_path.cpp', 'fpm_trace_reader.cpp', 'fpm_trace_writer.cpp', 'gzip.cpp', 'msgpack_cursor.cpp',
   'trace_lines.cpp', 'trace_text_source.cpp', 'utf8.cpp')
