@@ -8,6 +8,9 @@
 #include "app/version.hpp"
 #include "core/config_field.hpp"
 #include "observe/newest_checkpoint.hpp"
+#include "plan/planner_state.hpp"
+#include "replay/shadow_run.hpp"
+#include "report/run_settings.hpp"
 #include "wire/journal_reader.hpp"
 
 namespace dynaplan::app {
@@ -18,24 +21,35 @@ constexpr std::uint64_t segment_most = std::uint64_t{8} << 30U;  // as `dynaplan
 
 // The segment's events, played to the planner that stands at its checkpoint. What cannot be read any more is
 // the end: a killed process leaves a torn tail.
-Result<void> play(const std::string& path, plan::Planner& planner, TimePoint& at) {
+Result<void> play(const std::string& path, plan::LoadedState& state, TimePoint& at,
+                  std::string& config_json) {
     auto input = InputFile::open(path);
     if (!input) return tl::unexpected{input.error()};
     const auto bytes = input->read_all(segment_most);
     if (!bytes) return tl::unexpected{bytes.error()};
     auto reader = wire::JournalReader::open(*bytes);
     if (!reader) return tl::unexpected{reader.error()};
+    config_json = reader->header().config_json;
+    const bool same_revision = state.differences.empty();
+    replay::RunReport unused;
+    replay::ShadowRun shadow{unused};
     Event event;
     for (;;) {
         const auto item = reader->next(event);
         if (!item) return tl::unexpected{item.error()};
         switch (item->kind) {
             case wire::JournalItemKind::event:
-                (void)planner.step(event);
+                if (same_revision) {
+                    (void)state.planner.step(event);
+                } else {
+                    shadow.take_event(state.planner, event);
+                }
                 at = std::max(at, event.at);
                 break;
-            case wire::JournalItemKind::checkpoint:
             case wire::JournalItemKind::effect:
+                if (!same_revision) shadow.take_effect(state.planner, item->text);
+                break;
+            case wire::JournalItemKind::checkpoint:
             case wire::JournalItemKind::note: break;
             case wire::JournalItemKind::torn_tail:
                 return failure(path + ": torn at offset " + std::to_string(item->offset) +
@@ -43,6 +57,30 @@ Result<void> play(const std::string& path, plan::Planner& planner, TimePoint& at
             case wire::JournalItemKind::end: return {};
         }
     }
+}
+
+std::string joined(const std::vector<std::string>& items) {
+    std::string text;
+    for (const std::string& item : items) text.append(text.empty() ? "" : ", ").append(item);
+    return text.empty() ? "nothing" : text;
+}
+
+// The changed settings that a running planner cannot take. The others are set after the start.
+std::vector<std::string> restart_settings(const PlannerConfig& stored, const PlannerConfig& wanted) {
+    std::vector<std::string> names;
+    for (const Field& field : planner_fields()) {
+        if (!field.while_running && field.get(stored) != field.get(wanted)) names.push_back(field.path());
+    }
+    return names;
+}
+
+// A text setting in a segment's header, or "".
+std::string recorded_text(const std::string& config_json, std::string_view name) {
+    for (const auto& [field, value] : report::values_in_json(config_json)) {
+        if (const auto* text = std::get_if<std::string>(&value); text != nullptr && field == name)
+            return *text;
+    }
+    return "";
 }
 
 }  // namespace
@@ -58,24 +96,34 @@ RestoredPlanner restore_planner(const AppConfig& config) {
     fresh.remarks = std::move(newest->remarks);
     if (!newest->found) return fresh;
     const std::string& path = newest->found->path;
-    auto planner = plan::Planner::load(newest->found->planner_state);
-    if (!planner) {
-        fresh.remarks.push_back(path + ": " + planner.error().message + ": starting afresh");
+    auto state = plan::StoredState::read(newest->found->planner_state);
+    if (!state) {
+        fresh.remarks.push_back(path + ": " + state.error().message + ": starting afresh");
         return fresh;
     }
-    // Fields that may change while running are set after the start; the others make it another planner.
-    PlannerConfig as_wanted = planner->config();
-    const auto refused = set_fields(as_wanted, values_of(config.planner), true);
-    if (!refused.empty()) {
-        fresh.remarks.push_back(path + " is of another configuration (" + refused.front() +
-                                "): starting afresh");
-        return fresh;
+    std::vector<std::string> remarks = std::move(fresh.remarks);
+    std::vector<std::string> changed = restart_settings(state->planner.config(), config.planner);
+    TimePoint at = newest->found->at;
+    std::string header;
+    if (const auto played = play(path, *state, at, header); !played)
+        remarks.push_back(played.error().message);
+    remarks.push_back("going on from " + path);
+    for (const auto& [name, value] :
+         {std::pair{"profile_results_dir", config.metrics.profile_results_dir},
+          std::pair{"load_predictor_warmup_trace", config.metrics.warmup_trace}}) {
+        if (recorded_text(header, name) != value.value_or("")) changed.emplace_back(name);
     }
-    RestoredPlanner restored{std::move(*planner), newest->found->at, std::move(fresh.remarks), true};
-    if (const auto played = play(path, restored.planner, restored.at); !played)
-        restored.remarks.push_back(played.error().message);
-    restored.remarks.push_back("going on from " + path);
-    return restored;
+    if (changed.empty() && state->differences.empty())
+        return {std::move(state->planner), at, std::move(remarks), true};
+
+    plan::CarriedState next = plan::StoredState::carry_over(state->planner, config.planner);
+    remarks.insert(remarks.end(), state->differences.begin(), state->differences.end());
+    if (!changed.empty()) remarks.push_back("changed settings: " + joined(changed));
+    const std::string before = plan::StoredState::policy_name(state->planner);
+    const std::string after = plan::StoredState::policy_name(next.planner);
+    if (before != after) remarks.push_back("the policy changes from " + before + " to " + after);
+    remarks.push_back("kept: " + joined(next.kept) + "; not kept: " + joined(next.lost));
+    return {std::move(next.planner), at, std::move(remarks), false};
 }
 
 Result<std::unique_ptr<observe::JournalFolder>> open_journal(

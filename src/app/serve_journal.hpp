@@ -17,11 +17,12 @@ struct RestoredPlanner {
     plan::Planner planner;
     TimePoint at{};                    // the last time that it has seen
     std::vector<std::string> remarks;  // for the log
-    bool goes_on = false;              // with the state of its last life
+    bool goes_on = false;              // state and settings are unchanged, so it needs no warm-up
 };
 
 // The state as the journal leaves it: the newest checkpoint and every event after it. Without a journal, or
-// with one that cannot be used or is of another deployment, a new planner; the remarks say why.
+// with one that cannot be used, a new planner. Under other settings, what was learned is carried over. The
+// remarks say what happened.
 RestoredPlanner restore_planner(const AppConfig&);
 
 // Null where the configuration wants none. `service` must live as long as the journal; `post` runs a task on

@@ -291,7 +291,12 @@ Result<RestoredPlanner> prepare_planner(const AppConfig& config) {
     RestoredPlanner prepared = restore_planner(config);
     for (const std::string& remark : prepared.remarks) spdlog::info("journal: {}", remark);
     if (prepared.goes_on) return prepared;  // what it was warmed with is part of its state
-    const auto warm_up = read_warm_up(config);
+    AppConfig wanted = config;
+    if (wanted.metrics.warmup_trace && !prepared.planner.policy().demand().history(Series::num_req).empty()) {
+        spdlog::info("load_predictor_warmup_trace is not read: the forecasts continue from the journal");
+        wanted.metrics.warmup_trace.reset();
+    }
+    const auto warm_up = read_warm_up(wanted);
     if (!warm_up) return tl::unexpected{warm_up.error()};
     for (const std::string& warning : warm_up->warnings) spdlog::warn("{}", warning);
     for (const std::string& remark : warm_up->remarks) spdlog::info("{}", remark);

@@ -40,8 +40,18 @@ Result<void> add_profile(const AppConfig& config, WarmUp& warm_up) {
 }  // namespace
 
 Result<void> WarmUp::give_to(plan::Planner& planner) const {
-    planner.warm(windows);
-    return planner.use_profile(prefill, decode);
+    if (!windows.empty()) planner.warm(windows);
+    // After a restart the models hold measured passes, which the profile's passes must not displace.
+    PerRole<std::vector<ForwardPass>> measured;
+    for (const Role role : all_roles) {
+        if ((prefill || decode) && has_role(planner.config().mode, role))
+            measured[role] = planner.policy().samples(role);
+    }
+    if (auto used = planner.use_profile(prefill, decode); !used) return used;
+    for (const Role role : all_roles) {
+        if (!measured[role].empty()) planner.bootstrap(role, measured[role]);
+    }
+    return {};
 }
 
 Result<WarmUp> read_warm_up(const AppConfig& config) {

@@ -1,6 +1,6 @@
 // What a planner knows before its first event: the traffic that load_predictor_warmup_trace tells of, and the
-// profile in profile_results_dir. Only for a planner that begins anew; one that goes on from its journal has
-// both in its state.
+// profile in profile_results_dir. A planner that continues from its journal with unchanged settings has both
+// in its state.
 #pragma once
 
 #include <optional>
@@ -22,7 +22,7 @@ struct WarmUp {
     std::vector<std::string> remarks;   // what was read
     std::vector<std::string> warnings;  // what could not be used
 
-    // Hands it to a planner that has seen nothing yet.
+    // Hands it to a planner before it starts or resumes.
     Result<void> give_to(plan::Planner&) const;
 };
 
