@@ -34,6 +34,7 @@ json_dep = dependency('nlohmann_json', include_type: 'system')
 msgpack_dep = dependency('msgpack', include_type: 'system')
 yaml_dep = dependency('yaml-cpp', include_type: 'system')
 cli_dep = dependency('CLI11', include_type: 'system')
+eigen_dep = dependency('eigen3', include_type: 'system')
 fmt_dep = dependency('fmt', include_type: 'system')
 doctest_dep = dependency('doctest_headers')
 # Header-only use: Asio, Beast, lockfree.

@@ -1,4 +1,3 @@
-eigen_dep = dependency('eigen3', include_type: 'system')
 # Under sanitizers the others are built without optimisation; these searches would then take minutes each.
 forecast_options = get_option('b_sanitize') == 'none' ? [] : ['optimization=1']
 forecast_lib = static_library('forecast',

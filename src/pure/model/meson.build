@@ -1,6 +1,10 @@
+# Eigen's small matrix loops are many times slower below -O2, and the fit runs on the FPM path.
+pass_fit_lib = static_library('pass_fit', files('pass_fit.cpp'),
+  include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, eigen_dep],
+  override_options: ['optimization=2'])
 model_lib = static_library('model',
   files('average.cpp', 'capacity.cpp', 'decode_batch.cpp', 'engine_model.cpp', 'estimate.cpp', 'least_squares.cpp',
         'length_distribution.cpp', 'moments.cpp', 'percentile_capacity.cpp', 'prefill_queue.cpp', 'recent_lengths.cpp',
-        'regression.cpp', 'role_model.cpp', 'sample_store.cpp'),
+        'pass_model.cpp', 'pass_store.cpp', 'regression.cpp', 'role_model.cpp', 'sample_store.cpp'),
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep])
-model_dep = declare_dependency(link_with: model_lib, include_directories: pure, dependencies: [core_dep])
+model_dep = declare_dependency(link_with: [model_lib, pass_fit_lib], include_directories: pure, dependencies: [core_dep])

@@ -1,0 +1,102 @@
+#include "model/pass_fit.hpp"
+
+#include <cmath>
+#include <limits>
+
+#include <Eigen/Cholesky>
+#include <Eigen/Core>
+
+namespace dynaplan::model {
+
+namespace {
+
+constexpr int reweighting_rounds = 3;
+constexpr double full_weight_error = 0.1;  // a sample with a larger relative error loses weight
+// Samples of nearly one shape cannot tell fixed cost from marginal cost. A ridge penalty that grows with the
+// noise then spreads the time over the terms, instead of letting the noise choose one.
+constexpr double ridge_per_variance = 10.0;
+constexpr double ridge_floor = 1e-8;
+// The fit prefers the plain terms where the samples do not call for attention work, a step or a knee.
+constexpr PassFit::Terms ridge_weights{1.0, 1.0, 1.0, 0.2, 4.0, 4.0, 4.0, 4.0};
+
+template <int n>
+using Vector = Eigen::Matrix<double, n, 1>;
+template <int n>
+using Matrix = Eigen::Matrix<double, n, n>;
+
+// Minimises x'Ax/2 - b'x for x >= 0 by principal pivoting. `free` holds 1 for each term that may be positive,
+// and carries over between rounds, which usually leaves one factorisation per round.
+template <int n>
+Vector<n> solve_nonnegative(const Matrix<n>& a, const Vector<n>& b, Vector<n>& free) {
+    constexpr double tolerance = 1e-12;
+    Vector<n> x;
+    for (int pivot = 0; pivot < 4 * n; ++pivot) {
+        Matrix<n> reduced = free.asDiagonal() * a * free.asDiagonal();
+        reduced.diagonal() = a.diagonal();
+        x = reduced.llt().solve(b.cwiseProduct(free));
+        Eigen::Index term = 0;
+        if (x.minCoeff(&term) < 0.0) {
+            free[term] = 0.0;
+            continue;
+        }
+        const Vector<n> gain = (b - a.lazyProduct(x)).cwiseProduct(Vector<n>::Ones() - free);
+        if (gain.maxCoeff(&term) <= tolerance) break;
+        free[term] = 1.0;
+    }
+    return x.cwiseMax(0.0);
+}
+
+template <int n>
+PassFit::Terms fit(std::span<const PassSample> samples, double count, double fastest) {
+    Vector<n> coefficients = Vector<n>::Zero();
+    Vector<n> free = Vector<n>::Ones();
+    for (int round = 0; round <= reweighting_rounds; ++round) {
+        Matrix<n> a = Matrix<n>::Zero();
+        Vector<n> b = Vector<n>::Zero();
+        double variance = 0.0;
+        for (const PassSample& sample : samples) {
+            if (!(sample.seconds > 0.0)) continue;
+            const PassFit::Terms terms = PassFit::terms(sample.shape);
+            const Eigen::Map<const Vector<n>> x{terms.data()};
+            const double predicted = round == 0 ? sample.seconds : coefficients.dot(x);
+            const double inverse = 1.0 / std::max(predicted, fastest);
+            const double error = std::abs(sample.seconds - predicted) * inverse;
+            const double clipped = std::min(error, full_weight_error);
+            const Vector<n> weighted = x * (inverse * inverse * (error > clipped ? clipped / error : 1.0));
+            a.noalias() += weighted.lazyProduct(x.transpose());
+            b += weighted * sample.seconds;
+            variance += clipped * clipped;
+        }
+        const double ridge = ridge_floor + ridge_per_variance * variance / (count * count);
+        Vector<n> scale;
+        for (int i = 0; i < n; ++i) scale[i] = a(i, i) > 0.0 ? 1.0 / std::sqrt(a(i, i)) : 0.0;
+        Matrix<n> scaled = scale.asDiagonal() * a * scale.asDiagonal();
+        for (int i = 0; i < n; ++i) scaled(i, i) = 1.0 + ridge * ridge_weights[static_cast<std::size_t>(i)];
+        coefficients = solve_nonnegative<n>(scaled, b.cwiseProduct(scale), free).cwiseProduct(scale);
+    }
+    PassFit::Terms result{};
+    std::copy_n(coefficients.data(), n, result.begin());
+    return result;
+}
+
+}  // namespace
+
+PassFit PassFit::of(std::span<const PassSample> samples) {
+    double count = 0.0;
+    double fastest = std::numeric_limits<double>::infinity();
+    bool prefill = false;
+    for (const PassSample& sample : samples) {
+        if (!(sample.seconds > 0.0)) continue;
+        count += 1.0;
+        fastest = std::min(fastest, sample.seconds);
+        prefill = sample.shape.has_prefill();
+    }
+    if (count == 0.0) return {};
+    PassFit result;
+    result.coefficients_ =
+        prefill ? fit<prefill_terms>(samples, count, fastest) : fit<decode_terms>(samples, count, fastest);
+    result.ready_ = std::ranges::all_of(result.coefficients_, [](double c) { return std::isfinite(c); });
+    return result.ready_ ? result : PassFit{};
+}
+
+}  // namespace dynaplan::model

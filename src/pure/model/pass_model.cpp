@@ -1,0 +1,134 @@
+#include "model/pass_model.hpp"
+
+#include <cmath>
+
+namespace dynaplan::model {
+
+namespace {
+
+constexpr std::int64_t warmup_passes = 30;
+constexpr std::int64_t typical_store_factor =
+    4;  // the role's model keeps this many times an engine's samples
+constexpr std::uint64_t engine_refit_every = 48;  // passes; the role's model answers until the first fit
+constexpr std::uint64_t sparsest_sampling = 16;   // a mature model samples 1 pass in this many
+constexpr double ratio_smoothing = 1.0 / 32.0;    // per pass
+
+// A moving average that one stall moves by a few percent at most.
+void follow(double& average, double ratio) {
+    average += ratio_smoothing * (std::min(ratio, 2.0 * average) - average);
+}
+
+// Selects `wanted` of every `among` passes. The golden-ratio sequence does not lock on to a periodic
+// workload.
+bool selected(std::uint64_t pass, std::uint64_t wanted, std::uint64_t among) {
+    constexpr std::uint64_t golden = 0x9e3779b97f4a7c15U;
+    constexpr unsigned half = 32;
+    return (((pass * golden) >> half) * among) >> half < wanted;
+}
+
+PassModelSettings enlarged(PassModelSettings settings) {
+    settings.samples *= typical_store_factor;
+    return settings;
+}
+
+}  // namespace
+
+PassModel::PassModel(const PassModelSettings& settings, std::uint64_t refit_every)
+    : min_observations_{static_cast<std::uint64_t>(settings.min_observations)},
+      refit_every_{refit_every},
+      error_max_{settings.error_max},
+      decode_{settings},
+      prefill_{settings} {}
+
+bool PassModel::observe(const PassSample& sample) {
+    Kind& kind = sample.shape.has_prefill() ? prefill_ : decode_;
+    ++passes_;
+    ++kind.seen;
+    if (kind.fit.ready()) audit(kind, sample);
+    const std::uint64_t capacity = kind.store.slots().size();
+    const std::uint64_t maturity = std::min(kind.seen / 4, sparsest_sampling * capacity);
+    if (selected(kind.seen, capacity, maturity)) kind.store.add(sample);
+    return passes_ - kind.fitted_at >= refit_every_ + maturity && refit(kind);
+}
+
+void PassModel::audit(Kind& kind, const PassSample& sample) {
+    follow(drift_, sample.seconds / kind.fit(sample.shape));
+    const double allowed = trusted_ ? error_max_ : error_max_ / 2.0;
+    const bool within = error_max_ <= 0.0 || std::abs(drift_ - 1.0) <= allowed;
+    if (trusted_ && !within) kind.seen = std::min<std::uint64_t>(kind.seen, kind.store.slots().size());
+    trusted_ = within;
+}
+
+bool PassModel::refit(Kind& kind) {
+    if (passes_ < min_observations_) return false;
+    kind.fitted_at = passes_;
+    kind.fit = PassFit::of(kind.store.slots());
+    return true;
+}
+
+void PassModel::refit() {
+    refit(decode_);
+    refit(prefill_);
+}
+
+std::vector<PassSample> PassModel::samples() const {
+    std::vector<PassSample> used;
+    for (const Kind* kind : {&decode_, &prefill_}) {
+        for (const PassSample& sample : kind->store.slots()) {
+            if (sample.seconds > 0.0) used.push_back(sample);
+        }
+    }
+    return used;
+}
+
+FleetPassModel::Engine::Engine(const PassModelSettings& settings) : model{settings, engine_refit_every} {}
+
+FleetPassModel::FleetPassModel(const PassModelSettings& settings)
+    : settings_{settings}, typical_{enlarged(settings), 1} {}
+
+void FleetPassModel::bootstrap(std::span<const ForwardPass> passes) {
+    for (const ForwardPass& pass : passes) {
+        const PassShape shape = PassShape::of(pass.scheduled);
+        if (pass.wall_time > 0.0 && !shape.empty()) typical_.observe({shape, pass.wall_time});
+    }
+    typical_.refit();
+}
+
+FleetPassModel::Observed FleetPassModel::observe(EngineIndex index, const PassSample& sample) {
+    const std::size_t i = number_of(index);
+    if (i >= engines_.size()) engines_.resize(i + 1);
+    // The first engines of a role have nothing to be compared with.
+    if (!engines_[i]) engines_[i].emplace(settings_).warmup_left = typical_.ready() ? warmup_passes : 0;
+    Engine& engine = *engines_[i];
+    Observed seen{predict(std::nullopt, sample.shape), predict(index, sample.shape)};
+    if (engine.warmup_left > 0) {
+        --engine.warmup_left;
+        const double longest = settings_.warmup_outlier * seen.typical;
+        seen.outlier = longest > 0.0 && sample.seconds > longest;
+        if (seen.outlier) return seen;
+    }
+    if (seen.typical > 0.0) follow(engine.slowdown, sample.seconds / seen.typical);
+    untrusted_ -= engine.model.trusted() ? 0 : 1;
+    engine.model.observe(sample);
+    untrusted_ += engine.model.trusted() ? 0 : 1;
+    seen.refitted = typical_.observe(sample);
+    return seen;
+}
+
+void FleetPassModel::forget(EngineIndex index) {
+    const Engine* engine = find(index);
+    if (engine == nullptr) return;
+    untrusted_ -= engine->model.trusted() ? 0 : 1;
+    engines_[number_of(index)].reset();
+}
+
+double FleetPassModel::predict(std::optional<EngineIndex> index, const PassShape& shape) const {
+    if (const Engine* engine = index ? find(*index) : nullptr) {
+        const PassFit& own = engine->model.fit_for(shape);
+        if (own.ready()) return own(shape) * (engine->model.trusted() ? 1.0 : engine->model.drift());
+    }
+    const PassFit& fit = typical_.fit_for(shape);
+    return fit.ready() ? fit(shape) : 0.0;
+}
+
+}  // namespace dynaplan::model

@@ -1,0 +1,134 @@
+// Online pass-time models: one for each engine, and one for a typical engine of the role.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/engine.hpp"
+#include "model/pass_store.hpp"
+
+namespace dynaplan::model {
+
+struct PassModelSettings {
+    std::int64_t samples = 64;  // for each kind of pass
+    std::int64_t buckets = 16;
+    std::int64_t min_observations = 5;
+    double warmup_outlier = 3.0;  // times the prediction; 0 disables
+    double error_max = 0.25;      // relative drift at which a model is relearned; 0 disables
+};
+
+// Passes with and without prefill have separate samples and fits. Sampling and refitting thin out as the
+// model matures, which bounds the cost per pass, and speed up again when the passes drift away from the fit.
+class PassModel {
+public:
+    // `refit_every` is the smallest number of passes between two fits.
+    PassModel(const PassModelSettings&, std::uint64_t refit_every);
+
+    // Returns true if a fit changed.
+    bool observe(const PassSample&);
+    void refit();
+
+    [[nodiscard]] const PassFit& with_prefill() const { return prefill_.fit; }
+    [[nodiscard]] const PassFit& without_prefill() const { return decode_.fit; }
+    [[nodiscard]] const PassFit& fit_for(const PassShape& s) const {
+        return s.has_prefill() ? prefill_.fit : decode_.fit;
+    }
+    [[nodiscard]] bool ready() const { return prefill_.fit.ready() || decode_.fit.ready(); }
+    // Recent pass time over predicted pass time, with stalls clipped.
+    [[nodiscard]] double drift() const { return drift_; }
+    [[nodiscard]] bool trusted() const { return trusted_; }
+    [[nodiscard]] std::uint64_t passes() const { return passes_; }
+    [[nodiscard]] std::int64_t size() const { return prefill_.store.size() + decode_.store.size(); }
+    [[nodiscard]] std::vector<PassSample> samples() const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(passes_, drift_, trusted_, decode_, prefill_);
+    }
+
+private:
+    struct Kind {
+        explicit Kind(const PassModelSettings& s) : store{s.samples, s.buckets} {}
+        std::uint64_t seen = 0;  // since the last drift
+        std::uint64_t fitted_at = 0;
+        PassFit fit;
+        PassStore store;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(seen, fitted_at, fit, store);
+        }
+    };
+    void audit(Kind&, const PassSample&);
+    bool refit(Kind&);
+
+    std::uint64_t min_observations_;
+    std::uint64_t refit_every_;
+    double error_max_;
+    std::uint64_t passes_ = 0;
+    double drift_ = 1.0;
+    bool trusted_ = true;
+    Kind decode_;
+    Kind prefill_;
+};
+
+class FleetPassModel {
+public:
+    struct Engine {
+        explicit Engine(const PassModelSettings&);
+        double slowdown = 1.0;  // recent pass time over that of a typical engine
+        std::int64_t warmup_left = 0;
+        PassModel model;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(slowdown, warmup_left, model);
+        }
+    };
+    struct Observed {
+        double typical = 0.0;  // seconds predicted for a typical engine; 0 without a fit
+        double own = 0.0;      // the same for this engine
+        bool outlier = false;  // a warm-up pass that was set aside
+        bool refitted = false;
+    };
+
+    explicit FleetPassModel(const PassModelSettings&);
+
+    void bootstrap(std::span<const ForwardPass>);
+    // Allocates only for the first pass of an engine.
+    Observed observe(EngineIndex, const PassSample&);
+    void forget(EngineIndex);
+
+    [[nodiscard]] const PassModel& typical() const { return typical_; }
+    [[nodiscard]] const Engine* find(EngineIndex engine) const {
+        const std::size_t i = number_of(engine);
+        return i < engines_.size() && engines_[i] ? &*engines_[i] : nullptr;
+    }
+    // Seconds by the engine's own fit, or by the role's until it has one; 0 without either.
+    [[nodiscard]] double predict(std::optional<EngineIndex>, const PassShape&) const;
+    [[nodiscard]] std::int64_t engines_untrusted() const { return untrusted_; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        std::uint64_t count = engines_.size();
+        a(typical_, untrusted_, count);
+        if constexpr (Archive::reading) engines_.clear();
+        for (std::size_t i = 0; i < count; ++i) {
+            bool present = !Archive::reading && engines_[i];
+            a(present);
+            if constexpr (Archive::reading) {
+                if (!a.ok()) return;
+                engines_.emplace_back();
+                if (present) engines_.back().emplace(settings_);
+            }
+            if (present) a(*engines_[i]);
+        }
+    }
+
+private:
+    PassModelSettings settings_;
+    PassModel typical_;
+    std::vector<std::optional<Engine>> engines_;
+    std::int64_t untrusted_ = 0;
+};
+
+}  // namespace dynaplan::model

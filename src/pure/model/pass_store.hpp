@@ -1,0 +1,41 @@
+// A bounded set of samples of one kind of pass. Half of the slots hold the newest samples. Older samples move
+// to buckets by pass size, so that the current load does not push out what was seen at other loads.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "model/pass_fit.hpp"
+
+namespace dynaplan::model {
+
+class PassStore {
+public:
+    PassStore(std::int64_t capacity, std::int64_t buckets);
+
+    // O(1); does not allocate.
+    void add(const PassSample&);
+    [[nodiscard]] std::int64_t size() const { return size_; }
+    // Includes unused slots.
+    [[nodiscard]] std::span<const PassSample> slots() const { return slots_; }
+
+    // A store of other dimensions loads too: its samples are added one by one.
+    template <class Archive>
+    void archive(Archive& a) {
+        const std::size_t capacity = slots_.size();
+        const std::size_t buckets = next_in_bucket_.size();
+        a(slots_, next_in_bucket_, added_, size_);
+        if constexpr (Archive::reading) resize(capacity, buckets);
+    }
+
+private:
+    void resize(std::size_t capacity, std::size_t buckets);
+
+    std::vector<PassSample> slots_;  // the buckets, then the ring of the newest samples
+    std::vector<std::uint32_t> next_in_bucket_;
+    std::uint64_t added_ = 0;
+    std::int64_t size_ = 0;
+};
+
+}  // namespace dynaplan::model
