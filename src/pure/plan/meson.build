@@ -1,6 +1,6 @@
 plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_carry_over.cpp', 'planner_state.cpp', 'planner_tick.cpp')
 
-plan_sources += files('fleet/guard.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
+plan_sources += files('fleet/dialect.cpp', 'fleet/guard.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
 
 plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
 
@@ -9,6 +9,11 @@ plan_sources += files('sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replic
 plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp',
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
+
+plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/demand.cpp', 'pipeline/hold.cpp',
+  'pipeline/limit.cpp', 'pipeline/load_series.cpp', 'pipeline/meter.cpp', 'pipeline/outcome.cpp', 'pipeline/pipeline.cpp',
+  'pipeline/pipeline_state.cpp', 'pipeline/recommend.cpp', 'pipeline/recurrence.cpp', 'pipeline/stabilize.cpp',
+  'pipeline/traffic.cpp')
 
 plan_lib = static_library('plan', plan_sources,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])

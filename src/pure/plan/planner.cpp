@@ -2,12 +2,20 @@
 
 #include <algorithm>
 
+#include "core/algorithm_choice.hpp"
 #include "core/config_field.hpp"
 #include "plan/classic/rules.hpp"
+#include "plan/fleet/dialect.hpp"
+#include "plan/pipeline/pipeline.hpp"
 
 namespace dynaplan::plan {
 
-Planner::Planner(const PlannerConfig& c) : policy_{std::make_unique<Rules>(c)}, guard_{c}, agenda_{c} {
+Planner::Planner(const PlannerConfig& c) : guard_{c}, agenda_{c}, pipeline_{uses_pipeline(c)} {
+    if (pipeline_) {
+        policy_ = std::make_unique<pipeline::Pipeline>(c);
+    } else {
+        policy_ = std::make_unique<Rules>(c);
+    }
     refresh_capabilities();
 }
 
@@ -93,6 +101,8 @@ void Planner::take(const FpmArrived& e) {
         return;
     }
     const Tracker::Report seen = tracker_.observe(e.role, e.fpm, now_);
+    if (config().policy.algorithm != Algorithm::classic)
+        seen.engine->pass.queued = canonical_queue(kind_of(config().mode, e.role), e.fpm.pass.queued);
     if (seen.freshness == Tracker::Freshness::repeated) {
         ++repeated_;
         return;

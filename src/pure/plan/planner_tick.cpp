@@ -87,7 +87,8 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     input.now = now;
     if (due.throughput) input.traffic = traffic;
     input.worker_counts = counts();
-    if (due.load) input.fpm = FpmSnapshot{tracker_.reported(Role::prefill), tracker_.reported(Role::decode)};
+    if (due.load || pipeline_)
+        input.fpm = FpmSnapshot{tracker_.reported(Role::prefill), tracker_.reported(Role::decode)};
     for (const Role role : all_roles) {
         input.restraint[role] = guard_.restraint(role, now);
         if (!has_role(config().mode, role)) continue;
@@ -121,14 +122,15 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         diagnostics.shrink_after = result.scale_down_window.value_or(Guard::shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);
     report(result, due, std::move(diagnostics));
-    if (due.throughput) want_studies(now);
+    if (due.throughput || result.diagnostics.predicted_num_req) want_studies(now);
     if (due.load) want_last_traffic(now);
     announce_wake(now);
 }
 
 // One that is not answered is asked for again by the next throughput tick.
 void Planner::want_studies(TimePoint now) {
-    if (config().policy.forecast_study == ForecastStudy::when_asked || !config().enable_throughput_scaling)
+    if (config().policy.forecast_study == ForecastStudy::when_asked ||
+        !(config().enable_throughput_scaling || pipeline_))
         return;
     for (const Series series : policy_->demand().studies_due()) emit(now, StudyWanted{series});
 }

@@ -23,6 +23,19 @@ double servers_for(double busy, double patience, double late, double burstiness)
     }
 }
 
+double spare_servers(double busy, double patience, double late, double burstiness) {
+    // The logarithm of the late share falls almost linearly with the spare servers, so few iterations
+    // suffice.
+    constexpr int iterations = 4;
+    double spare = std::sqrt(busy);
+    for (int i = 0; i < iterations; ++i) {
+        const double log_late = std::log(waiting_part(busy, busy + spare, burstiness)) -
+                                2.0 / (burstiness + 1.0) * spare * patience;
+        if (log_late < 0.0) spare *= std::log(late) / log_late;
+    }
+    return spare;
+}
+
 double burstiness_of(double wait, double busy, double servers) {
     double low = 1.0;
     double high = burstiness_most;

@@ -1,0 +1,177 @@
+#include "plan/fleet/dialect.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynaplan::plan {
+
+namespace {
+
+constexpr std::int64_t largest_count = 1'000'000'000'000;  // keeps sums of counts exact
+constexpr double shortest_pass_s = 1e-6;
+constexpr double longest_pass_s = 600.0;
+constexpr Seconds idle_after{5.0};      // heartbeats for this long are no longer one long pass
+constexpr double longest_gap_s = 30.0;  // one report never stands for more time
+constexpr double delivery_jitter_s = 2.0;
+constexpr double continuous_batch = 4.0;   // this many requests do not all finish in the same pass
+constexpr std::int64_t budget_unit = 256;  // token budgets of a pass are multiples of this
+constexpr double cache_hit_smoothing = 0.01;
+constexpr double cache_in_use = 0.02;
+
+std::int64_t bounded(std::int64_t count) { return std::min(count, largest_count); }
+
+Backlog backlog_of(const QueuedRequests& q) {
+    return {static_cast<double>(bounded(q.sum_prefill_tokens)),
+            static_cast<double>(bounded(q.num_prefill_requests)),
+            static_cast<double>(bounded(q.num_decode_requests))};
+}
+
+// Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
+// reports was busy throughout, even if a relay renumbered the reports that it let through.
+double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed) {
+    if (facts.seconds <= 0.0 || !e.baseline) return 1.0;
+    const bool busy = !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
+    e.unexplained += elapsed;
+    const double fitting = e.unexplained / facts.seconds;
+    const bool thinned = busy && fitting >= 2.0;
+    double weight = std::max(1.0, thinned ? fitting : std::min(fitting, reports));
+    if (fitting < 1.0) weight = std::clamp(fitting + 1.0 + delivery_jitter_s / facts.seconds, 0.0, 1.0);
+    e.unexplained = std::min(e.unexplained - weight * facts.seconds, reports > 1.0 ? elapsed : 0.0);
+    return weight;
+}
+
+}  // namespace
+
+QueuedRequests canonical_queue(EngineKind kind, const QueuedRequests& reported) {
+    if (kind != EngineKind::decode) return reported;
+    QueuedRequests q;
+    q.num_decode_requests = bounded(reported.num_decode_requests) + bounded(reported.num_prefill_requests);
+    q.sum_decode_kv_tokens = bounded(reported.sum_decode_kv_tokens) + bounded(reported.sum_prefill_tokens);
+    q.var_decode_kv_tokens = reported.var_decode_kv_tokens;
+    return q;
+}
+
+Dialect::Engine& Dialect::engine_of(const EngineObservation& report, TimePoint now) {
+    const std::size_t i = number_of(report.engine);
+    if (i >= engines_.size()) engines_.resize(i + 1);
+    Engine& e = engines_[i];
+    if (e.known) return e;
+    const std::size_t worker = number_of(report.worker);
+    if (worker >= workers_.size()) workers_.resize(worker + 1);
+    workers_[worker].ranks += 1.0;
+    e.known = true;
+    e.worker = report.worker;
+    e.heard_at = e.passed_at = now;
+    return e;
+}
+
+Backlog Dialect::set_queue(Engine& e, const Backlog& queue) {
+    Backlog growth = queue;
+    growth.add(e.queue, -1.0);
+    workers_[number_of(e.worker)].queue.add(growth, 1.0);
+    e.queue = queue;
+    return growth;
+}
+
+PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
+    const ForwardPass& pass = report.pass;
+    Engine& e = engine_of(report, now);
+    if ((now - e.heard_at).count() > longest_gap_s) e.baseline = false;
+    const double reports = pass.counter_id > e.counter
+                               ? static_cast<double>(pass.counter_id) - static_cast<double>(e.counter)
+                               : 1.0;
+    const double elapsed = (now - e.heard_at).count();
+    const double batch_before = e.last.batch;
+    Backlog queue = backlog_of(canonical_queue(kind_, pass.queued));
+    if (kind_ == EngineKind::prefill) queue.requests = 0.0;
+
+    PassFacts facts;
+    facts.shape = model::PassShape::of(pass.scheduled);
+    if (facts.shape.empty()) {
+        // After lost reports the old queue may well have been served.
+        const bool heartbeat = pass.wall_time <= 0.0 && reports <= 1.0;
+        if (heartbeat && queue.empty()) queue = e.queue;
+        if (!heartbeat || (queue.empty() && now - e.passed_at >= idle_after)) e.last = {};
+        if (e.queue.empty() && e.last.empty()) e.passed_at = now;
+        // The time may belong to a long pass that is still running, but not to passes that went unreported.
+        e.unexplained = std::min(e.unexplained + elapsed, 0.0);
+    } else {
+        if (pass.wall_time > 0.0) facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass_s);
+        facts.weight = weight_of(e, facts, reports, elapsed);
+        const bool consecutive = e.baseline && reports <= 1.0;
+        if (kind_ == EngineKind::decode) {
+            facts.counted = consecutive && facts.weight <= 1.0;
+            facts.started = count_admissions(e.last, facts.shape);
+        } else if (facts.shape.has_prefill()) {
+            count_prompts(e, pass.scheduled, consecutive, facts);
+        }
+        e.last = facts.shape;
+        e.last_context = facts.shape.tokens + static_cast<double>(pass.scheduled.sum_prefill_kv_tokens);
+        e.passed_at = now;
+    }
+    const Backlog growth = set_queue(e, queue);
+    if (e.baseline) {  // what the first report holds arrived at an unknown time
+        facts.queue_growth = growth;
+        facts.batch_growth = e.last.batch - batch_before;
+    }
+    e.baseline = true;
+    e.counter = pass.counter_id;
+    e.heard_at = now;
+    return facts;
+}
+
+bool Dialect::is_full(const model::PassShape& shape) const {
+    return shape.has_prefill() && shape.tokens + shape.batch >= largest_pass_;
+}
+
+// A continued prompt reads its earlier chunks as context. So does a prefix cache hit, which gives itself away
+// by reading more than the previous pass left behind.
+void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool consecutive, PassFacts& facts) {
+    const auto context = static_cast<double>(s.sum_prefill_kv_tokens);
+    const double size = std::min(facts.shape.tokens + facts.shape.batch, static_cast<double>(largest_count));
+    const double left_behind = e.last.has_prefill() ? e.last_context : 0.0;
+    sizes_vary_ = sizes_vary_ || (largest_pass_ > 0.0 && size != largest_pass_);
+    largest_pass_ = std::max(largest_pass_, size);
+    reports_context_ = reports_context_ || context > 0.0;
+    if (consecutive)
+        cache_hit_share_ += cache_hit_smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
+
+    if (!reports_context_) {
+        facts.continued =
+            sizes_vary_ && is_full(e.last) && static_cast<std::int64_t>(largest_pass_) % budget_unit == 0;
+    } else if (context > 0.0) {
+        const bool plausible = !consecutive || context <= left_behind;
+        facts.continued =
+            is_full(e.last) || context == left_behind || (plausible && cache_hit_share_ < cache_in_use);
+    }
+    facts.full = is_full(facts.shape);
+    facts.cached = facts.continued ? 0.0 : context;
+    facts.started =
+        std::max(1.0, static_cast<double>(s.num_prefill_requests)) - (facts.continued ? 1.0 : 0.0);
+}
+
+// Without admissions or completions, KV tokens grow by exactly the tokens generated. An admission that is
+// hidden by a completion in the same pass breaks that balance.
+double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) const {
+    if (after.batch != before.batch) return std::max(0.0, after.batch - before.batch);
+    const double growth = after.kv - before.kv;
+    return growth < 0.0 || growth > before.batch * tokens_per_pass_ ? 1.0 : 0.0;
+}
+
+void Dialect::drop_queue(EngineIndex index) {
+    if (find(index) != nullptr) set_queue(engines_[number_of(index)], {});
+}
+
+void Dialect::forget(EngineIndex index) {
+    if (find(index) == nullptr) return;
+    Engine& e = engines_[number_of(index)];
+    set_queue(e, {});
+    workers_[number_of(e.worker)].ranks -= 1.0;
+    e = {};
+}
+
+void Dialect::resume() {
+    for (Engine& e : engines_) e.baseline = false;
+}
+
+}  // namespace dynaplan::plan

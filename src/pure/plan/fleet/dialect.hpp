@@ -1,0 +1,144 @@
+// Turns the FPMs of vLLM, SGLang and TensorRT-LLM into the same facts. No other code interprets their
+// differences.
+//
+// - A prompt that is computed in chunks is one request, although each of its passes counts it.
+// - A heartbeat comes from a timer beside the engine and carries zeros. It does not empty the queue.
+// - A timed pass with nothing scheduled is a rank waiting for its siblings. It is neither work nor a sample.
+// - A decode worker may list waiting requests as prefill.
+// - The ranks of a worker serve one queue, whichever rank reports it.
+// - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/tick.hpp"
+#include "model/pass_fit.hpp"
+
+namespace dynaplan::plan {
+
+enum class EngineKind : std::uint8_t { prefill, decode, aggregated };
+constexpr EngineKind kind_of(Mode mode, Role role) {
+    if (mode == Mode::agg) return EngineKind::aggregated;
+    return role == Role::prefill ? EngineKind::prefill : EngineKind::decode;
+}
+
+// Moves what a decode worker lists as waiting for prefill to the requests that wait for a decode slot.
+[[nodiscard]] QueuedRequests canonical_queue(EngineKind, const QueuedRequests&);
+
+struct Backlog {
+    double tokens = 0.0;  // of waiting prompts, before prefix cache hits
+    double prompts = 0.0;
+    double requests = 0.0;  // waiting for a decode slot
+    [[nodiscard]] bool empty() const { return tokens + prompts + requests <= 0.0; }
+    void add(const Backlog& other, double factor) {
+        tokens += factor * other.tokens;
+        prompts += factor * other.prompts;
+        requests += factor * other.requests;
+    }
+    template <class Archive>
+    void archive(Archive& a) {
+        a(tokens, prompts, requests);
+    }
+};
+
+// What one report says.
+struct PassFacts {
+    model::PassShape shape;  // empty: a sign of life only
+    double seconds = 0.0;    // 0: not reported
+    double weight = 0.0;     // the number of passes that the report stands for
+    double started = 0.0;    // new requests
+    bool counted = true;     // false: `started` cannot be told
+    bool continued = false;  // holds the rest of an earlier prompt
+    bool full = false;       // used the whole token budget of a pass
+    double cached = 0.0;     // prefix cache hits in tokens; known only without a continued prompt
+    Backlog queue_growth;
+    double batch_growth = 0.0;
+};
+
+// Reads the reports of one role.
+class Dialect {
+public:
+    struct Engine {
+        bool known = false;
+        bool baseline = false;  // the next report can be compared with the last
+        WorkerIndex worker{};
+        std::int64_t counter = 0;
+        TimePoint heard_at{};
+        TimePoint passed_at{};
+        double unexplained =
+            0.0;                // elapsed seconds that no report accounts for; negative if reports run ahead
+        model::PassShape last;  // the last pass; empty once the engine is idle
+        double last_context = 0.0;
+        Backlog queue;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(known, baseline, worker, counter, heard_at, passed_at, unexplained, last, last_context, queue);
+        }
+    };
+
+    explicit Dialect(EngineKind kind) : kind_{kind} {}
+
+    // O(1). Allocates only for a new engine.
+    [[nodiscard]] PassFacts read(const EngineObservation&, TimePoint now);
+    void forget(EngineIndex);
+    // Reports were missed for an unknown time.
+    void resume();
+    // Gives up on a queue that the engine never worked off: its requests were cancelled.
+    void drop_queue(EngineIndex);
+    // With speculative decoding, a pass adds up to this many tokens to each request.
+    void set_tokens_per_pass(double tokens) { tokens_per_pass_ = tokens; }
+
+    [[nodiscard]] const Engine* find(EngineIndex engine) const {
+        const std::size_t i = number_of(engine);
+        return i < engines_.size() && engines_[i].known ? &engines_[i] : nullptr;
+    }
+    // The engine's share of its worker's queue.
+    [[nodiscard]] Backlog queue_of(const Engine& engine) const {
+        const Worker& worker = workers_[number_of(engine.worker)];
+        if (worker.ranks <= 1.0) return engine.queue;
+        Backlog share;
+        share.add(worker.queue, 1.0 / worker.ranks);
+        return share;
+    }
+    // The largest pass with prefill so far, in tokens. Model cards often overstate it.
+    [[nodiscard]] double largest_pass() const { return largest_pass_; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(engines_, workers_, largest_pass_, sizes_vary_, reports_context_, cache_hit_share_,
+          tokens_per_pass_);
+        if constexpr (Archive::reading) {
+            for (const Engine& e : engines_) {
+                if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
+            }
+        }
+    }
+
+private:
+    struct Worker {
+        double ranks = 0.0;
+        Backlog queue;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(ranks, queue);
+        }
+    };
+    Engine& engine_of(const EngineObservation&, TimePoint now);
+    Backlog set_queue(Engine&, const Backlog&);
+    void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
+    [[nodiscard]] double count_admissions(const model::PassShape& before,
+                                          const model::PassShape& after) const;
+    [[nodiscard]] bool is_full(const model::PassShape&) const;
+
+    EngineKind kind_;
+    std::vector<Engine> engines_;
+    std::vector<Worker> workers_;
+    double largest_pass_ = 0.0;
+    bool sizes_vary_ = false;
+    bool reports_context_ = false;  // sum_prefill_kv_tokens has been nonzero
+    double cache_hit_share_ = 0.0;  // of recent passes with prefill: those that proved a prefix cache hit
+    double tokens_per_pass_ = 1.0;
+};
+
+}  // namespace dynaplan::plan

@@ -1,0 +1,88 @@
+#include "plan/pipeline/capacity.hpp"
+
+#include "plan/sizing/queueing.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+double allowed_misses(const std::optional<double>& percentile, const PlannerConfig& config) {
+    return 1.0 - percentile.value_or(config.slo_attainment) / 100.0;
+}
+
+// The standard normal deviate that is exceeded with this probability (Tukey's lambda approximation).
+double normal_deviate(double tail) {
+    constexpr double scale = 4.91;
+    constexpr double lambda = 0.14;
+    return std::max(0.0, scale * (std::pow(1.0 - tail, lambda) - std::pow(tail, lambda)));
+}
+
+}  // namespace
+
+double Capacity::engines_for(double load) const {
+    if (!(load > 0.0)) return 0.0;
+    if (utilization) return load / *utilization;
+    const double queueing = prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share,
+                                                               tuning::queue_burstiness)
+                                               : 0.0;
+    return load +
+           std::max(0.0, std::max(queueing, deviations * std::sqrt(load)) + feedback * std::sqrt(load));
+}
+
+Capacity CapacityStage::run(const Meter& meter, const PlannerConfig& config) const {
+    const Cost& cost = meter.cost();
+    Capacity c;
+    if (config.target_utilization) c.utilization = *config.target_utilization / 100.0;
+    if (!cost.known) return c;
+    c.feedback = feedback_;
+    c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
+    c.late_share = allowed_misses(config.ttft_percentile, config);
+    if (requests_ >= 1.0) c.attainment = 1.0 - missed_ / requests_;
+    if (cost.kind != EngineKind::prefill) {
+        // Little's law gives the batch of an engine at its limit. The requests in flight vary by its square
+        // root.
+        double batch = ratio(cost.decode_passes * cost.planned.pass, cost.per_request);
+        if (cost.bottleneck == Bottleneck::sequences) batch = cost.limits.sequences;
+        if (cost.bottleneck == Bottleneck::kv_cache)
+            batch = cost.limits.kv_tokens * ratio(meter.mix().decodes, meter.mix().kv);
+        const double tail =
+            cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
+        c.deviations = tuning::batch_deviations * normal_deviate(tail) / std::sqrt(std::max(1.0, batch));
+    }
+    if (cost.best.ttft > 0.0) {
+        const double service = cost.kind == EngineKind::prefill
+                                   ? cost.per_request
+                                   : std::min(cost.per_request, cost.prompt_tokens * cost.per_token);
+        c.prompt_share = ratio(service, cost.per_request);
+        c.patience = ratio(std::max(cost.planned.ttft - cost.best.ttft, cost.planned.ttft / 2.0), service);
+    }
+    return c;
+}
+
+void CapacityStage::measure(const Work& work, const Demand& demand, const Capacity& capacity,
+                            const RoleTick& tick, const PlannerConfig& config) {
+    if (work.passes <= 0.0 || !demand.measured) return;
+    const double late_ttft = std::min(1.0, ratio(work.late_requests, work.requests));
+    const double late_itl = ratio(work.late_decodes, work.decodes);
+    const double kept = std::exp(-work.elapsed / tuning::attainment_window_s);
+    missed_ = kept * missed_ + std::max(late_ttft, late_itl) * work.requests;
+    requests_ = kept * requests_ + work.requests;
+
+    // 1 means that the misses are exactly those allowed.
+    const double misses =
+        late_ttft / capacity.late_share + late_itl / allowed_misses(config.itl_percentile, config);
+    const double planned = capacity.engines_for(demand.forecast);
+    // The result says something about the headroom only while the fleet is about as large as planned.
+    const bool short_of_plan =
+        tick.ready < tick.standing || tick.ready_engines() < std::max(demand.load, planned - tick.ranks);
+    recovering_ = misses > 1.0 && (short_of_plan || (recovering_ && tick.survey.backlog.most > 0.0));
+    if (recovering_ || capacity.unreachable || capacity.utilization) return;
+    if (misses < 1.0 && tick.ready_engines() > planned + demand.noise + tuning::tested_replicas * tick.ranks)
+        return;
+    const double change =
+        tuning::feedback_per_s * work.elapsed * (std::min(misses, tuning::feedback_miss_most) - 1.0);
+    if (change > 0.0 || planned > demand.forecast)
+        feedback_ = std::clamp(feedback_ + change, tuning::feedback_least, tuning::feedback_most);
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,44 @@
+// Stage 2: what does one replica sustain within the targets?
+//
+// An engine at its limit meets the targets only on average. Queueing theory gives the first guess of the
+// headroom that random arrivals need. Feedback then moves it until the misses seen in the FPMs match
+// slo_attainment.
+#pragma once
+
+#include "plan/pipeline/demand.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct Capacity {
+    std::optional<double> utilization;  // fixed by the configuration
+    double deviations = 0.0;            // headroom for the batch size, per square root of load
+    double prompt_share = 0.0;          // of the load
+    double patience = 0.0;              // prompt service times that a request may wait
+    double late_share = 0.0;            // of requests may miss the TTFT target
+    double feedback = 0.0;              // learned headroom, per square root of load
+    bool unreachable = false;
+    std::optional<double> attainment;
+
+    // The engines that serve this load within the targets; not rounded.
+    [[nodiscard]] double engines_for(double load) const;
+};
+
+class CapacityStage {
+public:
+    // Takes the misses of one measuring interval.
+    void measure(const Work&, const Demand&, const Capacity&, const RoleTick&, const PlannerConfig&);
+    [[nodiscard]] Capacity run(const Meter&, const PlannerConfig&) const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(feedback_, missed_, requests_, recovering_);
+    }
+
+private:
+    double feedback_ = 0.0;
+    double missed_ = 0.0;  // decayed sums for the reported attainment
+    double requests_ = 0.0;
+    bool recovering_ = false;  // from a shortage that headroom is not meant to cover
+};
+
+}  // namespace dynaplan::plan::pipeline

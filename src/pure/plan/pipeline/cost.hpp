@@ -1,0 +1,91 @@
+// Converts measured work into load: the engine time that the work takes on engines that run at their limit.
+//
+// A decode pass has a fixed cost c. The rest of its time is work W, which hardly depends on the number of
+// engines that share it. An engine that runs passes back to back at the ITL target spends c / ITL of its time
+// on fixed cost, so the load is W / (1 - c / ITL). If sequence slots or KV cache bound the batch first, the
+// load is W plus c for each full batch. Prefill load is the measured time, less what larger passes would
+// save.
+#pragma once
+
+#include "core/stages.hpp"
+#include "model/pass_model.hpp"
+#include "plan/fleet/dialect.hpp"
+#include "plan/pipeline/work.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// Per engine; 0 means unknown.
+struct EngineLimits {
+    double pass_tokens = 0.0;
+    double sequences = 0.0;
+    double kv_tokens = 0.0;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(pass_tokens, sequences, kv_tokens);
+    }
+};
+
+struct Targets {
+    double ttft = 0.0;  // seconds
+    double pass = 0.0;  // seconds of a decode pass that meet the ITL target
+    bool operator==(const Targets&) const = default;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(ttft, pass);
+    }
+};
+
+struct Cost {
+    bool known = false;
+    EngineKind kind{};
+    EngineLimits limits;
+    Targets configured;
+    Targets planned;              // relaxed where an idle engine misses the configured target
+    Targets best;                 // what an idle engine achieves
+    double fixed = 0.0;           // seconds of every decode pass
+    double batching = 1.0;        // prefill time at the limit over measured prefill time
+    double per_token = 0.0;       // seconds to work off one computed prompt token
+    double per_request = 0.0;     // load in engine-seconds
+    double prompt_tokens = 0.0;   // computed per request
+    double computed_share = 1.0;  // of prompt tokens: not found in the prefix cache
+    double decode_passes = 0.0;   // per request
+    Bottleneck bottleneck = Bottleneck::compute;
+
+    // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
+    // reading.
+    void update(const model::PassModel&, const Work& mix, const Targets&, double hit_rate);
+
+    // Engine-seconds within the latency targets.
+    [[nodiscard]] double load(const Work& work) const { return limited(work, true).seconds; }
+    // Engine-seconds at any latency.
+    [[nodiscard]] double throughput_load(const Work& work) const { return limited(work, false).seconds; }
+    // Queued work in requests of the mean size.
+    [[nodiscard]] double requests_in(double tokens, double requests) const {
+        return ratio(tokens * computed_share, prompt_tokens) + requests;
+    }
+    [[nodiscard]] bool ttft_unreachable() const { return planned.ttft > configured.ttft; }
+    [[nodiscard]] bool itl_unreachable() const { return planned.pass > configured.pass; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(known, limits, configured, planned, best, fixed, batching, per_token, per_request, prompt_tokens,
+          computed_share, decode_passes, bottleneck);
+        if constexpr (Archive::reading) {
+            if (bottleneck > Bottleneck::kv_cache) a.fail();
+        }
+    }
+
+private:
+    struct Limited {
+        double seconds;
+        Bottleneck by;
+    };
+    [[nodiscard]] Limited limited(const Work&, bool by_latency) const;
+    void update_prefill(const model::PassFit&, const Work& mix, double ttft);
+};
+
+// The work of one request of these lengths as the model predicts it, for sizing without measured work.
+[[nodiscard]] Work predicted_work(EngineKind, const model::PassModel&, const EngineLimits&,
+                                  double prompt_tokens, double context, double decode_passes);
+
+}  // namespace dynaplan::plan::pipeline

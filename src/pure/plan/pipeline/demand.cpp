@@ -1,0 +1,143 @@
+#include "plan/pipeline/demand.hpp"
+
+#include <utility>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+void keep_last(std::vector<double>& values, std::size_t count) {
+    if (values.size() > count)
+        values.erase(values.begin(), values.end() - static_cast<std::ptrdiff_t>(count));
+}
+
+}  // namespace
+
+void DemandStage::skip(double seconds) {
+    // Silence is not a lack of requests. Periods keep their phase across the gap.
+    bursts_.add(series_.mean(1), seconds);
+    days_.add(series_.mean(1), seconds);
+    blind_s_ += seconds;
+    if (blind_s_ > tuning::level_window_s) series_.clear();
+}
+
+std::optional<Arrivals> DemandStage::measure(const Work& work, double upstream_requests, const Cost& cost,
+                                             const RoleTick& tick, const PlannerConfig& config) {
+    const bool stalled = work.passes <= 0.0 && (tick.survey.stalled_since || work.reports <= 0.0);
+    if (tick.survey.engines == 0 || stalled || (work.passes > 0.0 && !cost.known)) {
+        skip(work.elapsed);
+        return std::nullopt;
+    }
+    blind_s_ = 0.0;
+    // Ready engines that keep silent are assumed to do the same work as the others.
+    const double unheard = std::clamp(tick.ready_engines() / static_cast<double>(tick.survey.engines), 1.0,
+                                      tuning::unheard_factor);
+    const double coverage = std::min(unheard, std::exchange(unheard_, unheard));
+
+    Arrivals arrivals{work};
+    if (cost.known) {
+        const double queued = cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests;
+        arrivals.requests = coverage * (work.requests + queued);
+        arrivals.load = coverage * (cost.load(work) +
+                                    (queued + tuning::running_work_share * work.running) * cost.per_request);
+        served_ = cost.load(work) / work.elapsed;
+        detect_saturation(work, cost, tick);
+    }
+    const double load =
+        std::clamp(arrivals.load / work.elapsed, -tick.ready_engines(), tuning::most_replicas);
+    const double kept = std::exp(-work.elapsed / config.policy.averages_window.count());
+    requests_ = kept * requests_ + arrivals.requests;
+    requests_s_ = kept * requests_s_ + work.elapsed;
+    idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
+    bursts_.add(load, work.elapsed);
+    days_.add(load, work.elapsed);
+    for (std::size_t i = series_.steps_in(std::min(work.elapsed, tuning::trend_longest_s)); i > 0; --i) {
+        series_.add(load);
+        score_forecast(tick, config.forecast_quantile.value_or(tuning::error_quantile));
+    }
+    return arrivals;
+}
+
+// Engines that run flat out without reporting a queue have one somewhere else.
+void DemandStage::detect_saturation(const Work& work, const Cost& cost, const RoleTick& tick) {
+    const double available =
+        tuning::saturated_share * static_cast<double>(tick.survey.engines) * work.elapsed;
+    const bool saturated = cost.throughput_load(work) >= available && tick.survey.backlog.most <= 0.0;
+    saturated_s_ = saturated ? saturated_s_ + work.elapsed : 0.0;
+}
+
+void DemandStage::score_forecast(const RoleTick& tick, double quantile) {
+    if (series_.size() < series_.steps_in(tuning::young_s)) return;
+    const std::size_t lead = series_.steps_in(std::min(horizon_s(tick), tuning::error_window_s));
+    keep_last(forecasts_, lead);
+    if (forecasts_.size() == lead)
+        errors_.push_back(series_.mean(series_.steps_in(tuning::error_span_s)) - forecasts_.front());
+    forecasts_.push_back(expected(horizon_s(tick)));
+    keep_last(errors_, series_.steps_in(tuning::error_window_s));
+    if (errors_.empty()) return;
+    std::vector<double> sorted = errors_;
+    const auto at =
+        sorted.begin() + static_cast<std::ptrdiff_t>(quantile * static_cast<double>(sorted.size()));
+    std::ranges::nth_element(sorted, at);
+    margin_ = std::max(0.0, *at);
+}
+
+std::optional<double> DemandStage::recurring(double seconds) const {
+    return std::max(bursts_.peak_ahead(seconds), days_.peak_ahead(seconds));
+}
+
+double DemandStage::expected(double seconds) const {
+    const double own = bursts_.peak_ahead(seconds) ? series_.level() : series_.ahead(seconds);
+    return std::max(own, recurring(seconds).value_or(0.0));
+}
+
+Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
+                        const PlannerConfig& config) const {
+    Demand d;
+    d.traffic = traffic;
+    d.horizon = Seconds{horizon_s(tick)};
+    d.served = served_;
+    d.young = series_.size() < series_.steps_in(tuning::young_s);
+    d.measured = tick.survey.engines > 0 && blind_s_ <= 2.0 * step_s_ &&
+                 static_cast<double>(series_.size()) >= tuning::first_steps;
+    if (tick.survey.engines > 0 && idle_s_ < config.policy.averages_window.count() && series_.size() > 0)
+        d.traffic.idle = false;
+    if (traffic.floor) d.basis = DemandBasis::traffic;
+    if (d.traffic.idle) d.basis = DemandBasis::idle;
+    if (!d.measured) return d;
+
+    d.basis = idle_s_ >= config.policy.averages_window.count() ? DemandBasis::idle : DemandBasis::measured;
+    d.load = series_.level();
+    d.noise = series_.noise(d.load) / std::sqrt(static_cast<double>(series_.steps_in(tuning::error_span_s)));
+    d.jumping = series_.jumping();
+    d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
+    // After a jump the errors are as large as the jump, but no evidence of a load higher than any seen.
+    const double peak = std::max(bursts_.past_peak(tuning::peak_memory_s), d.load);
+    const auto with_margin = [&](double load) { return std::max(load, std::min(load + margin_, peak)); };
+    const double likely = expected(d.horizon.count());
+    d.forecast = with_margin(likely);
+    if (recurring(d.horizon.count()) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
+    const auto raise = [&](double load, DemandBasis basis) {
+        if (load <= d.forecast) return;
+        d.forecast = load;
+        d.basis = basis;
+    };
+    raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
+    if (saturated_s_ >= tuning::saturated_after_s)
+        raise(tuning::saturated_growth * d.load, DemandBasis::saturation);
+    d.lasting = std::max(d.forecast, with_margin(expected(d.horizon.count() + tuning::blocked_horizon_share *
+                                                                                  tick.blocked.count())));
+    d.returning = recurring(d.horizon.count() + tuning::window_least_s).value_or(0.0);
+    return d;
+}
+
+void DemandStage::scale(double factor) {
+    series_.scale(factor);
+    bursts_.scale(factor);
+    days_.scale(factor);
+    for (double& load : forecasts_) load *= factor;
+    for (double& error : errors_) error *= factor;
+    margin_ *= factor;
+}
+
+}  // namespace dynaplan::plan::pipeline

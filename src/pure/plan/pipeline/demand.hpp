@@ -1,0 +1,77 @@
+// Stage 1: how much work will arrive when a replica that is ordered now is ready?
+//
+// Arriving load is the load that was served plus the growth of the backlog. The forecast follows its level
+// and trend, or the last period if it repeats, and adds a quantile of its own past errors.
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/load_series.hpp"
+#include "plan/pipeline/recurrence.hpp"
+#include "plan/pipeline/traffic.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// Loads are in engines.
+struct Demand {
+    DemandBasis basis = DemandBasis::unknown;
+    bool measured = false;
+    bool young = true;     // little history
+    bool jumping = false;  // the next interval will show the size of a jump
+    double load = 0.0;
+    double served = 0.0;
+    double noise = 0.0;      // standard deviation of `load`
+    double forecast = 0.0;   // within the horizon
+    double lasting = 0.0;    // until an order that follows this one can be ready
+    double returning = 0.0;  // expected back too soon for a scale-down to pay off
+    std::optional<double> rps;
+    Seconds horizon{0.0};
+    TrafficAdvice traffic;
+};
+
+class DemandStage {
+public:
+    explicit DemandStage(double step_s) : step_s_{step_s}, series_{step_s} {}
+
+    // Takes one measuring interval. `upstream_requests` is the growth of the prefill queues in front of a
+    // decode role. Returns nothing if the engines were not heard.
+    std::optional<Arrivals> measure(const Work&, double upstream_requests, const Cost&, const RoleTick&,
+                                    const PlannerConfig&);
+    [[nodiscard]] Demand run(const RoleTick&, const TrafficAdvice&, const PlannerConfig&) const;
+    // Takes an interval about which nothing is known.
+    void skip(double seconds);
+    // The unit of load has changed.
+    void scale(double factor);
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, requests_, requests_s_, unheard_,
+          saturated_s_, idle_s_, blind_s_);
+    }
+
+private:
+    [[nodiscard]] double horizon_s(const RoleTick& tick) const {
+        return tick.startup.count() + 2.0 * step_s_;
+    }
+    [[nodiscard]] std::optional<double> recurring(double seconds) const;
+    [[nodiscard]] double expected(double seconds) const;
+    void score_forecast(const RoleTick&, double quantile);
+    void detect_saturation(const Work&, const Cost&, const RoleTick&);
+
+    double step_s_;
+    LoadSeries series_;
+    Recurrence bursts_{tuning::burst_bucket_s};
+    Recurrence days_{tuning::daily_bucket_s};
+    std::vector<double> forecasts_;  // whose time has not come, oldest first
+    std::vector<double> errors_;
+    double margin_ = 0.0;
+    double served_ = 0.0;
+    double requests_ = 0.0;  // decayed sums for the request rate
+    double requests_s_ = 0.0;
+    double unheard_ = 1.0;  // ready engines per reporting engine in the last interval
+    double saturated_s_ = 0.0;
+    double idle_s_ = 0.0;
+    double blind_s_ = 0.0;
+};
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,94 @@
+#include "plan/pipeline/limit.hpp"
+
+#include "plan/sizing/budget.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
+    if (count == out.result.replicas) return;
+    out.result = {count, reason};
+    out.clamps.push_back(clamp);
+}
+
+// Only a traffic source can wake a role, so a minimum of 0 means 1 until that source reports idle.
+Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
+    const RoleTick& tick = *in.tick;
+    const bool may_sleep = config.policy.scale_to_zero == ScaleToZero::with_minimum_zero &&
+                           (in.idle || tick.standing == Replicas{0});
+    return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
+                     Replicas{may_sleep ? 0 : 1}});
+}
+
+Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
+    const RoleTick& tick = *in.tick;
+    Limited out{in.held.result, in.held.result.replicas, {}};
+    if (in.held.frozen) return out;
+    if (const Replicas step{config.policy.decision_step_max}; step > Replicas{0}) {
+        const Replicas known =
+            std::max(tick.standing, tick.restraint.growth_at_least.value_or(tick.standing));
+        clamp_to(out, std::clamp(out.result.replicas, tick.standing - step, known + step), ClampStage::step,
+                 Reason::step_capped);
+    }
+    if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
+        if (tick.restraint.ready_unknown && out.result.replicas == tick.standing) {
+            out.result.reason = Reason::engines_missing;  // the real fleet may be larger than the minimum
+        } else {
+            clamp_to(out, minimum, ClampStage::minimum, Reason::minimum_applied);
+        }
+    }
+    out.without_budget = out.result.replicas;
+    return out;
+}
+
+// The replicas that the other role's growth may not take: all that stand, unless that role is clearly below
+// its share of the budget.
+PerRole<Replicas> protected_counts(const PerRole<LimitInput>& in, const Budget& budget) {
+    PerRole<Replicas> kept{in.prefill.tick->standing, in.decode.tick->standing};
+    if (budget_pair_shrink_only(budget, kept, kept) != kept)
+        kept = {in.prefill.tick->ready, in.decode.tick->ready};
+    if (!in.prefill.needed || !in.decode.needed) return kept;
+    const PerRole<Replicas> fair = budget_pair_reference(
+        budget, {std::max(*in.prefill.needed, Replicas{1}), std::max(*in.decode.needed, Replicas{1})});
+    for (const Role role : all_roles) {
+        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
+        const bool short_of_share =
+            static_cast<double>(fair[other].count()) >
+            tuning::short_factor * static_cast<double>(in[other].tick->standing.count());
+        const Restraint& restraint = in[role].tick->restraint;
+        if (short_of_share && !restraint.closed && !restraint.shrink_blocked)
+            kept[role] = std::min(kept[role], fair[role]);
+    }
+    return kept;
+}
+
+}  // namespace
+
+PerRole<Limited> limit(const PerRole<LimitInput>& in, const PlannerConfig& config) {
+    PerRole<Limited> out;
+    PerRole<Replicas> wanted;
+    for (const Role role : all_roles) {
+        if (in[role].tick != nullptr) out[role] = limit_role(in[role], config);
+        wanted[role] = out[role].result.replicas;
+    }
+    const Budget budget{Gpus{config.max_gpu_budget},
+                        {config.minimum(Role::prefill), config.minimum(Role::decode)},
+                        {in.prefill.gpus, in.decode.gpus}};
+    for (const Role role : all_roles) {
+        if (in[role].tick == nullptr || in[role].held.frozen) continue;
+        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
+        Replicas allowed;
+        if (in[other].tick == nullptr) {
+            allowed = budget_single_shrink_only(budget, role, wanted[role], in[role].tick->ready);
+        } else if (in[other].held.frozen) {
+            allowed = budget_beside(budget, role, wanted[role], in[role].tick->standing, wanted[other]);
+        } else {
+            allowed = budget_pair_shrink_only(budget, wanted, protected_counts(in, budget))[role];
+        }
+        clamp_to(out[role], allowed, ClampStage::budget, Reason::budget_capped);
+    }
+    return out;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,26 @@
+// Stage 6: what do the step size, the minimum and the GPU budget allow?
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/hold.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct LimitInput {
+    const RoleTick* tick = nullptr;  // null: the mode does not have the role
+    Held held;
+    std::optional<Replicas> needed;  // decides which role gets GPUs when the budget is short
+    bool idle = false;               // traffic is known to have stopped
+    std::optional<Gpus> gpus;
+};
+
+struct Limited {
+    StageResult result;
+    Replicas without_budget{};
+    std::vector<ClampStage> clamps;
+};
+
+[[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, const PlannerConfig&);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,46 @@
+// The recent load of a role in equal steps, and what it implies: noise, level and trend.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+namespace dynaplan::plan::pipeline {
+
+class LoadSeries {
+public:
+    explicit LoadSeries(double step_s) : step_s_{step_s} {}
+
+    void add(double load);
+    void scale(double factor);
+    void clear() { *this = LoadSeries{step_s_}; }
+
+    [[nodiscard]] std::size_t size() const { return sums_.size() - 1; }
+    [[nodiscard]] std::size_t steps_in(double seconds) const;
+    // The mean of up to `steps` values that end `back` steps ago.
+    [[nodiscard]] double mean(std::size_t steps, std::size_t back = 0) const;
+    // The standard deviation of one value at this load.
+    [[nodiscard]] double noise(double load) const;
+    // The mean over the longest recent window in which the load did not change.
+    [[nodiscard]] double level() const;
+    // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
+    [[nodiscard]] double ahead(double seconds) const;
+    // The load jumped up during the last step, so that step understates the new level.
+    [[nodiscard]] bool jumping() const { return jumps_ == 1; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        double step_s = step_s_;
+        a(step_s, sums_, dispersion_, jumps_);
+        if constexpr (Archive::reading) {
+            if (step_s != step_s_ || sums_.empty()) clear();
+        }
+    }
+
+private:
+    double step_s_;
+    std::vector<double> sums_{0.0};  // cumulative
+    double dispersion_ = 0.0;        // noise at a load of 1
+    std::size_t jumps_ = 0;          // consecutive steps far above the earlier load
+};
+
+}  // namespace dynaplan::plan::pipeline

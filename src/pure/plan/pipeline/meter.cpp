@@ -1,0 +1,299 @@
+#include "plan/pipeline/meter.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "plan/pipeline/tuning.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+Meter::Meter(const PlannerConfig& c, Role role)
+    : policy_{c.policy},
+      model_{{c.max_num_fpm_samples, c.fpm_sample_bucket_size, c.load_min_observations,
+              c.policy.warmup_outlier, c.policy.model_error_max}},
+      dialect_{kind_of(c.mode, role)} {
+    cost_.kind = kind_of(c.mode, role);
+}
+
+bool Meter::take(const EngineObservation& report, TimePoint now) {
+    const PassFacts facts = dialect_.read(report, now);
+    const std::size_t index = number_of(report.engine);
+    if (index >= engines_.size()) engines_.resize(index + 1);
+    open_.reports += 1.0;
+    open_.queued_tokens += facts.queue_growth.tokens;
+    open_.queued_requests += facts.queue_growth.requests;
+    if (cost_.kind != EngineKind::prefill) open_.running += facts.batch_growth;
+    if (facts.shape.empty()) return true;
+
+    model::FleetPassModel::Observed seen;
+    if (facts.seconds > 0.0) seen = model_.observe(report.engine, {facts.shape, facts.seconds});
+    double seconds =
+        facts.seconds > 0.0 && !seen.outlier ? facts.seconds : model_.predict(report.engine, facts.shape);
+    if (seconds <= 0.0) return true;
+    if (seen.own > 0.0 && seconds > tuning::stall_factor * seen.own + tuning::stall_least_s) {
+        stalled_ += seconds - seen.own;
+        seconds = seen.own;
+    }
+    const Backlog queue = dialect_.queue_of(*dialect_.find(report.engine));
+    add_work(facts, seconds, seen.typical);
+    learn_limits(engines_[index], facts, queue);
+    if (seen.refitted && mix_.passes <= 0.0) update_cost();  // a breach can come before the first tick
+    track_latency(report.engine, facts, seconds, queue);
+    return !seen.outlier;
+}
+
+void Meter::add_work(const PassFacts& facts, double seconds, double predicted) {
+    const double n = facts.weight;
+    open_.busy += n * seconds;
+    open_.modelled += predicted > 0.0 ? n * seconds : 0.0;
+    open_.predicted += n * predicted;
+    open_.passes += n;
+    open_.tokens += n * facts.shape.tokens;
+    open_.attention += n * facts.shape.attention;
+    open_.decodes += n * facts.shape.batch;
+    open_.kv += n * facts.shape.kv;
+    open_.decode_time += n * facts.shape.batch * std::max(seconds, facts.seconds);
+    open_.requests += n * (facts.counted ? facts.started
+                                         : facts.shape.batch *
+                                               ratio(mix_.requests, mix_.decodes, 1.0 / tuning::assumed_osl));
+    if (!facts.continued) {
+        open_.cached += n * facts.cached;
+        open_.cached_among += n * facts.started;
+    }
+}
+
+// An engine is at its limit when requests keep waiting although its passes have room for their tokens.
+void Meter::learn_limits(Engine& e, const PassFacts& facts, const Backlog& queue) {
+    const model::PassShape& shape = facts.shape;
+    peak_.sequences = std::max(peak_.sequences, shape.batch);
+    peak_.kv_tokens = std::max(peak_.kv_tokens, shape.kv);
+    if (cost_.kind == EngineKind::prefill ||
+        queue.prompts + queue.requests < 1.0 + tuning::blocked_queue_share * shape.batch) {
+        e.blocked_for = 0.0;
+        return;
+    }
+    if (facts.full) return;
+    e.blocked_for += facts.weight * facts.seconds;
+    if (e.blocked_for < tuning::blocked_after_s) return;
+    if (shape.kv >= tuning::near_limit_share * peak_.kv_tokens) learned_.kv_tokens = peak_.kv_tokens;
+    if (shape.batch >= peak_.sequences) learned_.sequences = peak_.sequences;
+}
+
+// A limit that a pass has exceeded is wrong, whether it comes from the model card or was learned.
+EngineLimits Meter::limits() const {
+    const auto limit = [&](double EngineLimits::*which) {
+        const double least = tuning::near_limit_share * peak_.*which;
+        if (learned_.*which > 0.0 && learned_.*which >= least) return peak_.*which;
+        return card_.*which >= least ? card_.*which : 0.0;
+    };
+    return {dialect_.largest_pass(), limit(&EngineLimits::sequences), limit(&EngineLimits::kv_tokens)};
+}
+
+void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seconds, const Backlog& queue) {
+    Engine& e = engines_[number_of(index)];
+    const model::PassShape& shape = facts.shape;
+    if (const auto* modelled = model_.find(index)) e.slowdown = modelled->slowdown;
+    if (shape.batch > 0.0) {
+        e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
+        const double span = std::clamp(cost_.decode_passes * tuning::itl_span_share, tuning::itl_span_least,
+                                       tuning::itl_span_most);
+        if (e.decodes <= 0.0) e.pass_recent = e.pass_now;
+        e.pass_recent += std::min(1.0, facts.weight / span) * (seconds - e.pass_recent);
+        e.decode_time += facts.weight * shape.batch * std::max(seconds, facts.seconds);
+        e.decodes += facts.weight * shape.batch;
+    }
+    if (!cost_.known || e.hot) return;  // more replicas do not relieve a hot engine
+    if (e.pass_recent > cost_.planned.pass) open_.late_decodes += facts.weight * shape.batch;
+    if (queue.empty()) return;
+    // Requests that arrived during this pass waited for half of it, and now wait for the queue.
+    const double own = ratio(queue.tokens, queue.prompts) * cost_.computed_share * cost_.per_token;
+    if (seconds / 2.0 + wait(queue, e) > tuning::ttft_wait_share * cost_.planned.ttft &&
+        own < cost_.planned.ttft) {
+        const double arrived =
+            facts.weight * facts.started + facts.queue_growth.prompts + facts.queue_growth.requests;
+        open_.late_requests += std::max(0.0, arrived);
+    }
+}
+
+double Meter::wait(const Backlog& queue, const Engine& e) const {
+    const double for_slots = queue.requests > 0.0 || e.blocked_for > cost_.planned.ttft / 2.0
+                                 ? queue.prompts + queue.requests - 1.0
+                                 : 0.0;
+    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown,
+                    for_slots * cost_.per_request);
+}
+
+Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) const {
+    Latency l;
+    l.ttft = cost_.best.ttft;
+    l.pass = cost_.best.pass;
+    double pass = 0.0;
+    if (facts.last.batch > 0.0 && cost_.kind != EngineKind::prefill) {
+        const bool mixed = cost_.kind == EngineKind::aggregated || e.pass_now <= 0.0;
+        pass = mixed ? std::max(e.pass_now, e.pass_recent) : e.pass_now;
+        l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
+    }
+    l.severe = pass > tuning::severe_itl_factor * cost_.planned.pass;
+    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty()) {
+        const double waiting = wait(queue, e);
+        const bool overflowing = queue.requests > std::max(facts.last.batch, tuning::overflow_least);
+        l.ttft += waiting;
+        l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_request;
+        l.ttft_breach = l.ttft > cost_.planned.ttft || overflowing;
+        l.severe =
+            l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, tuning::severe_wait_s);
+    }
+    l.breach = l.ttft_breach || pass > cost_.planned.pass;
+    return l;
+}
+
+bool Meter::in_breach(EngineIndex index) const {
+    const Dialect::Engine* facts = dialect_.find(index);
+    return cost_.known && facts != nullptr && number_of(index) < engines_.size() &&
+           latency(*facts, engines_[number_of(index)]).breach;
+}
+
+Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) {
+    Survey s;
+    std::int64_t breaching = 0;
+    std::int64_t waiting = 0;
+    std::int64_t severe = 0;
+    bool outliers = false;
+    for (const EngineObservation& report : reports) {
+        const Dialect::Engine* facts = dialect_.find(report.engine);
+        if (facts == nullptr || number_of(report.engine) >= engines_.size()) continue;
+        Engine& e = engines_[number_of(report.engine)];
+        e.breach = false;
+        if (now - report.heard_at >= policy_.engine_silent) {
+            if (!facts->queue.empty() && now - report.heard_at >= policy_.engine_stuck)
+                dialect_.drop_queue(report.engine);
+            ++s.silent;
+            continue;
+        }
+        if (const Seconds still = now - facts->passed_at;
+            still >= policy_.engine_silent && !facts->queue.empty()) {
+            if (still < policy_.engine_stuck + Seconds{tuning::stuck_hold_s}) {
+                s.stalled_since = std::max(s.stalled_since.value_or(facts->passed_at), facts->passed_at);
+            } else if (is_idle_heartbeat(report.pass)) {
+                dialect_.drop_queue(report.engine);
+            }
+            if (still >= policy_.engine_stuck) {
+                ++s.stuck;
+                continue;
+            }
+        }
+        ++s.engines;
+        if (!cost_.known) continue;
+        const Latency l = latency(*facts, e);
+        if (cost_.best.ttft > 0.0) s.ttft.add(l.ttft);
+        if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass);
+        s.backlog.add(l.backlog);
+        e.breach = l.breach;
+        breaching += l.breach ? 1 : 0;
+        waiting += l.ttft_breach ? 1 : 0;
+        severe += l.severe ? 1 : 0;
+        outliers = outliers || l.breach || e.alone_since || e.slowdown > tuning::slow_engine_factor;
+    }
+    s.backlogged = severe;
+    s.breach = s.engines > 0 && breaching == s.engines;
+    s.ttft_breach = s.breach && waiting == s.engines;
+    s.severe = s.breach && severe == s.engines;
+    if (outliers) find_outliers(reports, breaching, now, s);
+    return s;
+}
+
+void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64_t breaching, TimePoint now,
+                          Survey& s) {
+    double slowest = tuning::slow_engine_factor;
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        if (number_of(reports[i].engine) >= engines_.size()) continue;
+        Engine& e = engines_[number_of(reports[i].engine)];
+        const bool alone = e.breach && 2 * breaching <= s.engines;
+        e.alone_since = alone ? std::optional{e.alone_since.value_or(now)} : std::nullopt;
+        e.hot = e.alone_since && now - *e.alone_since >= Seconds{tuning::hot_after_s};
+        if (e.hot && !s.hot) s.hot = i;
+        if (e.slowdown > slowest && s.engines > 1 && now - reports[i].heard_at < policy_.engine_silent) {
+            slowest = e.slowdown;
+            s.slow = i;
+        }
+    }
+}
+
+Work Meter::close(Seconds elapsed) {
+    const double kept = std::exp(-elapsed / policy_.averages_window);
+    for (Engine& e : engines_) {
+        e.decode_time *= kept;
+        e.decodes *= kept;
+    }
+    // Stalls count as work, but spread out so that one of them does not look like a burst.
+    const double stalls = open_.passes > 0.0 ? stalled_ * (1.0 - kept) : 0.0;
+    stalled_ *= kept;
+    open_.busy += stalls;
+    open_.modelled += stalls;
+    open_.elapsed = elapsed.count();
+    const Work work = std::exchange(open_, {});
+    if (work.passes > 0.0) {  // an idle role keeps its last request mix
+        mix_.scale(std::pow(kept, 1.0 / tuning::mix_windows));
+        mix_.add(work);
+    }
+    update_cost();
+    return work;
+}
+
+void Meter::update_cost() {
+    cost_.limits = limits();
+    cost_.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_, targets_, hit_rate_);
+}
+
+double Meter::set_targets(const Targets& targets, double hit_rate, double tokens_per_pass) {
+    hit_rate_ = hit_rate;
+    tokens_per_pass_ = tokens_per_pass;
+    if (std::exchange(targets_, targets) == targets) return 1.0;
+    const double before = cost_.per_request;
+    update_cost();
+    return ratio(cost_.per_request, before, 1.0);
+}
+
+void Meter::set_card(const Capabilities& card) {
+    const auto number = [](const std::optional<std::int64_t>& n) {
+        return static_cast<double>(n.value_or(0));
+    };
+    const EngineLimits next{number(card.max_num_batched_tokens), number(card.max_num_seqs),
+                            number(card.max_kv_tokens)};
+    // Engines were restarted with other limits, so what the old ones held no longer says anything.
+    const auto changed = [&](double EngineLimits::*which) {
+        return card_.*which > 0.0 && next.*which > 0.0 && card_.*which != next.*which;
+    };
+    if (changed(&EngineLimits::sequences) || changed(&EngineLimits::kv_tokens)) peak_ = learned_ = {};
+    card_ = next;
+    dialect_.set_tokens_per_pass(1.0 + number(card.speculative_nextn));
+}
+
+Cost Meter::predicted_cost(double isl, double osl) const {
+    Cost cost;
+    cost.kind = cost_.kind;
+    cost.limits = limits();
+    const double prompt = std::max(1.0, isl * (1.0 - hit_rate_));
+    cost.limits.pass_tokens =
+        card_.pass_tokens > 0.0 ? card_.pass_tokens : std::max(prompt, cost.limits.pass_tokens);
+    const Work work = predicted_work(cost.kind, model_.typical(), cost.limits, prompt, isl + osl / 2.0,
+                                     std::max(1.0, osl / tokens_per_pass_));
+    cost.update(model_.typical(), work, targets_, hit_rate_);
+    if (cost.kind == EngineKind::prefill)
+        cost.per_request = work.busy;  // no evidence that prompts share passes
+    return cost;
+}
+
+void Meter::forget(EngineIndex index) {
+    model_.forget(index);
+    dialect_.forget(index);
+    if (number_of(index) < engines_.size()) engines_[number_of(index)] = {};
+}
+
+void Meter::resume() {
+    dialect_.resume();
+    open_ = {};
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,125 @@
+// Measures the engines of one role: the work that they do, and the latency that each has now.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "core/config.hpp"
+#include "plan/pipeline/cost.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// A latency estimate across engines, in seconds.
+struct Spread {
+    double least = 0.0;
+    double most = 0.0;
+    double sum = 0.0;
+    double count = 0.0;
+    void add(double seconds) {
+        least = count > 0.0 ? std::min(least, seconds) : seconds;
+        most = std::max(most, seconds);
+        sum += seconds;
+        count += 1.0;
+    }
+};
+
+// The state of a role's engines at a tick.
+struct Survey {
+    std::int64_t engines = 0;  // reporting and not stuck
+    std::int64_t silent = 0;
+    std::int64_t stuck = 0;
+    std::int64_t backlogged = 0;             // far behind
+    std::optional<TimePoint> stalled_since;  // the last pass of an engine that sits on queued work
+    Spread ttft;
+    Spread pass;
+    Spread backlog;                  // engine-seconds of queued load
+    bool ttft_breach = false;        // on every engine
+    bool breach = false;             // every engine misses a target
+    bool severe = false;             // by more than chance explains
+    std::optional<std::size_t> hot;  // positions in the snapshot
+    std::optional<std::size_t> slow;
+};
+
+class Meter {
+public:
+    Meter(const PlannerConfig&, Role);
+
+    // O(1) amortised. Returns false for a warm-up outlier.
+    bool take(const EngineObservation&, TimePoint now);
+    void forget(EngineIndex);
+    void resume();
+    void set_card(const Capabilities&);
+    // Returns the factor by which the new targets change the load of the same work.
+    double set_targets(const Targets&, double hit_rate, double tokens_per_pass);
+
+    // Ends a measuring interval and returns its work.
+    Work close(Seconds elapsed);
+    [[nodiscard]] Survey survey(std::span<const EngineObservation>, TimePoint now);
+    [[nodiscard]] bool in_breach(EngineIndex) const;
+
+    [[nodiscard]] const Cost& cost() const { return cost_; }
+    [[nodiscard]] const Work& mix() const { return mix_; }
+    // The cost of requests of these lengths by the model alone.
+    [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
+    [[nodiscard]] model::FleetPassModel& model() { return model_; }
+    [[nodiscard]] const model::FleetPassModel& model() const { return model_; }
+
+    // Without the model, which has its own checkpoint section.
+    template <class Archive>
+    void archive(Archive& a) {
+        a(dialect_, engines_, cost_, open_, mix_, stalled_, card_, peak_, learned_, targets_, hit_rate_,
+          tokens_per_pass_);
+    }
+
+private:
+    struct Engine {
+        double pass_now = 0.0;     // seconds of a decode pass at the current batch
+        double pass_recent = 0.0;  // moving average over about one request
+        double decode_time = 0.0;  // decayed sums for the long-run ITL, stalls included
+        double decodes = 0.0;
+        double blocked_for =
+            0.0;  // seconds for which requests have waited outside a batch that does not grow
+        double slowdown = 1.0;
+        std::optional<TimePoint> alone_since;  // in breach while most engines are not
+        bool breach = false;                   // at the last survey
+        bool hot = false;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(pass_now, pass_recent, decode_time, decodes, blocked_for, slowdown, alone_since, breach, hot);
+        }
+    };
+    struct Latency {
+        double ttft = 0.0;
+        double pass = 0.0;
+        double backlog = 0.0;
+        bool ttft_breach = false;
+        bool breach = false;
+        bool severe = false;
+    };
+    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&) const;
+    [[nodiscard]] double wait(const Backlog&, const Engine&) const;
+    [[nodiscard]] EngineLimits limits() const;
+    void add_work(const PassFacts&, double seconds, double predicted);
+    void track_latency(EngineIndex, const PassFacts&, double seconds, const Backlog& queue);
+    void learn_limits(Engine&, const PassFacts&, const Backlog& queue);
+    void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now, Survey&);
+    void update_cost();
+
+    Policy policy_;
+    model::FleetPassModel model_;
+    Dialect dialect_;
+    std::vector<Engine> engines_;
+    Cost cost_;
+    Work open_;             // of the current interval
+    Work mix_;              // of recent intervals, decayed
+    double stalled_ = 0.0;  // engine-seconds of stalls that have not been charged yet
+    EngineLimits card_;
+    EngineLimits peak_;     // the largest batch seen
+    EngineLimits learned_;  // the batch at which requests had to wait
+    Targets targets_;
+    double hit_rate_ = 0.0;
+    double tokens_per_pass_ = 1.0;
+};
+
+}  // namespace dynaplan::plan::pipeline

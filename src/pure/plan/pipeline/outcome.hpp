@@ -1,0 +1,25 @@
+// Writes the stages' results into the answer of a tick: the decision, its explanation and the diagnostics.
+#pragma once
+
+#include "plan/pipeline/limit.hpp"
+#include "plan/pipeline/recommend.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// One role on its way through the stages.
+struct Course {
+    RoleTick tick;
+    Work work;  // of the measuring interval that this tick ended, if any
+    Demand demand;
+    Capacity capacity;
+    Recommendation recommended;
+    StageResult stabilized;
+    Held held;
+    Limited limited;
+};
+
+void write_role(const Course&, const Meter&, double tokens_per_pass, const PlannerConfig&, TickResult&);
+// Call after write_role() for each role of the mode.
+void write_decision(const PerRole<Course>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,125 @@
+#include "plan/pipeline/pipeline.hpp"
+
+#include <utility>
+
+namespace dynaplan::plan::pipeline {
+
+TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in) {
+    TickResult result;
+    PerRole<Course> courses = measure(in);
+    read_traffic(scheduled, in, courses, result);
+    bool ordering = false;
+    for (const Role role : roles_) {
+        RoleState& s = state(role);
+        Course& c = courses[role];
+        c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
+        c.capacity = s.capacity.run(s.meter, config_);
+        s.recommend.observe(c.demand, c.tick);
+        c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
+        ordering = ordering || c.recommended.result.replicas > c.tick.standing;
+    }
+    PerRole<LimitInput> wanted;
+    for (const Role role : roles_) {
+        RoleState& s = state(role);
+        Course& c = courses[role];
+        if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
+        c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
+        c.held = hold(c.stabilized, c.demand, c.tick, config_, result.holds);
+        wanted[role] = {&c.tick, c.held, c.recommended.needed, c.demand.traffic.idle,
+                        capabilities_[role].num_gpu};
+    }
+    PerRole<Limited> limited = limit(wanted, config_);
+    for (const Role role : roles_) courses[role].limited = std::move(limited[role]);
+    finish(courses, scheduled, result);
+    return result;
+}
+
+// Surveys the engines, and ends the measuring interval unless a breach triggered this tick early.
+PerRole<Course> Pipeline::measure(const TickInput& in) {
+    const bool open = std::ranges::any_of(
+        roles_, [&](Role role) { return in.restraint[role].closed == Reason::decision_pending; });
+    if (ordered_at_ && !open) acknowledged_after_ = in.now - *std::exchange(ordered_at_, std::nullopt);
+
+    // The first interval, and the first after a restart, has no known beginning.
+    const bool whole = measured_at_ && !resumed_;
+    const Seconds elapsed = measured_at_ ? in.now - *measured_at_ : Seconds{step_s_};
+    const bool closes = elapsed.count() >= tuning::step_least_share * step_s_;
+    PerRole<Course> courses;
+    double upstream_requests = 0.0;
+    for (const Role role : roles_) {
+        RoleState& s = state(role);
+        const Work work = closes ? s.meter.close(elapsed) : Work{};
+        const RoleTick& tick = courses[role].tick = tick_of(role, in);
+        if (closes && !whole) s.demand.skip(elapsed.count());
+        if (!closes || !whole) continue;
+        if (const auto arrivals = s.demand.measure(work, upstream_requests, s.meter.cost(), tick, config_)) {
+            traffic_.add(role, *arrivals);
+            courses[role].work = work;
+            upstream_requests = s.meter.cost().requests_in(work.queued_tokens, 0.0);
+        }
+    }
+    if (closes) {
+        measured_at_ = in.now;
+        resumed_ = false;
+    }
+    return courses;
+}
+
+RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
+    RoleState& s = state(role);
+    const WorkerCounts counts = in.worker_counts.value_or(WorkerCounts{});
+    s.ranks = in.ranks[role].value_or(s.ranks);
+    RoleTick tick;
+    tick.role = role;
+    tick.now = in.now;
+    tick.ready = counts.ready[role].value_or(Replicas{0});
+    tick.expected = counts.expected[role];
+    tick.standing = tick.expected.value_or(tick.ready);
+    tick.ranks = s.ranks;
+    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::window_most_s});
+    tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
+    tick.restraint = in.restraint[role];
+    tick.survey = s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now);
+    return tick;
+}
+
+// Without throughput ticks, the pipeline keeps the predictor's windows itself.
+void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
+                            const PerRole<Course>& courses, TickResult& result) {
+    const Seconds interval = config_.throughput_adjustment_interval;
+    if (!window_at_) window_at_ = in.now;
+    if (config_.enable_throughput_scaling ? !scheduled.run_throughput : in.now - *window_at_ < interval)
+        return;
+    *window_at_ += interval * std::floor((in.now - *window_at_) / interval);
+    const Reading<Traffic> reading = in.traffic.value_or(Reading<Traffic>::unknown());
+    if (scheduled.run_throughput) observe_traffic(reading, interval);
+    PerRole<TrafficAdvisor::RoleInput> inputs;
+    for (const Role role : all_roles)
+        inputs[role] = {has_role(config_.mode, role) ? &courses[role].tick : nullptr, &state(role).meter,
+                        capabilities_[role].num_gpu.value_or(Gpus{1})};
+    traffic_.close(reading, inputs, config_, result);
+    apply_targets();
+    result.ttft_over_estimate = ttft_audit_.close(reading.is_known() ? reading.value().ttft : std::nullopt);
+    result.itl_over_estimate = itl_audit_.close(reading.is_known() ? reading.value().itl : std::nullopt);
+}
+
+void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& scheduled, TickResult& result) {
+    for (const Role role : roles_) {
+        RoleState& s = state(role);
+        const Course& c = courses[role];
+        const Survey& survey = c.tick.survey;
+        s.capacity.measure(c.work, c.demand, c.capacity, c.tick, config_);
+        write_role(c, s.meter, traffic_.tokens_per_pass(), config_, result);
+        result.scale_down_window =
+            std::max(result.scale_down_window, std::optional{s.stabilize.window(c.tick, config_)});
+        if (survey.ttft.count > 0.0) ttft_audit_.estimated(Seconds{survey.ttft.sum / survey.ttft.count});
+        if (survey.pass.count > 0.0)
+            itl_audit_.estimated(Seconds{survey.pass.sum / survey.pass.count / traffic_.tokens_per_pass()});
+        if (c.limited.result.replicas > c.tick.standing) ordered_at_ = c.tick.now;
+        if (scheduled.run_throughput && config_.policy.decision_step_max > 0)
+            traffic_.cap_floor(role, c.tick.standing + Replicas{config_.policy.decision_step_max});
+    }
+    write_decision(courses, scheduled, config_, result);
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,98 @@
+// The default scaling policy. It sizes each role by the work that its engines report, in six stages:
+// demand, capacity, recommend, stabilize, hold and limit.
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/outcome.hpp"
+#include "plan/pipeline/stabilize.hpp"
+#include "plan/scaling_policy.hpp"
+#include "plan/sizing/latency_audit.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+class Pipeline final : public ScalingPolicy {
+public:
+    explicit Pipeline(const PlannerConfig&);
+
+    [[nodiscard]] std::uint32_t revision() const override { return 1; }
+    TickResult on_tick(const ScheduledTick&, const TickInput&) override;
+
+    [[nodiscard]] const PlannerConfig& config() const override { return config_; }
+    void reconfigure(const PlannerConfig&) override;
+    void set_capabilities(const PerRole<Capabilities>&) override;
+    [[nodiscard]] const PerRole<Capabilities>& capabilities() const override { return capabilities_; }
+
+    void warm(std::span<const Traffic> windows) override { traffic_.warm(windows); }
+    void bootstrap(Role role, std::span<const ForwardPass> passes) override {
+        state(role).meter.model().bootstrap(passes);
+    }
+    Result<void> use_profile(const std::optional<profile::PrefillSweep>&,
+                             const std::optional<profile::DecodeSweep>&) override;
+
+    bool take_report(Role role, const EngineObservation& report, TimePoint now) override {
+        return state(role).meter.take(report, now);
+    }
+    void forget(Role role, EngineIndex engine) override { state(role).meter.forget(engine); }
+    void observe_traffic(const Reading<Traffic>&, Seconds window) override;
+    void resume() override;
+    [[nodiscard]] bool in_breach(Role role, const EngineObservation& report, TimePoint) const override {
+        return config_.enable_load_scaling && state(role).meter.in_breach(report.engine);
+    }
+    [[nodiscard]] bool arrivals() const override { return traffic_.advice(Role::decode).arrivals; }
+
+    [[nodiscard]] DemandForecast& demand() override { return traffic_.forecast(); }
+    [[nodiscard]] const DemandForecast& demand() const override { return traffic_.forecast(); }
+    [[nodiscard]] ModelSummary model_summary(Role) const override;
+    [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override;
+    [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
+    [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
+                                                 const ScheduledRequests&) const override;
+    void save(PolicySection, StateWriter&) override;
+    void load(PolicySection, StateReader&) override;
+
+private:
+    struct RoleState {
+        RoleState(const PlannerConfig& config, Role role, double step_s)
+            : meter{config, role}, demand{step_s} {}
+        Meter meter;
+        DemandStage demand;
+        CapacityStage capacity;
+        RecommendStage recommend;
+        StabilizeStage stabilize;
+        double ranks = 1.0;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(meter, demand, capacity, recommend, stabilize, ranks);
+        }
+    };
+    [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
+    [[nodiscard]] const RoleState& state(Role role) const {
+        return role == Role::prefill ? prefill_ : decode_;
+    }
+
+    [[nodiscard]] PerRole<Course> measure(const TickInput&);
+    [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
+    void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Course>&, TickResult&);
+    void finish(const PerRole<Course>&, const ScheduledTick&, TickResult&);
+    void apply_targets();
+    template <class Archive>
+    void archive(PolicySection, Archive&);
+
+    PlannerConfig config_;
+    std::vector<Role> roles_;  // of the mode, prefill first
+    double step_s_;
+    PerRole<Capabilities> capabilities_;
+    RoleState prefill_;
+    RoleState decode_;
+    TrafficAdvisor traffic_;
+    std::optional<TimePoint> measured_at_;  // the end of the last measuring interval
+    std::optional<TimePoint> window_at_;    // the end of the last throughput window
+    bool resumed_ = false;
+    std::optional<TimePoint> ordered_at_;  // of a scale-up that is not acknowledged yet
+    std::optional<Seconds> acknowledged_after_;
+    LatencyAudit ttft_audit_;
+    LatencyAudit itl_audit_;
+};
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,138 @@
+// The pipeline between ticks: settings, prior knowledge, views of the models, and checkpoints.
+#include "plan/pipeline/pipeline.hpp"
+#include "profile/bootstrap.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+// The longest measuring interval that is a whole number of load intervals, or divides one.
+double step_of(const PlannerConfig& config) {
+    const double interval = config.load_adjustment_interval.count();
+    return interval / std::ceil(interval / tuning::step_s);
+}
+
+std::int64_t count_of(double value) {
+    constexpr double largest = 1e18;
+    return value > 0.0 ? std::llround(std::min(value, largest)) : 0;
+}
+
+}  // namespace
+
+Pipeline::Pipeline(const PlannerConfig& config)
+    : config_{config},
+      step_s_{step_of(config)},
+      prefill_{config, Role::prefill, step_s_},
+      decode_{config, Role::decode, step_s_},
+      traffic_{config} {
+    for (const Role role : all_roles) {
+        if (has_role(config.mode, role)) roles_.push_back(role);
+    }
+    apply_targets();
+}
+
+void Pipeline::apply_targets() {
+    const double correction = config_.no_correction ? 1.0 : traffic_.itl_correction();
+    const Targets targets{Seconds{config_.ttft}.count(),
+                          Seconds{config_.itl}.count() * traffic_.tokens_per_pass() / correction};
+    for (const Role role : roles_) {
+        const double factor =
+            state(role).meter.set_targets(targets, traffic_.hit_rate(), traffic_.tokens_per_pass());
+        if (factor != 1.0) state(role).demand.scale(factor);
+    }
+}
+
+void Pipeline::reconfigure(const PlannerConfig& config) {
+    config_ = config;
+    apply_targets();
+}
+
+void Pipeline::set_capabilities(const PerRole<Capabilities>& capabilities) {
+    capabilities_ = capabilities;
+    traffic_.set_draft_tokens(capabilities.decode.speculative_nextn);
+    for (const Role role : roles_) state(role).meter.set_card(capabilities[role]);
+    apply_targets();
+}
+
+Result<void> Pipeline::use_profile(const std::optional<profile::PrefillSweep>& prefill,
+                                   const std::optional<profile::DecodeSweep>& decode) {
+    if (auto used = traffic_.use_profile(prefill, decode); !used) return used;
+    const auto passes = profile::bootstrap_passes(config_.mode, prefill ? &*prefill : nullptr,
+                                                  decode ? &*decode : nullptr, profile::AggBootstrap::both);
+    for (const Role role : roles_) bootstrap(role, passes[role]);
+    return {};
+}
+
+void Pipeline::observe_traffic(const Reading<Traffic>& reading, Seconds window) {
+    traffic_.observe(reading, window, config_);
+    apply_targets();
+}
+
+void Pipeline::resume() {
+    resumed_ = true;
+    ordered_at_.reset();
+    for (const Role role : roles_) {
+        state(role).meter.resume();
+        state(role).stabilize.resume();
+    }
+}
+
+ModelSummary Pipeline::model_summary(Role role) const {
+    const model::FleetPassModel& fleet = state(role).meter.model();
+    const model::PassModel& typical = fleet.typical();
+    ModelSummary summary{typical.size(), typical.ready(), typical.ready(), std::nullopt,
+                         fleet.engines_untrusted()};
+    if (!typical.ready()) return summary;
+    double errors = 0.0;
+    for (const model::PassSample& sample : typical.samples())
+        errors += std::abs(fleet.predict(std::nullopt, sample.shape) / sample.seconds - 1.0);
+    summary.residual = ratio(errors, static_cast<double>(typical.size()));
+    return summary;
+}
+
+EngineSummary Pipeline::engine_summary(Role role, EngineIndex index) const {
+    const model::FleetPassModel::Engine* engine = state(role).meter.model().find(index);
+    if (engine == nullptr) return {};
+    const model::PassModel& own = engine->model;
+    return {own.size(), own.ready() ? own.drift() : engine->slowdown, own.trusted()};
+}
+
+std::vector<ForwardPass> Pipeline::samples(Role role) const {
+    std::vector<ForwardPass> passes;
+    for (const auto& [shape, seconds] : state(role).meter.model().typical().samples()) {
+        ForwardPass& pass = passes.emplace_back();
+        pass.wall_time = seconds;
+        pass.scheduled.num_decode_requests = count_of(shape.batch);
+        pass.scheduled.sum_decode_kv_tokens = count_of(shape.kv);
+        if (!shape.has_prefill()) continue;
+        // The fewest prompts, and their context, that give the same attention work.
+        const double context = shape.attention / shape.tokens;
+        const double prompts = std::max(1.0, std::ceil(ratio(shape.tokens / 2.0, context)));
+        pass.scheduled.sum_prefill_tokens = count_of(shape.tokens);
+        pass.scheduled.num_prefill_requests = count_of(prompts);
+        pass.scheduled.sum_prefill_kv_tokens = count_of(prompts * context - shape.tokens / 2.0);
+    }
+    return passes;
+}
+
+std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> engine,
+                                         const ScheduledRequests& scheduled) const {
+    const double seconds = state(role).meter.model().predict(engine, model::PassShape::of(scheduled));
+    return seconds > 0.0 ? std::optional{Seconds{seconds}} : std::nullopt;
+}
+
+template <class Archive>
+void Pipeline::archive(PolicySection section, Archive& a) {
+    switch (section) {
+        case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
+        case PolicySection::forecasts: return a(traffic_.forecast());
+        case PolicySection::policy:
+            return a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_,
+                     ordered_at_, acknowledged_after_, ttft_audit_, itl_audit_);
+    }
+}
+
+void Pipeline::save(PolicySection section, StateWriter& out) { archive(section, out); }
+void Pipeline::load(PolicySection section, StateReader& in) { archive(section, in); }
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,49 @@
+// Stage 3: how many replicas cover the demand, the backlog and any breach seen now?
+#pragma once
+
+#include "plan/pipeline/capacity.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct Recommendation {
+    StageResult result;
+    std::optional<Replicas> needed;  // for the demand alone; empty if it is unknown
+    bool from_traffic = false;       // a traffic reading set the count
+    std::optional<Hold> hold;        // growth is held because it did not help
+};
+
+class RecommendStage {
+public:
+    // `joining`: the other role is about to order, which blocks this one until the order is acknowledged.
+    [[nodiscard]] Recommendation run(const Demand&, const Capacity&, const RoleTick&, const PlannerConfig&,
+                                     bool joining) const;
+    // Call once per tick, before run().
+    void observe(const Demand&, const RoleTick&);
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(breach_since_, sudden_, standing_, ordered_for_, attempt_, failures_, failed_at_);
+    }
+
+private:
+    struct Attempt {  // the fleet during a breach, before it grew
+        Replicas ready{};
+        double served = 0.0;
+        double latency = 0.0;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(ready, served, latency);
+        }
+    };
+    [[nodiscard]] Replicas for_demand(const Demand&, const Capacity&, const RoleTick&, bool joining) const;
+
+    std::optional<TimePoint> breach_since_;
+    bool sudden_ = false;  // the breach was severe from its first tick
+    Replicas standing_{};
+    std::optional<double> ordered_for_;  // the forecast when the replicas that are starting were ordered
+    std::optional<Attempt> attempt_;
+    double failures_ = 0.0;
+    TimePoint failed_at_{};
+};
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,43 @@
+// Detects that the load repeats, and then looks one period back to see what comes next.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+namespace dynaplan::plan::pipeline {
+
+class Recurrence {
+public:
+    // Finds periods of 12 to 360 buckets.
+    explicit Recurrence(double bucket_s) : bucket_s_{bucket_s} {}
+
+    void add(double load, double seconds);
+    void scale(double factor);
+
+    // The highest load expected within `seconds`; empty while the load does not repeat.
+    [[nodiscard]] std::optional<double> peak_ahead(double seconds) const;
+    // The highest load of the past `seconds`.
+    [[nodiscard]] double past_peak(double seconds) const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(buckets_, open_sum_, open_s_, closed_, period_, growth_);
+        if constexpr (Archive::reading) {
+            if (period_ > buckets_.size() || !(open_s_ >= 0.0 && open_s_ <= bucket_s_)) a.fail();
+        }
+    }
+
+private:
+    void search();
+
+    double bucket_s_;
+    std::vector<double> buckets_;  // mean loads, oldest first
+    double open_sum_ = 0.0;
+    double open_s_ = 0.0;
+    std::size_t closed_ = 0;
+    std::size_t period_ = 0;  // buckets; 0: none
+    double growth_ = 1.0;     // of the load from one period to the next
+};
+
+}  // namespace dynaplan::plan::pipeline

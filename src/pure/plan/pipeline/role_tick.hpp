@@ -1,0 +1,36 @@
+// What every stage knows about a role at a tick.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/config.hpp"
+#include "core/tick.hpp"
+#include "plan/pipeline/meter.hpp"
+#include "plan/pipeline/tuning.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct RoleTick {
+    Role role{};
+    TimePoint now{};
+    Replicas ready{};
+    std::optional<Replicas> expected;
+    Replicas standing{};  // ready and starting
+    double ranks = 1.0;   // engines per replica
+    Seconds startup{0.0};
+    Seconds blocked{
+        0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
+    Restraint restraint;
+    Survey survey;
+
+    [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
+    [[nodiscard]] double standing_engines() const { return static_cast<double>(standing.count()) * ranks; }
+    [[nodiscard]] Replicas replicas_for(double engines) const {
+        constexpr double rounding = 1e-6;
+        const double count = std::ceil(engines / ranks - rounding);
+        return Replicas{count > 0.0 ? static_cast<std::int64_t>(std::min(count, tuning::most_replicas)) : 0};
+    }
+};
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,37 @@
+// Stage 4: has a lower count been enough for long enough, and would the remaining replicas cope?
+// Every scale-down rule is here.
+#pragma once
+
+#include <vector>
+
+#include "plan/fleet/recent_peak.hpp"
+#include "plan/pipeline/capacity.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+class StabilizeStage {
+public:
+    [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
+                                  const PlannerConfig&);
+    [[nodiscard]] Seconds window(const RoleTick&, const PlannerConfig&) const;
+    // The evidence for a scale-down has a gap.
+    void resume() { standing_.reset(); }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(enough_, standing_, grew_at_, shrank_at_, shrank_from_, reversals_, regrets_);
+    }
+
+private:
+    void track_changes(const RoleTick&);
+
+    RecentPeak enough_;  // the counts that recent ticks found sufficient
+    std::optional<Replicas> standing_;
+    std::optional<TimePoint> grew_at_;
+    std::optional<TimePoint> shrank_at_;
+    RecentPeak shrank_from_;
+    std::vector<TimePoint> reversals_;
+    std::vector<TimePoint> regrets_;  // reversals of a scale-down
+};
+
+}  // namespace dynaplan::plan::pipeline

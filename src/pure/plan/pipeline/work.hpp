@@ -1,0 +1,56 @@
+// What the engines of a role did over some time. Every member is a sum, so periods can be added and decayed.
+#pragma once
+
+#include <array>
+
+namespace dynaplan::plan::pipeline {
+
+struct Work {
+    double elapsed = 0.0;    // seconds
+    double busy = 0.0;       // engine-seconds spent in passes
+    double modelled = 0.0;   // the part of `busy` for which a prediction existed
+    double predicted = 0.0;  // the model's time for those passes
+    double reports = 0.0;    // heartbeats included
+    double passes = 0.0;
+    double requests = 0.0;  // started
+    double tokens = 0.0;    // prompt tokens computed
+    double attention = 0.0;
+    double decodes = 0.0;          // batch sizes
+    double kv = 0.0;               // KV tokens of the batches
+    double decode_time = 0.0;      // pass time weighted by batch size
+    double cached = 0.0;           // prefix cache hits in tokens,
+    double cached_among = 0.0;     // and the requests for which they are known
+    double queued_tokens = 0.0;    // growth of the prompt queues
+    double queued_requests = 0.0;  // growth of the decode queues
+    double running = 0.0;          // growth of the batches
+    double late_requests = 0.0;    // of `requests`: estimated to have missed the TTFT target by waiting
+    double late_decodes = 0.0;     // of `decodes`: served while the engine was above the ITL target
+
+    static constexpr auto members() {
+        return std::array{&Work::elapsed,         &Work::busy,         &Work::modelled,
+                          &Work::predicted,       &Work::reports,      &Work::passes,
+                          &Work::requests,        &Work::tokens,       &Work::attention,
+                          &Work::decodes,         &Work::kv,           &Work::decode_time,
+                          &Work::cached,          &Work::cached_among, &Work::queued_tokens,
+                          &Work::queued_requests, &Work::running,      &Work::late_requests,
+                          &Work::late_decodes};
+    }
+    void add(const Work& other) {
+        for (const auto member : members()) this->*member += other.*member;
+    }
+    void scale(double factor) {
+        for (const auto member : members()) this->*member *= factor;
+    }
+    template <class Archive>
+    void archive(Archive& a) {
+        for (const auto member : members()) a(this->*member);
+    }
+};
+
+// part / whole, or `otherwise` when there is no whole.
+inline double ratio(double part, double whole, double otherwise = 0.0) {
+    constexpr double negligible = 1e-12;
+    return whole > negligible ? part / whole : otherwise;
+}
+
+}  // namespace dynaplan::plan::pipeline
