@@ -1,5 +1,6 @@
 #include "app/source_parts.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -78,9 +79,10 @@ void check_static(const AppConfig& c, std::vector<std::string>& problems) {
     for (const ListedWorker& worker : c.discovery.workers)
         check_role(role_of(worker.role, c.planner.mode), c.planner.mode, list + worker.worker_id, problems);
     for (const BusEndpoint& endpoint : c.bus.endpoints) {
-        if (endpoint.worker_id)
-            problems.push_back("bus.endpoints: " + endpoint.url +
-                               ": worker_id is for a list without discovery.workers; name the worker there");
+        if (endpoint.worker_id &&
+            std::ranges::count(c.discovery.workers, *endpoint.worker_id, &ListedWorker::worker_id) == 0)
+            problems.push_back("bus.endpoints: " + endpoint.url + ": worker_id " + *endpoint.worker_id +
+                               " is not in discovery.workers; name the worker there");
     }
 }
 
@@ -180,7 +182,8 @@ std::vector<std::string> source_problems(const AppConfig& c) {
 std::vector<bus::HopEndpoint> hop_endpoints(const AppConfig& c) {
     std::vector<bus::HopEndpoint> endpoints;
     for (const BusEndpoint& endpoint : c.bus.endpoints)
-        endpoints.push_back({endpoint.url, role_of(endpoint.role, c.planner.mode)});
+        endpoints.push_back(
+            {endpoint.url, role_of(endpoint.role, c.planner.mode), endpoint.worker_id.value_or("")});
     return endpoints;
 }
 

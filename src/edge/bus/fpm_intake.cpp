@@ -11,8 +11,10 @@ FpmIntake::FpmIntake(port::EventSink& sink, port::BusCounts& counts, const port:
     event_.body.emplace<FpmArrived>();
 }
 
-std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payload) {
+std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payload, WorkerName* sender) {
     wire::FpmResult result = wire::decode_fpm(payload, decoded_);
+    if (result && sender != nullptr && decoded_.fpm.worker_id.empty())
+        decoded_.fpm.worker_id = sender->for_rank(decoded_.fpm.dp_rank);
     if (result) result = wire::admit(decoded_);
     if (!result) return refuse(wire::to_string(result.error()));
     if (decoded_.fpm.worker_id.size() > worker_id_bytes_most) return refuse("worker_id_length");

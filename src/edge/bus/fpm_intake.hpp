@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "bus/worker_name.hpp"
 #include "core/engine.hpp"
 #include "core/event.hpp"
 #include "core/key_table.hpp"
@@ -26,8 +27,8 @@ public:
     FpmIntake(port::EventSink&, port::BusCounts&, const port::WorkerDirectory* directory = nullptr);
 
     // One payload; `role` where the address or subject that it came over tells it. Returns the cause when it
-    // was refused (and counted), empty when it was handed on.
-    std::string_view take(std::optional<Role> role, std::string_view payload);
+    // was refused (and counted), empty when it was handed on. `sender` replaces an empty worker_id.
+    std::string_view take(std::optional<Role> role, std::string_view payload, WorkerName* sender = nullptr);
 
 private:
     struct LastReport {

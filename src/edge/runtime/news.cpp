@@ -14,6 +14,7 @@ namespace dynaplan::runtime {
 std::vector<NewsLine> News::look() {
     std::vector<NewsLine> lines;
     look_at_bus(lines);
+    look_at_refusals(lines);
     look_at_decision(lines);
     if (service_.counts().throughput_ticks != windows_) {
         windows_ = service_.counts().throughput_ticks;
@@ -52,6 +53,20 @@ void News::look_at_bus(std::vector<NewsLine>& lines) {
     if (connected_ == bus_.connected || (!bus_.connected && !failed)) return;
     connected_ = bus_.connected;
     lines.push_back({!bus_.connected, bus_.connected ? "bus: connected" : "bus: " + bus_.trouble});
+}
+
+void News::look_at_refusals(std::vector<NewsLine>& lines) {
+    if (logged_refusals_.size() == bus_.refused.size()) return;
+    for (const auto& [cause, count] : bus_.refused) {
+        if (!logged_refusals_.insert(cause).second) continue;
+        std::string text =
+            fmt::format("bus: refused a message ({}); dynaplan_fpm_refused_total counts further ones", cause);
+        if (cause == "empty_worker_id")
+            text +=
+                ". If the count keeps rising, set DYN_FPM_WORKER_ID (vLLM) or "
+                "--forward-pass-metrics-worker-id (SGLang)";
+        lines.push_back({true, std::move(text)});
+    }
 }
 
 void News::look_at_decision(std::vector<NewsLine>& lines) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ public:
 
 private:
     void look_at_bus(std::vector<NewsLine>&);
+    void look_at_refusals(std::vector<NewsLine>&);
     void look_at_decision(std::vector<NewsLine>&);
     void look_at_interval(std::vector<NewsLine>&);
     void look_at_models(Role, std::vector<NewsLine>&);
@@ -36,6 +38,7 @@ private:
     std::optional<bool> connected_;          // as it was told
     std::optional<TimePoint> connected_at_;  // now, told or not
     bool silence_told_ = false;
+    std::set<std::string> logged_refusals_;  // causes
     DecisionId decision_ = -1;
     std::uint64_t stalls_ = 0;
     std::uint64_t windows_ = 0;

@@ -275,10 +275,12 @@ class Serve(unittest.TestCase):
         self.assertIn("tcp://127.0.0.1:1: mode disagg needs role",
                       problems("mode=disagg", "discovery.backend=static", f"bus.endpoints={listed}"))
         listed = 'discovery.workers=[{"worker_id": "7"}, {"worker_id": "x", "role": "prefill"}]'
-        wrong = problems("mode=disagg", "discovery.backend=static", listed, 'bus.endpoints=[{"url": "tcp://127.0.0.1:1", "worker_id": "7"}]')
+        wrong = problems("mode=disagg", "discovery.backend=static", listed,
+                         'bus.endpoints=[{"url": "tcp://127.0.0.1:1", "worker_id": "8"}, {"url": "tcp://127.0.0.1:2", "worker_id": "7"}]')
         self.assertIn("discovery.workers: 7: mode disagg needs role", wrong)
         self.assertIn('worker_id "x" is not the decimal number', wrong)
-        self.assertIn("bus.endpoints: tcp://127.0.0.1:1: worker_id is for a list without discovery.workers", wrong)
+        self.assertIn("bus.endpoints: tcp://127.0.0.1:1: worker_id 8 is not in discovery.workers", wrong)
+        self.assertNotIn("tcp://127.0.0.1:2", wrong)
         self.assertIn("discovery.components.decode: \"a/b/c\" names no component",
                       problems("mode=decode", "discovery.components.decode=a/b/c", 'bus.endpoints=["tcp://127.0.0.1:1"]'))
         both = problems("mode=decode", "bus.transport=nats", "bus.server=http://127.0.0.1:1", 'bus.endpoints=["tcp://127.0.0.1:1"]')

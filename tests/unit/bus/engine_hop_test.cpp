@@ -2,6 +2,7 @@
 #include "bus/engine_hop.hpp"
 
 #include <limits>
+#include <set>
 
 #include <doctest/doctest.h>
 #include <boost/asio/ip/tcp.hpp>
@@ -26,6 +27,11 @@ struct Rig : testing::Rig {
         auto bound = ZmqPublisher::bind(context, url, false);
         REQUIRE_MESSAGE(bound.has_value(), bound.error().message);
         return std::move(*bound);
+    }
+    [[nodiscard]] std::set<std::string> workers() const {
+        std::set<std::string> ids;
+        for (const FpmArrived& report : seen.reports) ids.insert(report.fpm.worker_id);
+        return ids;
     }
     std::unique_ptr<EngineHop> hop;
 };
@@ -75,13 +81,48 @@ TEST_SUITE("unit") {
         send({"", "12345678", payload("7", 1), "more"});
         send(std::vector<std::string>(40, "x"));
         send({"", "12345678", "not msgpack"});
-        send({"", "12345678", payload("", 2)});
+        send({"", "12345678", payload("7", -2)});
         send({"", "odd", payload("7", 3)});
         rig.until([&] { return rig.counts.received == 6; });
         CHECK(rig.seen.reports.size() == 1);
         CHECK(rig.counts.refused.at("frame_count") == 3);
-        CHECK(rig.counts.refused.at("empty_worker_id") == 1);
+        CHECK(rig.counts.refused.at("negative") == 1);
         CHECK(rig.refused() == 5);
+    }
+
+    TEST_CASE("engine hop: an empty worker_id becomes the endpoint's id, or else its address") {
+        Rig rig;
+        const auto named = rig.publisher();
+        const auto unnamed = rig.publisher();
+        rig.open({{named->endpoint(), Role::decode, "7"}, {unnamed->endpoint(), Role::decode}});
+        rig.until([&] { return named->subscribers() == 1 && unnamed->subscribers() == 1; });
+        REQUIRE(named->send(payload("", 0)));
+        REQUIRE(named->send(payload("8", 0)));
+        REQUIRE(unnamed->send(payload("", 0)));
+        rig.until([&] { return rig.counts.received == 3; });
+        CHECK(rig.workers() == std::set<std::string>{"7", "8", unnamed->endpoint()});
+    }
+
+    TEST_CASE("engine hop: a large fleet reconnects once to tell unnamed workers apart") {
+        Rig rig;
+        std::vector<testing::RawPublisher> engines;
+        std::vector<HopEndpoint> endpoints;
+        std::set<std::string> addresses;
+        while (engines.size() <= EngineHop::small_fleet_endpoints) {
+            endpoints.push_back({engines.emplace_back(rig.context).endpoint(), Role::decode});
+            addresses.insert(endpoints.back().url);
+        }
+        rig.open(endpoints);
+        for (auto& engine : engines) rig.until([&] { return engine.subscriptions() == 1; });
+        const std::vector<std::string> frames{"", "12345678", payload("", 0)};
+        engines.front().send(frames);
+        for (auto& engine : engines) {
+            rig.until([&] { return engine.subscriptions() == 2; });
+            engine.send(frames);
+        }
+        rig.until([&] { return rig.counts.decoded == engines.size() && rig.counts.trouble.empty(); });
+        CHECK(rig.workers() == addresses);
+        CHECK(rig.refused("empty_worker_id") == 1);
     }
 
     TEST_CASE("engine hop: an engine that goes and comes back is connected again by itself") {

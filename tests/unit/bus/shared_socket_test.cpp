@@ -87,7 +87,7 @@ TEST_CASE("shared socket: a publisher with a name that starts anew is connected 
 TEST_CASE("shared socket: closed just when its publishers vanish, it leaves ZeroMQ's thread at work") {
     Rig rig;
     constexpr int rounds = 30;
-    constexpr int publishers = 16;
+    constexpr int publishers = EngineHop::small_fleet_endpoints + 1;
     for (int round = 0; round < rounds; ++round) {
         zmq::context_t theirs{1};
         std::vector<std::unique_ptr<RawPublisher>> engines;

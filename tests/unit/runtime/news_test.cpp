@@ -48,6 +48,19 @@ TEST_CASE("news: a decision is told once, with all that is known of it") {
     CHECK(news.look().empty());
 }
 
+TEST_CASE("news: each cause of refused messages is logged once") {
+    Rig rig;
+    News news{rig.service, rig.bus};
+    rig.bus.refuse("empty_worker_id");
+    CHECK(said(news.look(), "DYN_FPM_WORKER_ID", true));
+    rig.bus.refuse("empty_worker_id");
+    CHECK(news.look().empty());
+    rig.bus.refuse("truncated");
+    const auto lines = news.look();
+    CHECK(lines.size() == 1);
+    CHECK(said(lines, "(truncated)", true));
+}
+
 TEST_CASE("news: a bus that is connected and brings nothing is told once") {
     Rig rig;
     News news{rig.service, rig.bus};
