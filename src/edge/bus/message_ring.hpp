@@ -54,6 +54,7 @@ public:
         return true;
     }
     [[nodiscard]] bool empty() const { return !announced_ && bytes_.read_available() == 0; }
+    [[nodiscard]] std::uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
     // Those since the last call.
     [[nodiscard]] std::uint64_t take_dropped() { return dropped_.exchange(0, std::memory_order_relaxed); }
 

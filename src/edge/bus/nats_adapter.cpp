@@ -34,6 +34,12 @@ void NatsAdapter::prepare_to_end() {
     if (link_) link_->prepare_to_stop();
 }
 
+std::uint64_t NatsAdapter::uncounted_drops() const {
+    std::uint64_t drops = 0;
+    for (std::size_t i = 0; i < subjects_.size(); ++i) drops += link_->ring(i).dropped();
+    return drops;
+}
+
 Result<std::unique_ptr<NatsAdapter>> NatsAdapter::open(boost::asio::io_context& io, const NatsPlane& plane,
                                                        port::EventSink& sink, port::BusCounts& counts,
                                                        const port::WorkerDirectory* directory) {

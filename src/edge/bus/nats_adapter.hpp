@@ -62,6 +62,8 @@ public:
     [[nodiscard]] const std::vector<std::string>& subjects() const { return subjects_; }
     // Why a subject of one era could not be built; the other era's is subscribed to.
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
+    // Messages that were dropped as `ring_full` and that the loop has not counted yet.
+    [[nodiscard]] std::uint64_t uncounted_drops() const;
 
 private:
     NatsAdapter(boost::asio::io_context& io, const NatsPlane&, port::EventSink&, port::BusCounts&,

@@ -315,18 +315,20 @@ TEST_SUITE("unit") {
         rig.until([&] { return rig.counts.connected; });
         const auto engine = NatsRig::publisher(plane.connection, Era::april, decode_scope);
         constexpr std::uint64_t n = 2000;
-        for (std::uint64_t i = 0; i < n; ++i)
-            REQUIRE(engine->send(payload("7", static_cast<std::int64_t>(i)), 1).has_value());
-        REQUIRE(engine->flush().has_value());
-        // Nothing has run the loop meanwhile. Later ones may still be on their way when it does.
+        const std::string message = envelope(payload("7", 0));
+        const std::uint64_t capacity = plane.ring_bytes / (sizeof(std::uint32_t) + message.size());
+        RawNats raw{server.address()};
+        for (std::uint64_t i = 0; i < n; ++i) raw.send(rig.adapter->subjects()[0], message);
+        raw.flush();
+        // Wait on another loop, so that the ring is not drained before the last message has arrived.
+        Rig{}.until([&] { return rig.adapter->uncounted_drops() >= n - capacity; });
         rig.until([&] { return rig.counts.received + rig.refused("ring_full") == n; });
-        CHECK(rig.refused("ring_full") > n / 2);
-        CHECK(rig.counts.received > 0);
+        CHECK(rig.refused("ring_full") == n - capacity);
+        CHECK(rig.seen.reports.size() == capacity);
         NatsRig::send(*engine, payload("7", 5000));
         rig.until(
             [&] { return !rig.seen.reports.empty() && rig.seen.reports.back().fpm.pass.counter_id == 5000; });
         // A message without measure does not get as far as that.
-        RawNats raw{server.address()};
         const std::uint64_t before = rig.refused("ring_full");
         raw.send(rig.adapter->subjects()[0], std::string(20'000, 'x'));
         raw.flush();

@@ -99,6 +99,9 @@ TEST_SUITE("unit") {
         Rig r;
         r.store.make_buckets();
         r.store.link_in(key, card_value(7));
+        // A time in the future counts as age 0, so the file cannot expire before the first scan.
+        std::filesystem::last_write_time(r.store.path_of(key),
+                                         std::filesystem::file_time_type::clock::now() + seconds{600});
         r.open(std::chrono::milliseconds{20}, std::chrono::milliseconds{300});
         CHECK(r.rig.events.taken() == Lines{"+decode 7.0"});
         r.until_events({"-decode 7"});

@@ -2,6 +2,7 @@
 #include "net/etcd_lease.hpp"
 
 #include <doctest/doctest.h>
+#include <boost/asio/steady_timer.hpp>
 
 #include "net/etcd_host.hpp"
 
@@ -83,14 +84,18 @@ TEST_CASE("etcd lease: without answers it is lost by this machine's own clock, w
     EtcdClient client = client_of(loop, options_for({server.url()}));
     Told told;
     EtcdLease lease{loop, client, told.callbacks()};
+    const auto asked = Clock::now();
     lease.start(2s);
     REQUIRE(run_until(loop, [&] { return told.granted.has_value(); }));
-    const auto granted = Clock::now();
+    // Timers of one loop fire in the order of their deadlines, however late the loop runs.
+    asio::steady_timer deadline{loop, told.granted->ttl};
+    std::optional<bool> lost_by_deadline;
+    deadline.async_wait([&](const auto&) { lost_by_deadline = !told.lost.empty(); });
     server.freeze();
     REQUIRE(run_until(loop, [&] { return !told.lost.empty(); }));
-    const auto passed = Clock::now() - granted;
-    CHECK(passed <= told.granted->ttl + 200ms);  // the margin is for a busy machine
-    CHECK(passed > told.granted->ttl - 500ms);
+    CHECK(Clock::now() - asked >= told.granted->ttl);
+    REQUIRE(run_until(loop, [&] { return lost_by_deadline.has_value(); }));
+    CHECK(*lost_by_deadline);
     CHECK_FALSE(lease.held());
     CHECK(lease.counts().failures >= 1);
     server.thaw();

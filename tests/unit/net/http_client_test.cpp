@@ -169,9 +169,11 @@ TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too
         tcp::acceptor once{loop, {asio::ip::address_v4::loopback(), 0}};
         free_port = once.local_endpoint().port();
     }
-    const auto ask = [&](const std::string& url) {
-        HttpClient client = client_for(loop, url, [](HttpClientOptions& o) {
-            o.request_timeout = milliseconds{100};
+    // Only the cases that expect a timeout get a short one.
+    constexpr milliseconds soon{100};
+    const auto ask = [&](const std::string& url, milliseconds timeout) {
+        HttpClient client = client_for(loop, url, [timeout](HttpClientOptions& o) {
+            o.request_timeout = timeout;
             o.response_max = 1000;
         });
         answers.all.clear();
@@ -183,15 +185,17 @@ TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too
         CHECK(client.connections() == 0);
         return message;
     };
-    CHECK(ask("http://127.0.0.1:" + std::to_string(free_port)).find("cannot be reached") !=
-          std::string::npos);
-    const auto ask_server = [&](std::function<void(RawPeer&)> script) {
+    CHECK(ask("http://127.0.0.1:" + std::to_string(free_port), milliseconds{60'000})
+              .find("cannot be reached") != std::string::npos);
+    const auto ask_server = [&](std::function<void(RawPeer&)> script,
+                                milliseconds timeout = milliseconds{60'000}) {
         RawServer server{loop, std::move(script)};
-        return ask(server.url());
+        return ask(server.url(), timeout);
     };
-    CHECK(ask_server([](RawPeer&) {}).find("no answer in time") != std::string::npos);
-    CHECK(ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab")).find("no answer in time") !=
-          std::string::npos);
+    CHECK(ask_server([](RawPeer&) {}, soon).find("no answer in time") != std::string::npos);
+    CHECK(
+        ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab"), soon).find("no answer in time") !=
+        std::string::npos);
     CHECK(ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab", true)).find("middle") !=
           std::string::npos);
     CHECK(ask_server(says("", true)).find("before it answered") != std::string::npos);
