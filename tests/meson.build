@@ -38,7 +38,7 @@ make_journal = executable('make_journal', 'support/make_journal.cpp', include_di
 executable('sizing_table', 'support/sizing_table.cpp', 'support/length_queues.cpp', include_directories: include_directories('.'),
   dependencies: [model_dep])
 # Likewise: build/tests/decision_table, which makes the tables of docs/decision-quality.md.
-executable('decision_table', 'support/decision_loads.cpp', 'support/decision_table.cpp', 'support/decision_yardsticks.cpp', include_directories: include_directories('.'),
+executable('decision_table', 'support/decision_loads.cpp', 'support/decision_table.cpp', include_directories: include_directories('.'),
   dependencies: [app_simulate_dep, cli_dep, fmt_dep])
 live_fleet = executable('live_fleet', 'support/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.

@@ -51,6 +51,8 @@ std::string introduction(const Simulation& s, const RunOptions& o, const std::ve
         s.workload, rows.front().requests, setup.length.count() / 60.0, o.seeds, o.seeds == 1 ? "" : "s",
         to_string(fleet.mode), s.engines, fleet.role.decode.startup.typical.count(), fleet.ttft.count(),
         fleet.itl.count());
+    if (s.dialect != "exact") text += "FPM dialect: " + s.dialect + "\n";
+    if (!fleet.traffic_source) text += "planners see FPMs only, without a traffic source\n";
     for (const std::string& note : s.notes) text += note + "\n";
     return text + "\n";
 }
@@ -145,7 +147,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     simulate->add_option("--threads", a->run.threads, "Runs at a time; default: one for each processor")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1024}));
     simulate->add_flag("--no-baselines", a->no_baselines,
-                       "Only the policies: neither preset dynamo nor fleets that know the future");
+                       "Only the policies: no preset dynamo, HPA or fleets that know the future");
     simulate->add_flag("--json", a->json, "As JSON");
     simulate
         ->add_option("--html", a->html, "Also a page with load, replicas, latencies and decisions over time")
@@ -160,6 +162,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
         "  dynaplan simulate requests.csv\n"
         "  dynaplan simulate requests.csv --policy quick=load_adjustment_interval=2 --html compared.html\n"
         "  dynaplan simulate spike --rate 20 --peak 80 --startup 300 --set itl=30\n"
+        "  dynaplan simulate sine --engine-trace fpm.jsonl.gz --dialect vllm --fpm-only\n"
         "  dynaplan simulate --from journal --policy tight=ttft=300,itl=25");
     simulate->callback([a, &exit_code] { exit_code = run(*a); });
 }

@@ -43,6 +43,14 @@ bool read_number(const std::string& text, Number& to) {
     return error == std::errc{} && stopped == end;
 }
 
+bool read_skew(const std::string& text, sim::RouterSkew& to) {
+    const std::size_t comma = text.find(',');
+    double from = 0.0;
+    if (comma != std::string::npos && !read_number(text.substr(comma + 1), from)) return false;
+    to.from = Seconds{from};
+    return read_number(text.substr(0, comma), to.share) && to.share >= 0.0 && to.share <= 1.0 && from >= 0.0;
+}
+
 }  // namespace
 
 void FleetFlags::add_to(CLI::App& simulate) {
@@ -86,7 +94,27 @@ void FleetFlags::add_to(CLI::App& simulate) {
     for (const char* measured : {"--engine", "--pass-time", "--noise"})
         recording->excludes(simulate.get_option(measured));
     simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
+    add_engines(simulate);
     add_faults(simulate);
+}
+
+void FleetFlags::add_engines(CLI::App& simulate) {
+    simulate
+        .add_option("--engine-trace", said_.engine_traces,
+                    "FPM trace to learn pass times, noise and stalls from; may be repeated")
+        ->type_name("TRACE")
+        ->allow_extra_args(false)
+        ->excludes("--engine", "--pass-time", "--noise")
+        ->group(group);
+    simulate
+        .add_option("--dialect", said_.dialect,
+                    "How engines report, exact by default: " + std::string{sim::dialect_names})
+        ->type_name("NAME")
+        ->group(group);
+    add_between(simulate, "--dp-ranks", said_.dp_ranks, "Data-parallel ranks per replica, 1 by default",
+                std::int64_t{1}, std::int64_t{64});
+    simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
+        ->group(group);
 }
 
 void FleetFlags::add_faults(CLI::App& simulate) {
@@ -105,6 +133,14 @@ void FleetFlags::add_faults(CLI::App& simulate) {
     add_between(simulate, "--traffic-counted", said_.traffic_counted,
                 "Requests that readings of the traffic tell of, for each that came: 0.5 misses half", 0.0,
                 1000.0, fault_group);
+    simulate.get_option("--traffic-counted")->excludes("--fpm-only");
+    simulate.add_flag("--unreported-queues", said_.unreported_queues, "Engines always report empty queues")
+        ->group(fault_group);
+    simulate
+        .add_option("--router-skew", router_skew_,
+                    "Send this share of requests to one engine of each role, from second FROM on")
+        ->type_name("SHARE[,FROM]")
+        ->group(fault_group);
     simulate
         .add_option("--fault", faults_,
                     "From then on the role's replica of this number (from 0) is slow (three times), silent, "
@@ -128,6 +164,8 @@ Result<FleetOptions> FleetFlags::options() const {
         o.cold_factor = first_passes_[1];
     }
     std::string wrong;
+    if (!router_skew_.empty() && !read_skew(router_skew_, o.router_skew))
+        wrong = "--router-skew " + router_skew_ + ": must be SHARE or SHARE,FROM with a share from 0 to 1";
     for (const std::string& text : faults_) {
         if (const auto fault = parse_fault(text)) {
             o.faults.push_back(*fault);

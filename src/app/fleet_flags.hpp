@@ -22,12 +22,14 @@ public:
     [[nodiscard]] Result<FleetOptions> options() const;
 
 private:
+    void add_engines(CLI::App& simulate);
     void add_faults(CLI::App& simulate);
 
     FleetOptions said_;
     std::string departure_ = "drain";
     std::vector<double> pass_time_;
     std::vector<double> first_passes_;
+    std::string router_skew_;
     std::vector<std::string> faults_;
 };
 

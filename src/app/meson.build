@@ -33,7 +33,7 @@ app_profile_lib = static_library('app_profile',
   dependencies: [core_dep, wire_dep, forecast_dep, observe_dep, profile_dep, json_dep, cli_dep, fmt_dep])
 app_simulate_lib = static_library('app_simulate',
   files('command_simulate.cpp', 'fleet_flags.cpp', 'simulate_json.cpp', 'simulate_runs.cpp', 'simulate_setup.cpp', 'simulate_summary.cpp', 'simulated_recording.cpp',
-    'simulated_workload.cpp'),
+    'simulated_engine.cpp', 'simulated_workload.cpp'),
   include_directories: include_directories('..'), implicit_include_directories: false, link_with: app_replay_lib,
   dependencies: [app_config_dep, trial_dep, wire_dep, observe_dep, json_dep, cli_dep, fmt_dep, dependency('threads')])
 app_simulate_dep = declare_dependency(link_with: app_simulate_lib, include_directories: include_directories('..'),

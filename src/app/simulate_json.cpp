@@ -45,6 +45,9 @@ ordered_json json_of(const SummaryRow& r) {
          {"refused", r.refused},
          {"lost", r.lost},
          {"cut", r.cut}});
+    ordered_json& reasons = out["above_target_by_reason_s"] = ordered_json::object();
+    for (const auto& [reason, time] : r.above_target_by_reason)
+        reasons[std::string{to_string(reason)}] = rounded(time.count());
     return out;
 }
 
@@ -57,6 +60,8 @@ ordered_json head_of(const Simulation& s, const RunOptions& o, const std::vector
                      {"target_ttft_ms", setup.fleet.ttft.count()},
                      {"target_itl_ms", setup.fleet.itl.count()},
                      {"startup_s", rounded(setup.fleet.role.decode.startup.typical.count())},
+                     {"dialect", s.dialect},
+                     {"fpm_only", !setup.fleet.traffic_source},
                      {"first_seed", o.seed},
                      {"seeds", o.seeds},
                      {"rows", ordered_json::array()}};
@@ -112,9 +117,11 @@ std::string simulation_page(const Simulation& simulation, const RunOptions& opti
     data["courses"] = ordered_json::array();
     for (const Comparison::Policy& p : comparison.policies)
         data["courses"].push_back(course_of(p.name, p.outcomes.front()));
-    if (comparison.baselines)
+    if (comparison.baselines) {
+        data["courses"].push_back(course_of("tuned HPA", comparison.baselines->hpa.front().outcome));
         data["courses"].push_back(
             course_of("clairvoyant schedule", comparison.baselines->clairvoyant.front()));
+    }
     return observe::report_page(data.dump(-1, ' ', false, ordered_json::error_handler_t::replace));
 }
 

@@ -3,18 +3,12 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
-#include <functional>
-#include <map>
 #include <thread>
 #include <utility>
 
 #include "app/files.hpp"
 
 namespace dynaplan::app {
-
-namespace {
-
-using Job = std::function<void()>;
 
 // Each job writes to a place of its own, so that threads share nothing but the number of the next one. The
 // calling thread works too, and shows how far they are.
@@ -39,91 +33,59 @@ bool run_all(const std::vector<Job>& jobs, std::int64_t threads) {
     return !interrupted();
 }
 
-// The fleets to compare with for all matches of one load, one after the other: what was found for the first
-// is tried first on the next.
-class Baselines {
-public:
-    Baselines(const RunOptions& options) : options_{options} {}
-    void add(const trial::Setup& setup, Comparison& to) {
-        Comparison::Baselines& b = to.baselines.emplace();
-        const auto seeds = static_cast<std::size_t>(options_.seeds);
-        b.never_short.resize(seeds);
-        b.clairvoyant.resize(seeds);
-        b.best_static.resize(seeds);
-        wanted_.push_back({&setup, &b});
-    }
-    void find_schedules() {
-        std::optional<trial::Use> like;
-        for (std::size_t i = 0; i < wanted_.size() && !interrupted(); ++i) {
-            for (std::size_t seed = 0; seed < wanted_[i].to->clairvoyant.size(); ++seed) {
-                const trial::Setup& setup = *wanted_[i].setup;
-                trial::Outcome& ample = wanted_[i].to->never_short[seed];
-                ample = i == 0 ? trial::never_short(setup, options_.seed + seed)
-                               : wanted_[0].to->never_short[seed];
-                const double least = ample.card.requests.attainment - trial::attainment_given_away;
-                trial::Foresight found = trial::clairvoyant(setup, options_.seed + seed, least, like);
-                like = found.use;
-                wanted_[i].to->clairvoyant[seed] = std::move(found.outcome);
-            }
-        }
-    }
-    // A fleet that never changes knows no start-up.
-    void find_static() {
-        std::vector<trial::StaticFleet>& first = wanted_[0].to->best_static;
-        const trial::Setup& setup = *wanted_[0].setup;
-        for (std::size_t seed = 0; seed < first.size() && !interrupted(); ++seed) {
-            first[seed] = seed == 0 ? trial::best_static(setup, options_.seed)
-                                    : trial::static_fleet(setup, options_.seed + seed, first[0].replicas);
-        }
-        for (const Wanted& w : wanted_) w.to->best_static = first;
-    }
+namespace {
 
-private:
-    struct Wanted {
-        const trial::Setup* setup;
-        Comparison::Baselines* to;
-    };
-    const RunOptions& options_;
-    std::vector<Wanted> wanted_;
-};
+// Each baseline is tuned on the first seed, and the other seeds reuse what was found.
+void add_baselines(const trial::Setup& setup, std::uint64_t seed, Comparison::Baselines& b,
+                   std::vector<Job>& jobs) {
+    jobs.emplace_back([&setup, seed, &b] {
+        std::optional<trial::Use> like;
+        for (std::size_t i = 0; i < b.never_short.size() && !interrupted(); ++i) {
+            const double least = b.never_short[i].card.requests.attainment - trial::attainment_given_away;
+            trial::Foresight found = trial::clairvoyant(setup, seed + i, least, like);
+            like = found.use;
+            b.clairvoyant.push_back(std::move(found.outcome));
+        }
+    });
+    jobs.emplace_back([&setup, seed, &b] {
+        b.hpa.push_back(trial::tune_hpa(setup, seed, b.never_short.front()));
+        for (std::size_t i = 1; i < b.never_short.size() && !interrupted(); ++i)
+            b.hpa.push_back(trial::run_hpa(setup, b.hpa.front().settings, seed + i));
+    });
+    jobs.emplace_back([&setup, seed, &b] {
+        b.best_static.push_back(trial::best_static(setup, seed));
+        for (std::size_t i = 1; i < b.never_short.size() && !interrupted(); ++i)
+            b.best_static.push_back(trial::static_fleet(setup, seed + i, b.best_static.front().replicas));
+    });
+}
 
 }  // namespace
 
-std::vector<Comparison> compare_all(const std::vector<Match>& matches, const RunOptions& options) {
-    std::vector<Comparison> all(matches.size());
+Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
+    const auto seeds = static_cast<std::size_t>(options.seeds);
+    Comparison all;
+    std::vector<Job> first;
     std::vector<Job> jobs;
-    std::map<std::size_t, Baselines> baselines;
-    for (std::size_t m = 0; m < matches.size(); ++m) {
-        if (!options.baselines || !matches[m].baselines) continue;
-        const auto of_load = baselines.try_emplace(matches[m].load, options).first;
-        of_load->second.add(matches[m].contestants.front().setup, all[m]);
+    if (options.baselines) {
+        const trial::Setup& setup = contestants.front().setup;
+        Comparison::Baselines& b = all.baselines.emplace();
+        b.never_short.resize(seeds);
+        for (std::size_t i = 0; i < seeds; ++i) {
+            first.emplace_back([&setup, &to = b.never_short[i], seed = options.seed + i] {
+                to = trial::never_short(setup, seed);
+            });
+        }
+        add_baselines(setup, options.seed, b, jobs);  // the longest jobs start first
     }
-    // The long jobs first.
-    for (auto& [load, of_load] : baselines) {
-        jobs.emplace_back([&b = of_load] { b.find_schedules(); });
-        jobs.emplace_back([&b = of_load] { b.find_static(); });
-    }
-    for (std::size_t m = 0; m < matches.size(); ++m) {
-        const std::vector<Contestant>& contestants = matches[m].contestants;
-        all[m].policies.resize(contestants.size());
-        for (std::size_t c = 0; c < contestants.size(); ++c) {
-            Comparison::Policy& policy = all[m].policies[c];
-            policy.name = contestants[c].name;
-            policy.outcomes.resize(static_cast<std::size_t>(options.seeds));
-            for (std::size_t i = 0; i < policy.outcomes.size(); ++i) {
-                jobs.emplace_back([&policy, &setup = contestants[c].setup, i, seed = options.seed + i] {
-                    policy.outcomes[i] = trial::run(setup, seed);
-                });
-            }
+    for (const Contestant& c : contestants) all.policies.push_back({c.name, Outcomes(seeds)});
+    for (std::size_t c = 0; c < contestants.size(); ++c) {
+        for (std::size_t i = 0; i < seeds; ++i) {
+            jobs.emplace_back([&setup = contestants[c].setup, &to = all.policies[c].outcomes[i],
+                               seed = options.seed + i] { to = trial::run(setup, seed); });
         }
     }
-    const bool finished = run_all(jobs, options.threads);
-    for (Comparison& c : all) c.interrupted = !finished;
+    all.interrupted = !run_all(first, options.threads) || !run_all(jobs, options.threads);
     return all;
-}
-
-Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
-    return std::move(compare_all({{contestants, 0}}, options).front());
 }
 
 }  // namespace dynaplan::app

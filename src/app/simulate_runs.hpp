@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "trial/foresight.hpp"
+#include "trial/hpa.hpp"
 #include "trial/trial.hpp"
 
 namespace dynaplan::app {
@@ -36,6 +38,7 @@ struct Comparison {
         Outcomes never_short;
         Outcomes clairvoyant;
         std::vector<trial::StaticFleet> best_static;
+        std::vector<trial::HpaRun> hpa;
     };
     std::vector<Policy> policies;
     std::optional<Baselines> baselines;
@@ -45,14 +48,8 @@ struct Comparison {
 // All contestants have the same fleet. Shows progress on a terminal.
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options);
 
-struct Match {
-    std::vector<Contestant> contestants;
-    // Matches of the same number serve the same requests with other start-up times: the fleets to compare
-    // with are then found once.
-    std::size_t load = 0;
-    bool baselines = true;  // where the options want them
-};
-// Several at once, so that no processor waits at the end of each.
-std::vector<Comparison> compare_all(const std::vector<Match>& matches, const RunOptions& options);
+// Runs independent jobs on `threads` threads, or on all processors for 0. Returns false if interrupted.
+using Job = std::function<void()>;
+bool run_all(const std::vector<Job>& jobs, std::int64_t threads);
 
 }  // namespace dynaplan::app

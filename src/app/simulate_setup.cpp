@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "app/profile_files.hpp"
+#include "app/simulated_engine.hpp"
 #include "app/simulated_recording.hpp"
 #include "app/warm_up.hpp"
 #include "trial/demand.hpp"
@@ -67,6 +68,9 @@ public:
         if (request_.with_reference && !is_reference) {
             if (auto added = add(reference); !added) return tl::unexpected{added.error()};
         }
+        for (Contestant& c : made_.contestants) {
+            if (c.setup.planner.preset == Preset::dynamo) trial::deploy_as_dynamo(c.setup.fleet);
+        }
         return std::move(made_);
     }
 
@@ -75,6 +79,11 @@ private:
     Result<Contestant> contestant(const PolicyArgument& policy) {
         ConfigRequest request = request_.config;
         request.overrides.insert(request.overrides.end(), policy.settings.begin(), policy.settings.end());
+        if (request_.fleet.fpm_only) {
+            request.traffic_source = false;
+            request.overrides.push_back({"--fpm-only", "enable_throughput_scaling", "false"});
+            request.overrides.push_back({"--fpm-only", "enable_load_scaling", "true"});
+        }
         // A recording is played with the configuration that it was made with, unless another is given.
         if (recording_ && !request.config) {
             request.config = recorded_config(recording_->config_json, request.overrides);
@@ -124,6 +133,14 @@ private:
         setup.fleet.channel.lost = o.lost_reports;
         setup.fleet.traffic_counted = o.traffic_counted;
         setup.fleet.faults = o.faults;
+        setup.fleet.traffic_source = !o.fpm_only;
+        setup.fleet.router_skew = {o.router_skew, o.router_skew};
+        const auto dialect = sim::dialect_named(o.dialect);
+        if (!dialect)
+            return failure(fmt::format("--dialect {}: must be one of {}", o.dialect, sim::dialect_names));
+        setup.fleet.dialect = *dialect;
+        setup.fleet.dialect.unreported_queues = o.unreported_queues;
+        made_.dialect = o.dialect;
         for (const Role role : all_roles) {
             sim::RoleConfig& r = setup.fleet.role[role];
             const Capabilities& known = setup.planner.capabilities[role];
@@ -132,6 +149,7 @@ private:
             r.engine.max_num_seqs = known.max_num_seqs.value_or(r.engine.max_num_seqs);
             r.engine.context_length = known.context_length.value_or(context_length);
             r.engine.max_kv_tokens = known.max_kv_tokens.value_or(r.engine.max_kv_tokens);
+            r.engine.dp_ranks = r.engine.num_gpu = o.dp_ranks;
             r.engine.noise = o.noise;
             r.engine.warmup_passes = o.cold_passes;
             r.engine.warmup_factor = o.cold_factor;
@@ -144,6 +162,7 @@ private:
             if (auto usable = check_trace_options(request_.workload); !usable) return usable;
         }
         if (recording_) play_recording(setup);
+        if (auto learned = learn_engines(setup); !learned) return learned;
         if (!recording_ || request_.workload.source) {
             if (auto busy = play_workload(setup); !busy) return busy;
         } else if (!recording_->learnt.has_traffic(setup.fleet.mode)) {
@@ -185,6 +204,17 @@ private:
         }
         made_.engines = "engines of the profile " +
                         request_.fleet.engine.value_or("in the configuration (profile_results_dir)");
+        return {};
+    }
+
+    Result<void> learn_engines(trial::Setup& setup) {
+        if (request_.fleet.engine_traces.empty()) return {};
+        const auto engine = read_recorded_engine(request_.fleet.engine_traces, setup.fleet.mode);
+        if (!engine) return failure("--engine-trace " + engine.error().message);
+        for (const Role role : all_roles) setup.fleet.role[role].engine.pass_time.recorded = engine->passes;
+        made_.engines = "engines learned from " + engine->name;
+        made_.notes.insert(made_.notes.end(), engine->notes.begin(), engine->notes.end());
+        made_.warnings.insert(made_.warnings.end(), engine->warnings.begin(), engine->warnings.end());
         return {};
     }
 

@@ -29,13 +29,19 @@ struct FleetOptions {
     PerRole<std::optional<std::int64_t>> replicas;  // at the start; not given: what the first minutes need
     sim::Departure departure = sim::Departure::drain;
     double noise = 0.02;
-    std::optional<std::string> recording;  // of `serve`: a journal's folder or segments
+    std::optional<std::string> recording;    // of `serve`: a journal's folder or segments
+    std::vector<std::string> engine_traces;  // FPM traces whose pass times the engines have
+    std::string dialect = "exact";
+    std::int64_t dp_ranks = 1;
+    bool fpm_only = false;  // no traffic source
     // What goes wrong.
     std::int64_t cold_passes = 0;  // the first ones of each replica that is started,
     double cold_factor = 1.0;      // and how much longer they take
     double failed_starts = 0.0;    // part of them
     double lost_reports = 0.0;     // part of them
     double traffic_counted = 1.0;  // requests that readings of the traffic tell of, for each that came
+    bool unreported_queues = false;
+    sim::RouterSkew router_skew;
     std::vector<sim::Fault> faults;
 };
 
@@ -52,6 +58,7 @@ struct Simulation {
     std::vector<Contestant> contestants;  // the configuration itself first
     std::string workload;                 // what is served, by what, in words
     std::string engines;
+    std::string dialect;
     std::vector<std::string> notes;
     std::vector<std::string> warnings;
 };

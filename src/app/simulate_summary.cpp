@@ -44,6 +44,8 @@ SummaryRow row_of(std::string name, const Cards& cards) {
     row.above_target = mean(cards, [](const Card& c) { return c.above_target; });
     for (const Card* c : cards) {
         row.silent_hold = std::max(row.silent_hold, c->silent_hold);
+        for (const auto& [reason, time] : c->above_target_by_reason)
+            row.above_target_by_reason[reason] += time / static_cast<double>(cards.size());
         row.below_minimum += c->breaches.minimum;
         row.over_budget += c->breaches.budget;
     }
@@ -67,6 +69,38 @@ std::string size_text(const PerRole<Replicas>& n) {
     return fmt::format("{} prefill, {} decode", n.prefill.count(), n.decode.count());
 }
 
+SummaryRow hpa_row(const std::vector<trial::HpaRun>& runs) {
+    Cards cards;
+    for (const trial::HpaRun& run : runs) cards.push_back(&run.outcome.card);
+    SummaryRow row = row_of("tuned HPA", cards);
+    const trial::HpaSettings& settings = runs.front().settings;
+    const PerRole<Replicas> size = trial::size_of(runs.front().outcome);
+    for (const Role role : all_roles) {
+        if (size[role].count() > 0)
+            row.about += fmt::format("{}{:.3g}", row.about.empty() ? "" : " / ", settings.role[role].target);
+    }
+    row.about += settings.metric == trial::HpaMetric::in_flight ? " in flight" : " requests/s";
+    return row;
+}
+
+// What each policy was doing while most requests were late, if that lasted a minute or more.
+std::string late_text(const std::vector<SummaryRow>& rows) {
+    std::string out;
+    for (const SummaryRow& r : rows) {
+        if (r.above_target < Seconds{60.0} || r.above_target_by_reason.empty()) continue;
+        std::vector<std::pair<Reason, Seconds>> reasons{r.above_target_by_reason.begin(),
+                                                        r.above_target_by_reason.end()};
+        std::ranges::stable_sort(reasons, std::greater{}, &std::pair<Reason, Seconds>::second);
+        out += fmt::format("{} was above target for {:.0f} s", r.name, r.above_target.count());
+        const char* separator = ":";
+        for (const auto& [reason, time] : reasons)
+            out +=
+                fmt::format("{} {} {:.0f} s", std::exchange(separator, ","), to_string(reason), time.count());
+        out += '\n';
+    }
+    return out.empty() ? out : "\n" + out;
+}
+
 }  // namespace
 
 std::vector<SummaryRow> summarise(const Comparison& comparison) {
@@ -82,7 +116,7 @@ std::vector<SummaryRow> summarise(const Comparison& comparison) {
     const SummaryRow best_static = row_of("best static fleet", fixed);
     const SummaryRow clairvoyant = row_of("clairvoyant schedule", cards_of(b.clairvoyant));
     const SummaryRow never_short = row_of("never short", cards_of(b.never_short));
-    rows.insert(rows.end(), {best_static, clairvoyant, never_short});
+    rows.insert(rows.end(), {hpa_row(b.hpa), best_static, clairvoyant, never_short});
     rows[rows.size() - 3].about = size_text(b.best_static.front().replicas);
     for (SummaryRow& row : rows) {
         row.shortfall = never_short.attainment - row.attainment;
@@ -112,7 +146,7 @@ std::string summary_text(const std::vector<SummaryRow>& rows) {
                                r.below_minimum, r.over_budget);
         }
     }
-    return out;
+    return out + late_text(rows);
 }
 
 }  // namespace dynaplan::app

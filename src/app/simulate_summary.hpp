@@ -1,6 +1,7 @@
 // A comparison in figures: one row for each policy and each fleet to compare with, means over the seeds.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +12,7 @@ namespace dynaplan::app {
 
 struct SummaryRow {
     std::string name;
-    std::string about;  // of a fleet that nobody scales: its size
+    std::string about;  // of a baseline: its size or settings
     bool policy = false;
     // Parts of the requests; the spread is between the best and the worst seed.
     double attainment = 0.0;
@@ -33,6 +34,7 @@ struct SummaryRow {
     double actions_per_hour = 0.0;
     double reversals_per_hour = 0.0;
     Seconds above_target{0.0};
+    std::map<Reason, Seconds> above_target_by_reason;
     Seconds silent_hold{0.0};        // the longest of any seed
     std::int64_t below_minimum = 0;  // decisions, of all seeds
     std::int64_t over_budget = 0;

@@ -191,7 +191,7 @@ class OtherCommands(unittest.TestCase):
             browser.until("document.querySelectorAll('.chart[data-drawn=yes]').length === 5")
             rows = browser.ask("[...document.querySelectorAll('.panels > .card')[0].querySelectorAll('tbody tr')].map((row) => row.cells[0].textContent)")
             self.assertEqual(rows[:2], ["dynaplan", "dynamo"])
-            self.assertEqual(len(rows), 5)
+            self.assertEqual(len(rows), 6)
             browser.picture(PICTURES / "simulation.png", whole_page=True)
             self.assertEqual(browser.complaints, [])
 

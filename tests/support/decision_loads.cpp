@@ -1,93 +1,124 @@
 #include "support/decision_loads.hpp"
 
-#include <algorithm>
-#include <fstream>
-#include <sstream>
+#include <array>
+#include <cstdint>
 #include <utility>
 
+#include "app/simulated_engine.hpp"
 #include "app/simulated_workload.hpp"
 
 namespace dynaplan::support {
 
 namespace {
 
-constexpr Seconds hour = decision_load_length;
+constexpr Seconds hour{3600.0};
 
-sim::TrafficConfig shaped(const sim::Load& load) {
-    sim::TrafficConfig t;
-    t.load = load;
-    t.isl = {3000.0, 0.5, 100'000};
-    t.osl = {300.0, 0.5, 4'000};
-    return t;
-}
-
-struct Trace {
+struct FleetRow {
     const char* name;
-    const char* file;
-    double scale;  // requests for each one of the trace, after it was played faster
-    double speed;
+    Mode mode;
+    const char* recording;  // or null for the built-in engine
+    const char* dialect;
+    std::int64_t ranks;
+    Millis ttft;
+    Millis itl;
+    double rate;
 };
 
-Result<DecisionLoad> traced(const std::string& data, const Trace& trace) {
-    app::WorkloadOptions o;
-    o.source = data + "/traces/" + trace.file;
-    o.minutes = 60.0;
-    o.scale = trace.scale / trace.speed;
-    o.speed = trace.speed;
-    auto workload = app::make_workload(o);
-    if (!workload) return tl::unexpected{workload.error()};
-    return DecisionLoad{trace.name, true, std::move(workload->traffic)};
+constexpr std::array fleet_rows{
+    FleetRow{"agg-8b-sglang", Mode::agg, nullptr, "sglang", 1, Millis{500.0}, Millis{50.0}, 16.0},
+    FleetRow{"agg-qwen3.6-35b-vllm", Mode::agg, "vllm_qwen3.6-35b_tp4", "vllm", 1, Millis{1500.0},
+             Millis{30.0}, 30.0},
+    FleetRow{"disagg-8b-trtllm-dp2", Mode::disagg, nullptr, "trtllm", 2, Millis{1000.0}, Millis{50.0}, 30.0},
+    FleetRow{"disagg-qwen3-32b-vllm", Mode::disagg, "vllm_qwen3-32b_tp2", "vllm", 1, Millis{500.0},
+             Millis{30.0}, 25.0},
+};
+
+struct TraceRow {
+    const char* name;
+    const char* file;
+    Seconds from;
+    Seconds length;
+};
+
+constexpr std::array trace_rows{
+    TraceRow{"servegen-large", "servegen/language_m-large_aggregate_10min.csv", 33.0 * hour, 2.0 * hour},
+    TraceRow{"servegen-mid", "servegen/language_m-mid_aggregate_10min.csv", 7.0 * hour, 2.0 * hour},
+};
+
+sim::TrafficConfig shaped(const sim::Load& load) {
+    sim::TrafficConfig traffic;
+    traffic.load = load;
+    traffic.isl = {3000.0, 0.5, 30'000};
+    traffic.osl = {300.0, 0.5, 4'000};
+    return traffic;
 }
 
-// Its own columns: seconds, prompt tokens. Answers were not recorded, and are drawn.
-Result<DecisionLoad> burstgpt(const std::string& data) {
-    const std::string path = data + "/traces/burstgpt_first500_reconstructed.csv";
-    std::ifstream file{path};
-    std::string line;
-    if (!std::getline(file, line)) return failure(path + ": cannot be read");
-    DecisionLoad load{"burstgpt", false, shaped({})};
-    load.traffic.trace.rate = 400.0;
-    while (std::getline(file, line)) {
-        std::ranges::replace(line, ',', ' ');
-        std::istringstream fields{line};
-        double at = 0.0;
-        double isl = 0.0;
-        if (!(fields >> at >> isl)) return failure(path + ": is not a table of times and tokens: " + line);
-        load.traffic.trace.entries.push_back({Seconds{at}, Seconds{0.0}, 1.0, isl, 0.0});
+// A part of a trace at its own speed. Rate and lengths are scaled to the common means and keep their changes.
+Result<DecisionLoad> traced(const std::string& data, const TraceRow& row) {
+    app::WorkloadOptions options;
+    options.source = data + "/traces/" + row.file;
+    const auto workload = app::make_workload(options);
+    if (!workload) return tl::unexpected{workload.error()};
+    sim::TrafficConfig traffic = shaped({});
+    double requests = 0.0;
+    double input_tokens = 0.0;
+    double output_tokens = 0.0;
+    for (sim::ListedRequests entry : workload->traffic.trace.entries) {
+        entry.at -= row.from;
+        if (entry.at.count() < 0.0 || entry.at >= row.length) continue;
+        requests += entry.requests;
+        input_tokens += entry.requests * entry.isl;
+        output_tokens += entry.requests * entry.osl;
+        traffic.trace.entries.push_back(entry);
     }
-    // Ten hours and more in one.
-    load.traffic.trace.speed = load.traffic.trace.entries.back().at / hour;
-    return load;
+    if (input_tokens <= 0.0 || output_tokens <= 0.0) return failure(std::string{row.file} + ": is too short");
+    for (sim::ListedRequests& entry : traffic.trace.entries) {
+        entry.isl *= traffic.isl.mean * requests / input_tokens;
+        entry.osl *= traffic.osl.mean * requests / output_tokens;
+    }
+    traffic.trace.rate = row.length.count() / requests;
+    return DecisionLoad{row.name, "real-time", std::move(traffic), row.length};
 }
 
 }  // namespace
 
+Result<std::vector<DecisionFleet>> decision_fleets(const std::string& data) {
+    std::vector<DecisionFleet> fleets;
+    for (const FleetRow& row : fleet_rows) {
+        sim::EngineConfig engine;
+        engine.dp_ranks = engine.num_gpu = row.ranks;
+        engine.warmup_passes = 10;
+        engine.warmup_factor = 3.0;
+        if (row.recording != nullptr) {
+            const auto recorded =
+                app::read_recorded_engine({data + "/fpm/" + row.recording + ".jsonl.gz"}, row.mode);
+            if (!recorded) return tl::unexpected{recorded.error()};
+            engine.pass_time.recorded = recorded->passes;
+        }
+        sim::FleetConfig config;
+        config.mode = row.mode;
+        config.ttft = row.ttft;
+        config.itl = row.itl;
+        config.dialect = sim::dialect_named(row.dialect).value_or(sim::Dialect{});
+        config.role.prefill.engine = config.role.decode.engine = engine;
+        fleets.push_back({row.name, std::move(config), row.rate});
+    }
+    return fleets;
+}
+
 Result<std::vector<DecisionLoad>> decision_loads(const std::string& data) {
     using enum sim::Shape;
-    std::vector<DecisionLoad> loads{
-        {"sine", true, shaped({diurnal, 20.0, 120.0, {}, Seconds{1.0}, hour})},
-        {"two sines", true, shaped({diurnal, 20.0, 100.0, {}, Seconds{1.0}, hour / 2.0})},
-        {"ramp up", true, shaped({ramp, 20.0, 120.0, hour / 6.0, hour / 2.0})},
-        {"ramp down", true, shaped({ramp, 120.0, 20.0, hour / 6.0, hour / 2.0})},
-    };
-    for (const Trace& trace :
-         {Trace{"mooncake conversation", "mooncake_conversation_trace.jsonl", 8.0, 1.0},
-          Trace{"azure conversation", "azure_llm_2023_conv.csv", 25.0, 1.0},
-          Trace{"servegen m-large", "servegen/language_m-large_aggregate_10min.csv", 0.8, 24.0},
-          Trace{"servegen m-mid", "servegen/language_m-mid_aggregate_10min.csv", 0.2, 24.0}}) {
-        auto load = traced(data, trace);
+    std::vector<DecisionLoad> loads;
+    for (const TraceRow& row : trace_rows) {
+        auto load = traced(data, row);
         if (!load) return tl::unexpected{load.error()};
         loads.push_back(std::move(*load));
     }
-    loads.push_back({"step up", false, shaped({step, 30.0, 100.0, hour / 3.0})});
-    loads.push_back({"step down", false, shaped({step, 100.0, 30.0, hour / 3.0})});
-    loads.push_back({"spike", false, shaped({spike, 30.0, 120.0, hour / 3.0, Seconds{300.0}, hour})});
+    loads.push_back({"sine", "smooth", shaped({diurnal, 0.4, 1.6, {}, hour, hour}), hour});
+    loads.push_back({"ramp", "smooth", shaped({ramp, 0.4, 1.6, hour / 4.0, hour / 2.0}), hour});
+    loads.push_back({"step", "abrupt", shaped({step, 0.5, 1.5, hour / 2.0}), hour});
     loads.push_back(
-        {"on/off, slow", false, shaped({onoff, 10.0, 80.0, {}, Seconds{900.0}, Seconds{1800.0}})});
-    loads.push_back({"on/off, fast", false, shaped({onoff, 10.0, 80.0, {}, Seconds{180.0}, Seconds{600.0}})});
-    auto bursts = burstgpt(data);
-    if (!bursts) return tl::unexpected{bursts.error()};
-    loads.push_back(std::move(*bursts));
+        {"bursts", "abrupt", shaped({spike, 0.65, 2.0, hour / 6.0, hour / 12.0, hour / 3.0}), hour});
     return loads;
 }
 

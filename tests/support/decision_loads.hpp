@@ -1,25 +1,30 @@
-// The fourteen loads of an hour by which decisions are judged: shapes, and arrivals of public traces from
-// DYNAPLAN_DATA (never part of the project). All are scaled to fleets of five to twenty engines like those of
-// the profile H200_TP1P_TP1D.
+// The fleets and loads of the decision table. Recordings and traces come from the public data folder.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "core/result.hpp"
-#include "sim/arrivals.hpp"
+#include "sim/config.hpp"
 
 namespace dynaplan::support {
 
-struct DecisionLoad {
+struct DecisionFleet {
     std::string name;
-    bool smooth = true;  // else abrupt: no planner can know what comes
-    sim::TrafficConfig traffic;
+    sim::FleetConfig config;  // with mode and latency targets, without traffic
+    double rate = 0.0;        // mean requests/s that it is tested with
 };
 
-inline constexpr Seconds decision_load_length{3600.0};
+// Each load has about 1 request/s of 3,000 input and 300 output tokens on average.
+struct DecisionLoad {
+    std::string name;
+    std::string group;  // smooth, abrupt or real-time
+    sim::TrafficConfig traffic;
+    Seconds length{0.0};
+};
 
-// `data`: the folder with traces/ in it. An error names the file that is missing or cannot be read.
+// An error names the file below `data` that cannot be read.
+Result<std::vector<DecisionFleet>> decision_fleets(const std::string& data);
 Result<std::vector<DecisionLoad>> decision_loads(const std::string& data);
 
 }  // namespace dynaplan::support

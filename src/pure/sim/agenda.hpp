@@ -16,6 +16,7 @@ namespace dynaplan::sim {
 enum class Kind : std::uint8_t {
     arrival,
     pass_end,       // index: engine
+    step_end,       // index: replica whose ranks move in step
     heartbeat,      // index: engine, epoch: of its idleness
     handover,       // index: request in transfer
     replica_ready,  // index: replica
@@ -52,9 +53,9 @@ public:
     }
 
 private:
-    static bool later(const AgendaItem& a, const AgendaItem& b) {
+    static constexpr auto later = [](const AgendaItem& a, const AgendaItem& b) {
         return a.at != b.at ? a.at > b.at : a.order > b.order;
-    }
+    };
     std::vector<AgendaItem> heap_;
     std::uint64_t order_ = 0;
 };

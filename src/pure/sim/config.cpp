@@ -27,6 +27,8 @@ std::vector<std::string> problems(const FleetConfig& c) {
     std::vector<std::string> found = problems(c.traffic);
     for (const Role role : all_roles) {
         if (has_role(c.mode, role)) role_problems(c.role[role], role, found);
+        if (!probability(c.router_skew[role].share) || !duration(c.router_skew[role].from))
+            found.emplace_back("router skew: the share must be between 0 and 1, and the start at least 0 s");
     }
     for (const Seconds s : {c.handover, c.inventory_interval, c.traffic_delay, c.crash_noticed,
                             c.acknowledge.delay, c.channel.lateness}) {
@@ -44,6 +46,8 @@ std::vector<std::string> problems(const FleetConfig& c) {
             found.emplace_back("fault: role of the mode, replica from 0, from <= until, factor above 0");
         }
     }
+    if (!(c.dialect.wall_time_share > 0.0 && c.dialect.wall_time_share <= 1.0))
+        found.emplace_back("dialect: wall_time_share must be above 0 and at most 1");
     if (c.queued_most < 1) found.emplace_back("fleet: queued_most must be at least 1");
     return found;
 }

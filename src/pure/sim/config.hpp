@@ -9,6 +9,7 @@
 #include "core/role.hpp"
 #include "core/units.hpp"
 #include "sim/arrivals.hpp"
+#include "sim/dialect.hpp"
 #include "sim/engine.hpp"
 
 namespace dynaplan::sim {
@@ -33,6 +34,12 @@ enum class Departure : std::uint8_t {
 };
 
 enum class Routing : std::uint8_t { least_backlog, round_robin };
+
+// From `from` on, the router sends `share` of a role's requests to its oldest engine and balances the rest.
+struct RouterSkew {
+    double share = 0.0;
+    Seconds from{0.0};
+};
 
 // When the operator of the fleet says that a decision is carried out.
 struct Acknowledge {
@@ -78,16 +85,20 @@ struct FleetConfig {
     PerRole<RoleConfig> role;
     TrafficConfig traffic;
     Routing routing = Routing::least_backlog;
+    PerRole<RouterSkew> router_skew;
+    Dialect dialect;
     Seconds handover{0.01};           // KV transfer from prefill to decode
     Seconds heartbeat{1.0};           // idle for so long, and again every so often (event plane 1.5)
     Seconds inventory_interval{5.0};  // beside every change; 0 = on change only
     Seconds traffic_delay{0.05};      // from question to answer
     Seconds crash_noticed{10.0};      // until discovery drops a crashed worker (its lease)
     Departure departure = Departure::drain;
-    bool leaves_when_draining = true;  // else it leaves discovery only when it is empty
+    bool leaves_when_draining = true;   // else it leaves discovery only when it is empty
+    bool reports_when_draining = true;  // else the FPMs of a draining replica do not reach the planner
     Acknowledge acknowledge;
     Channel channel;
     std::vector<Fault> faults;
+    bool traffic_source = true;  // else traffic queries get no answer
     std::vector<Outage> traffic_outages;
     double traffic_counted = 1.0;  // what readings tell of the number of requests, over what came
     bool reports = true;  // engines report passes and heartbeats; who does not listen saves half the time

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "sim/recorded_passes.hpp"
 
 namespace dynaplan::sim {
 
@@ -53,7 +54,10 @@ void Engine::Spread::each_grows_by_one() {
 double Engine::Spread::variance() const {
     if (n == 0) return 0.0;
     const __int128 above = squares * n - static_cast<__int128>(sum) * sum;
-    return static_cast<double>(above) / (static_cast<double>(n) * static_cast<double>(n));
+    // Converting 128 bits is a slow library call.
+    const auto narrow = static_cast<std::int64_t>(above);
+    return (narrow == above ? static_cast<double>(narrow) : static_cast<double>(above)) /
+           (static_cast<double>(n) * static_cast<double>(n));
 }
 
 Engine::Engine(const EngineConfig& config, Duty duty, const Random& noise)
@@ -182,6 +186,12 @@ void Engine::write_queued(QueuedRequests& block) const {
     block.var_decode_kv_tokens = waiting_contexts_.variance();
 }
 
+QueuedRequests Engine::queued() const {
+    QueuedRequests queue = report_.queued;
+    if (!in_pass_) write_queued(queue);
+    return queue;
+}
+
 Seconds Engine::begin_pass(double slowness) {
     DYNAPLAN_ASSERT(has_work() && !in_pass_);
     in_pass_ = true;
@@ -195,11 +205,12 @@ Seconds Engine::begin_pass(double slowness) {
 
     write_scheduled();
     write_queued(report_.queued);
-    const ScheduledRequests& s = report_.scheduled;
+    const Work work = work_of(report_.scheduled);
+    const auto& recorded = config_.pass_time.recorded;
     Seconds time =
-        config_.pass_time.of({s.sum_prefill_tokens, s.num_decode_requests, s.sum_decode_kv_tokens}) *
-        slowness;
-    if (config_.noise > 0.0) time *= noise_.lognormal(config_.noise);
+        recorded ? std::max(recorded->draw(work, noise_), PassTime::shortest) : config_.pass_time.of(work);
+    time *= slowness;
+    if (!recorded && config_.noise > 0.0) time *= noise_.lognormal(config_.noise);
     if (passes_ < config_.warmup_passes) time *= config_.warmup_factor;
     ++passes_;
     report_.wall_time = time.count();

@@ -63,6 +63,8 @@ public:
 
     // It has run before: its first passes are over.
     void warm_up() { passes_ = config_.warmup_passes; }
+    // Handed-over requests count as queued prefill until they are admitted. Call before the first take().
+    void report_backlog_as_prefill() { backlog_as_prefill_ = true; }
     // A new, handed-over (not prefilling, KV comes along) or retried request. isl + osl must fit the KV
     // cache.
     void take(Request r);
@@ -71,6 +73,8 @@ public:
     [[nodiscard]] std::int64_t num_waiting() const { return static_cast<std::int64_t>(waiting_.size()); }
     [[nodiscard]] std::int64_t num_running() const { return static_cast<std::int64_t>(running_.size()); }
     [[nodiscard]] std::int64_t kv_tokens() const { return kv_tokens_; }
+    // The queue that its next FPM would report.
+    [[nodiscard]] QueuedRequests queued() const;
     // Tokens of work ahead of a new request: for routing.
     [[nodiscard]] std::int64_t backlog() const;
 
@@ -102,7 +106,9 @@ private:
         void each_grows_by_one();
         [[nodiscard]] double variance() const;
     };
-    static bool waits_as_prompt(const Request& r) { return r.prefilling && !r.preempted; }
+    [[nodiscard]] bool waits_as_prompt(const Request& r) const {
+        return (r.prefilling || backlog_as_prefill_) && !r.preempted;
+    }
     void count_waiting(const Request& r);
     void uncount_waiting(const Request& r);
     [[nodiscard]] Request up_to_date(Request steady) const;
@@ -130,6 +136,7 @@ private:
     Spread waiting_contexts_;
     std::int64_t counter_ = 0;
     std::int64_t passes_ = 0;
+    bool backlog_as_prefill_ = false;
     bool in_pass_ = false;
     bool preempted_now_ = false;
     ForwardPass report_;

@@ -16,6 +16,7 @@ constexpr std::uint64_t stream_engines = 1;
 constexpr std::uint64_t stream_channel = 2;
 constexpr std::uint64_t stream_startup = 3;
 constexpr std::uint64_t stream_arrivals = 4;
+constexpr std::uint64_t stream_router = 5;
 
 }  // namespace
 
@@ -32,6 +33,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
       engine_seeds_{Random{seed}.fork(stream_engines)},
       channel_{Random{seed}.fork(stream_channel)},
       startup_{Random{seed}.fork(stream_startup)},
+      router_{Random{seed}.fork(stream_router)},
       arrivals_{config_.traffic, config_.start, Random{seed}.fork(stream_arrivals)},
       book_{config_.ttft, config_.itl} {
     DYNAPLAN_ASSERT(problems(config_).empty());
@@ -82,6 +84,7 @@ void Fleet::happen(const AgendaItem& item) {
     switch (item.kind) {
         case Kind::arrival: on_arrival(); break;
         case Kind::pass_end: on_pass_end(item.index); break;
+        case Kind::step_end: on_step_end(item.index); break;
         case Kind::heartbeat: on_heartbeat(item.index, item.epoch); break;
         case Kind::handover: route(in_transfer_.take(item.index), Role::decode); break;
         case Kind::replica_ready:
@@ -122,7 +125,7 @@ void Fleet::happen(const AgendaItem& item) {
 void Fleet::apply(const ScaleTo& decision, TimePoint now, DecisionId id) {
     DYNAPLAN_ASSERT(now >= now_);
     now_ = now;
-    open_ = id;
+    open_.reset();  // nothing is ready until both roles have their new target
     // Shrinking first: a swap at a full budget never holds more than the budget.
     PerRole<std::optional<Replicas>> wanted{decision.prefill, decision.decode};
     for (const bool grow : {false, true}) {
@@ -132,6 +135,7 @@ void Fleet::apply(const ScaleTo& decision, TimePoint now, DecisionId id) {
             if (n != target_[role] && (n > target_[role]) == grow) set_target(role, n);
         }
     }
+    open_ = id;
     if (config_.acknowledge.when == Acknowledge::When::after_delay) {
         agenda_.put(now + config_.acknowledge.delay, Kind::acknowledge, acknowledgements_.put(id));
     }
@@ -140,7 +144,15 @@ void Fleet::apply(const ScaleTo& decision, TimePoint now, DecisionId id) {
 
 void Fleet::ask_traffic(Seconds window, TimePoint now) {
     DYNAPLAN_ASSERT(now >= now_);
+    if (!config_.traffic_source) return;
     agenda_.put(now + config_.traffic_delay, Kind::traffic, questions_.put({window, now}));
+}
+
+std::int64_t Fleet::in_flight(Role role) const {
+    auto requests = static_cast<std::int64_t>(parked_[role].size());
+    for (const std::uint32_t i : routable_[role])
+        requests += slots_[i].engine.num_running() + slots_[i].engine.num_waiting();
+    return requests;
 }
 
 std::vector<TimePoint> Fleet::overdue() const {

@@ -56,6 +56,9 @@ public:
     [[nodiscard]] Replicas serving(Role role) const { return Replicas{serving_[role]}; }
     [[nodiscard]] Replicas target(Role role) const { return Replicas{target_[role]}; }
     [[nodiscard]] std::int64_t requests_inside() const { return inside_; }
+    [[nodiscard]] std::int64_t requests_arrived() const { return next_request_; }
+    // Requests that run on the role's serving replicas or wait for one.
+    [[nodiscard]] std::int64_t in_flight(Role role) const;
     [[nodiscard]] std::int64_t reports_sent() const {
         return sent_;
     }  // lost ones included, doubled ones once
@@ -70,6 +73,7 @@ private:
         State state = State::starting;
         TimePoint since{};
         std::vector<std::uint32_t> engines;
+        Seconds step{0.0};  // duration of the pass that its ranks run together, or 0
     };
     struct Slot {
         Engine engine;
@@ -77,6 +81,7 @@ private:
         std::int64_t dp_rank = 0;
         std::uint32_t epoch = 0;  // counts passes begun: a heartbeat of an older idleness is void
         bool alive = true;
+        TimePoint reported{};  // time of its last FPM
     };
     struct Question {
         Seconds window{0.0};
@@ -92,10 +97,15 @@ private:
     void route(Request r, Role role);
     void kick(std::uint32_t engine);
     void on_pass_end(std::uint32_t engine);
+    void begin_step(std::uint32_t replica);
+    void on_step_end(std::uint32_t replica);
+    void complete_pass(std::uint32_t engine);
+    void on_heartbeat_timer(std::uint32_t engine);
     void on_heartbeat(std::uint32_t engine, std::uint32_t epoch);
     void rest(std::uint32_t engine);
     void finish(const Request& r);
-    void report(const Slot& slot, const ForwardPass& pass);
+    void report(Slot& slot, ForwardPass pass);
+    void publish(Slot& slot, const ForwardPass& pass);
     [[nodiscard]] Role entry_role() const;
 
     // Replicas (fleet_replicas.cpp).
@@ -125,6 +135,7 @@ private:
     Random engine_seeds_;
     Random channel_;
     Random startup_;
+    Random router_;
     Arrivals arrivals_;
     std::optional<Arrival> next_arrival_;
 

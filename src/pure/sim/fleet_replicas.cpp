@@ -20,7 +20,8 @@ std::uint32_t Fleet::add_replica(Role role) {
         const auto slot = static_cast<std::uint32_t>(slots_.size());
         r.engines.push_back(slot);
         const Duty duty = role == Role::prefill ? Duty::hand_over : Duty::decode;
-        slots_.push_back({Engine{config, duty, engine_seeds_.fork(slot)}, index, rank, 0, true});
+        slots_.push_back({Engine{config, duty, engine_seeds_.fork(slot)}, index, rank, 0, true, now_});
+        if (config_.dialect.decode_backlog_as_prefill) slots_.back().engine.report_backlog_as_prefill();
     }
     replicas_.push_back(std::move(r));
     return index;
@@ -39,9 +40,12 @@ void Fleet::serve(std::uint32_t replica) {
     const Role role = r.role;
     r.state = State::serving;
     ++serving_[role];
+    const EngineConfig& config = config_.role[role].engine;
+    Capabilities card = config.capabilities();
+    card.max_num_batched_tokens =
+        std::max(config.max_num_batched_tokens, config_.dialect.card_batched_tokens);
     for (const std::uint32_t engine : r.engines) {
-        emit(EngineJoined{
-            role, {r.worker_id, slots_[engine].dp_rank}, config_.role[role].engine.capabilities()});
+        emit(EngineJoined{role, {r.worker_id, slots_[engine].dp_rank}, card});
         routable_[role].push_back(engine);
         agenda_.put(now_ + config_.heartbeat, Kind::heartbeat, engine, slots_[engine].epoch);
     }

@@ -62,7 +62,10 @@ void Fleet::route(Request r, Role role) {
     // Of equals the next in turn, so that no engine is preferred for its place in the list.
     const std::size_t first = turn_[role]++;
     std::uint32_t chosen = engines[first % engines.size()];
-    if (config_.routing == Routing::least_backlog) {
+    const RouterSkew& skew = config_.router_skew[role];
+    if (skew.share > 0.0 && now_ >= config_.start + skew.from && router_.chance(skew.share)) {
+        chosen = engines.front();
+    } else if (config_.routing == Routing::least_backlog) {
         for (std::size_t i = 1; i < engines.size(); ++i) {
             const std::uint32_t other = engines[(first + i) % engines.size()];
             if (slots_[other].engine.backlog() < slots_[chosen].engine.backlog()) chosen = other;
@@ -77,12 +80,49 @@ void Fleet::kick(std::uint32_t engine) {
     const Replica& replica = replicas_[slot.replica];
     if (!slot.alive || slot.engine.in_pass() || !slot.engine.has_work()) return;
     if (faulty(replica, Fault::Kind::stuck)) return;
+    if (config_.dialect.ranks_in_step) return begin_step(slot.replica);
     ++slot.epoch;
     agenda_.put(now_ + slot.engine.begin_pass(slowness(replica)), Kind::pass_end, engine);
 }
 
 void Fleet::on_pass_end(std::uint32_t engine) {
     if (!slots_[engine].alive) return;
+    complete_pass(engine);
+    kick(engine);
+    if (!slots_[engine].engine.in_pass()) rest(engine);
+}
+
+void Fleet::begin_step(std::uint32_t replica) {
+    Replica& r = replicas_[replica];
+    if (r.step.count() > 0.0) return;
+    for (const std::uint32_t engine : r.engines) {
+        Slot& slot = slots_[engine];
+        ++slot.epoch;
+        if (slot.engine.has_work()) r.step = std::max(r.step, slot.engine.begin_pass(slowness(r)));
+    }
+    agenda_.put(now_ + r.step, Kind::step_end, replica);
+}
+
+void Fleet::on_step_end(std::uint32_t replica) {
+    Replica& r = replicas_[replica];
+    if (r.state == State::gone) return;
+    for (const std::uint32_t engine : r.engines) {
+        Slot& slot = slots_[engine];
+        if (slot.engine.in_pass()) {
+            complete_pass(engine);
+        } else {
+            ForwardPass empty = slot.engine.heartbeat();
+            empty.queued = {};  // as it was when the pass began
+            report(slot, empty);
+        }
+    }
+    r.step = Seconds{0.0};
+    for (const std::uint32_t engine : r.engines) kick(engine);
+    if (r.step.count() > 0.0) return;
+    for (const std::uint32_t engine : r.engines) rest(engine);
+}
+
+void Fleet::complete_pass(std::uint32_t engine) {
     handed_over_.clear();
     finished_.clear();
     report(slots_[engine], slots_[engine].engine.end_pass(now_, handed_over_, finished_));
@@ -94,20 +134,31 @@ void Fleet::on_pass_end(std::uint32_t engine) {
         }
     }
     for (const Request& r : finished_) finish(r);
-    kick(engine);
-    if (!slots_[engine].engine.in_pass()) rest(engine);
 }
 
 void Fleet::rest(std::uint32_t engine) {
-    agenda_.put(now_ + config_.heartbeat, Kind::heartbeat, engine, slots_[engine].epoch);
+    if (!config_.dialect.timer_heartbeats)
+        agenda_.put(now_ + config_.heartbeat, Kind::heartbeat, engine, slots_[engine].epoch);
     end_if_empty(slots_[engine].replica);
 }
 
 void Fleet::on_heartbeat(std::uint32_t engine, std::uint32_t epoch) {
+    if (config_.dialect.timer_heartbeats) return on_heartbeat_timer(engine);
     Slot& slot = slots_[engine];
     if (!slot.alive || slot.engine.in_pass() || slot.epoch != epoch) return;
     report(slot, slot.engine.heartbeat());
     agenda_.put(now_ + config_.heartbeat, Kind::heartbeat, engine, epoch);
+}
+
+void Fleet::on_heartbeat_timer(std::uint32_t engine) {
+    Slot& slot = slots_[engine];
+    if (!slot.alive || !config_.reports) return;
+    if (now_ >= slot.reported + config_.heartbeat) {
+        ForwardPass zeros = slot.engine.heartbeat();
+        zeros.queued = {};
+        publish(slot, zeros);
+    }
+    agenda_.put(slot.reported + config_.heartbeat, Kind::heartbeat, engine);
 }
 
 void Fleet::finish(const Request& r) {
@@ -116,9 +167,26 @@ void Fleet::finish(const Request& r) {
     book_.finished(r);
 }
 
-void Fleet::report(const Slot& slot, const ForwardPass& pass) {
+void Fleet::report(Slot& slot, ForwardPass pass) {
     if (!config_.reports) return;
     const Replica& replica = replicas_[slot.replica];
+    if (replica.step.count() > 0.0) pass.wall_time = replica.step.count();
+    if (config_.dialect.queue_on_rank_zero) {
+        if (slot.dp_rank == 0) {
+            for (std::size_t rank = 1; rank < replica.engines.size(); ++rank)
+                merge(pass.queued, slots_[replica.engines[rank]].engine.queued());
+        } else {
+            pass.queued = {};
+        }
+    }
+    distort(config_.dialect, pass);
+    publish(slot, pass);
+}
+
+void Fleet::publish(Slot& slot, const ForwardPass& pass) {
+    slot.reported = now_;
+    const Replica& replica = replicas_[slot.replica];
+    if (replica.state == State::draining && !config_.reports_when_draining) return;
     ++sent_;
     const Channel& c = config_.channel;
     // The same number of draws for every report: a fault of one does not change the luck of the next.

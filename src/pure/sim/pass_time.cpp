@@ -4,6 +4,8 @@
 #include <cmath>
 #include <cstddef>
 
+#include "sim/recorded_passes.hpp"
+
 namespace dynaplan::sim {
 
 namespace {
@@ -53,6 +55,7 @@ Seconds DecodeTable::at(double requests, double kv_tokens) const {
 }
 
 Seconds PassTime::of(const Work& w) const {
+    if (recorded) return std::max(recorded->typical(w), shortest);
     const auto tokens = static_cast<double>(w.prefill_tokens);
     const auto requests = static_cast<double>(w.decode_requests);
     const auto kv = static_cast<double>(w.decode_kv_tokens);

@@ -1,11 +1,13 @@
-// How long a forward pass takes on a simulated engine: affine, or read from tables of measured points.
+// How long a forward pass takes on a simulated engine: affine, from tables, or as in a recording.
 // Seconds throughout; tokens and requests are those of one pass.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/fpm.hpp"
 #include "core/units.hpp"
 
 namespace dynaplan::sim {
@@ -14,7 +16,16 @@ struct Work {
     std::int64_t prefill_tokens = 0;  // computed in this pass
     std::int64_t decode_requests = 0;
     std::int64_t decode_kv_tokens = 0;  // context read, summed over decode requests
+    std::int64_t prefill_requests = 0;
+    std::int64_t prefill_kv_tokens = 0;  // earlier chunks and cached prefixes
 };
+
+inline Work work_of(const ScheduledRequests& s) {
+    return {s.sum_prefill_tokens, s.num_decode_requests, s.sum_decode_kv_tokens, s.num_prefill_requests,
+            s.sum_prefill_kv_tokens};
+}
+
+struct RecordedPasses;
 
 // time = base + per_prefill_token x tokens + per_decode_request x requests + per_kv_token x KV tokens.
 // The defaults are round numbers near those of an 8B model on one large GPU: 34,000 prompt tokens/s, and 50
@@ -54,6 +65,8 @@ struct PassTime {
     AffineTime affine;
     Curve prefill;
     DecodeTable decode;
+    // If set, replaces all of the above and the engine's `noise`.
+    std::shared_ptr<const RecordedPasses> recorded = nullptr;
     // Never below `shortest`: no engine returns from a pass in no time.
     [[nodiscard]] Seconds of(const Work&) const;
     static constexpr Seconds shortest{1e-4};

@@ -14,25 +14,35 @@ Seconds per_prompt_token(const sim::EngineConfig& engine) {
     return engine.pass_time.of({.prefill_tokens = engine.max_num_batched_tokens}) / full;
 }
 
-// Requests like this one in a batch whose passes use the given part of the ITL target. `prompt_tokens` are
-// those that come with each answer token, where the engine computes prompts too.
+// Seconds that a prompt adds to the passes of an engine that also decodes.
+Seconds prompt_time(const sim::EngineConfig& engine, double tokens) {
+    const double chunks =
+        std::max(std::ceil(tokens / static_cast<double>(engine.max_num_batched_tokens)), 1.0);
+    const sim::PassTime& time = engine.pass_time;
+    return chunks * (time.of({std::llround(tokens / chunks), 1}) - time.of({0, 1}));
+}
+
+// Requests like this one in a batch whose passes use the given part of the ITL target, or of a full batch's
+// time if that is shorter. `prefill` is the prefill time per output token on an aggregated engine.
 class Batch {
 public:
-    Batch(const sim::EngineConfig& engine, double context, double prompt_tokens)
-        : engine_{engine}, context_{context}, prompt_tokens_{prompt_tokens} {}
+    Batch(const sim::EngineConfig& engine, double context, Seconds prefill)
+        : engine_{engine}, context_{context}, prefill_{prefill} {}
 
     [[nodiscard]] Seconds pass(std::int64_t n) const {
         const auto requests = static_cast<double>(n);
-        return engine_.pass_time.of(
-            {std::llround(requests * prompt_tokens_), n, std::llround(requests * context_)});
+        return engine_.pass_time.of({0, n, std::llround(requests * context_)}) + requests * prefill_;
     }
     [[nodiscard]] Seconds limit(Seconds itl, double use) const {
         const Seconds empty = pass(1);
-        return empty + use * (itl > empty ? itl - empty : empty);
+        const Seconds full = pass(slots());
+        const Seconds room = std::min(itl > empty ? itl - empty : empty, full - empty);
+        return empty + use * room;
     }
+    // Above 1 if even a full batch is faster than `limit`: short peaks then wait in the queue.
+    [[nodiscard]] double overbooking(Seconds limit) const { return std::max(limit / pass(slots()), 1.0); }
     [[nodiscard]] double largest(Seconds limit) const {
-        const double kv_most = static_cast<double>(engine_.max_kv_tokens) / context_;
-        auto most = static_cast<std::int64_t>(std::min(kv_most, static_cast<double>(engine_.max_num_seqs)));
+        std::int64_t most = slots();
         std::int64_t least = 1;
         while (least < most) {
             const std::int64_t middle = (least + most + 1) / 2;
@@ -46,9 +56,14 @@ public:
     }
 
 private:
+    [[nodiscard]] std::int64_t slots() const {
+        const double kv_most = static_cast<double>(engine_.max_kv_tokens) / context_;
+        return static_cast<std::int64_t>(std::min(kv_most, static_cast<double>(engine_.max_num_seqs)));
+    }
+
     const sim::EngineConfig& engine_;
     double context_;
-    double prompt_tokens_;
+    Seconds prefill_;
 };
 
 // Adds `amount` for each second of [from, to) to the slots that it covers, as a mean over the slot.
@@ -87,9 +102,12 @@ Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arr
         }
         if (has_decode(config.mode)) {
             const double context = std::min(isl + osl / 2.0, static_cast<double>(decode.max_kv_tokens));
-            const Batch batch{decode, context, mixed ? isl * computed / osl : 0.0};
-            const Seconds pass = batch.limit(config.itl, use.decode);
-            const double places = batch.largest(pass) * static_cast<double>(decode.dp_ranks);
+            const Batch batch{decode, context,
+                              mixed ? prompt_time(decode, isl * computed) / osl : Seconds{0.0}};
+            const Seconds limit = batch.limit(config.itl, use.decode);
+            const double overbooking = batch.overbooking(limit);
+            const Seconds pass = limit / overbooking;
+            const double places = batch.largest(limit) * overbooking * static_cast<double>(decode.dp_ranks);
             spread(busy_.decode, at, at + osl * pass, 1.0 / places);
         }
     }

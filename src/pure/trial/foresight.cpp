@@ -13,7 +13,10 @@ namespace {
 
 constexpr std::array prefill_uses{0.12, 0.2, 0.3, 0.42, 0.55, 0.67, 0.8, 0.95, 1.1};
 constexpr std::array decode_uses{0.6, 0.8, 0.95, 1.1, 1.25, 1.4, 1.6, 1.8};
-constexpr Use ample{0.15, 0.6};
+// Aggregated engines need room for TTFT as well.
+constexpr std::array agg_uses{0.3, 0.45, 0.6, 0.8, 0.95, 1.1, 1.25, 1.5};
+
+const auto& decode_uses_in(Mode mode) { return mode == Mode::agg ? agg_uses : decode_uses; }
 
 PerRole<Replicas> least_of(const Setup& s) {
     return {s.planner.minimum(Role::prefill), s.planner.minimum(Role::decode)};
@@ -59,7 +62,8 @@ public:
         const Mode decode_mode = both ? Mode::decode : setup_.fleet.mode;
         const std::vector<Option> none{Option{}};
         const auto prefill = has_prefill(setup_.fleet.mode) ? options(Mode::prefill, prefill_uses) : none;
-        const auto decode = has_decode(setup_.fleet.mode) ? options(decode_mode, decode_uses) : none;
+        const auto decode =
+            has_decode(setup_.fleet.mode) ? options(decode_mode, decode_uses_in(decode_mode)) : none;
         struct Pair {
             Use use;
             double gpu_hours = 0.0;
@@ -119,7 +123,14 @@ private:
 }  // namespace
 
 Outcome never_short(const Setup& setup, std::uint64_t seed) {
+    const Use ample{0.15, decode_uses_in(setup.fleet.mode).front()};
     return follow(setup, constant(setup, demand_of(setup, seed, ample), 1.0), seed);
+}
+
+PerRole<Replicas> size_of(const Outcome& outcome) {
+    if (outcome.course.stretches.empty()) return {};
+    const PerRole<std::int64_t>& target = outcome.course.stretches.front().target;
+    return {Replicas{target.prefill}, Replicas{target.decode}};
 }
 
 Foresight clairvoyant(const Setup& setup, std::uint64_t seed, double attainment_least,
@@ -148,6 +159,26 @@ StaticFleet best_static(const Setup& setup, std::uint64_t seed) {
         if (schedule.start == best.replicas) continue;
         StaticFleet fleet = static_fleet(setup, seed, schedule.start);
         if (fleet.outcome.card.goodput_per_gpu > best.outcome.card.goodput_per_gpu) best = std::move(fleet);
+    }
+    return best;
+}
+
+StaticFleet smallest_static(const Setup& setup, std::uint64_t seed, const Outcome& ample) {
+    const double least = ample.card.requests.attainment - attainment_given_away;
+    StaticFleet best{size_of(ample), ample};
+    // Decode goes first: its attainment drops sharply, which leaves most of the allowance to prefill.
+    for (const Role role : {Role::decode, Role::prefill}) {
+        std::int64_t low = std::max<std::int64_t>(least_of(setup)[role].count(), 1);
+        while (low < best.replicas[role].count()) {
+            PerRole<Replicas> replicas = best.replicas;
+            replicas[role] = Replicas{(low + replicas[role].count()) / 2};
+            StaticFleet fleet = static_fleet(setup, seed, replicas);
+            if (fleet.outcome.card.requests.attainment >= least) {
+                best = std::move(fleet);
+            } else {
+                low = replicas[role].count() + 1;
+            }
+        }
     }
     return best;
 }

@@ -24,6 +24,9 @@ struct Foresight {
 // A fleet with room for everything at all times.
 Outcome never_short(const Setup&, std::uint64_t seed);
 
+// The replicas that a run began with.
+PerRole<Replicas> size_of(const Outcome&);
+
 // Some twelve runs of the fleet. `like`: the use that was found for the same load under another seed or
 // another start-up time; where it serves here too, one run is enough.
 Foresight clairvoyant(const Setup&, std::uint64_t seed, double attainment_least,
@@ -36,5 +39,7 @@ struct StaticFleet {
 StaticFleet static_fleet(const Setup&, std::uint64_t seed, PerRole<Replicas> replicas);
 // The one with the highest goodput per GPU of those that hold the demand for 50 to 100 % of the time.
 StaticFleet best_static(const Setup&, std::uint64_t seed);
+// The smallest one within `attainment_given_away` of `ample`, the outcome of never_short().
+StaticFleet smallest_static(const Setup&, std::uint64_t seed, const Outcome& ample);
 
 }  // namespace dynaplan::trial

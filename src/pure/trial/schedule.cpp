@@ -63,9 +63,7 @@ Schedule schedule_for(const Demand& demand, const sim::FleetConfig& config, PerR
 }
 
 Outcome follow(const Setup& setup, const Schedule& schedule, std::uint64_t seed) {
-    sim::FleetConfig config = setup.fleet;
-    config.reports = false;
-    config.inventory_interval = Seconds{0.0};
+    sim::FleetConfig config = unobserved(setup.fleet);
     for (const Role role : all_roles) config.role[role].replicas = schedule.start[role].count();
     sim::Fleet fleet{config, seed};
     const TimePoint end = config.start + setup.length;
@@ -80,13 +78,7 @@ Outcome follow(const Setup& setup, const Schedule& schedule, std::uint64_t seed)
         if (has_decode(config.mode)) scale.decode = step.target.decode;
         fleet.apply(scale, step.at, id++);
     }
-    fleet.run_until(end, unheard);
-
-    Outcome o;
-    o.course = course_of(fleet, end, course_stretch);
-    o.card = score(fleet, o.course, {}, end);
-    o.targets = fleet.book().targets();
-    return o;
+    return conclude(fleet, end);
 }
 
 }  // namespace dynaplan::trial

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 namespace dynaplan::trial {
@@ -37,6 +38,28 @@ std::vector<bool> silent_stretches(const sim::Fleet& fleet, const Course& course
     return silent;
 }
 
+std::map<Reason, Seconds> reasons_while_late(const Course& course, std::span<const TickNote> notes) {
+    std::map<Reason, Seconds> time;
+    std::optional<Reason> last;
+    std::size_t next = 0;
+    TimePoint end = course.start;
+    for (const Stretch& s : course.stretches) {
+        for (end += course.stretch; next < notes.size() && notes[next].at < end; ++next) {
+            const TickNote& note = notes[next];
+            std::optional<Reason> said;
+            for (const auto& reason :
+                 {note.load.prefill, note.load.decode, note.throughput.prefill, note.throughput.decode}) {
+                if (!reason || *reason == Reason::disabled) continue;
+                if (!said || (names_obstacle(*reason) && !names_obstacle(*said))) said = reason;
+            }
+            if (said) last = said;
+        }
+        const bool starting = s.serving.prefill < s.target.prefill || s.serving.decode < s.target.decode;
+        if (last && s.breach()) time[starting ? Reason::scaling_in_progress : *last] += course.stretch;
+    }
+    return time;
+}
+
 }  // namespace
 
 bool names_obstacle(Reason reason) {
@@ -70,6 +93,7 @@ ScoreCard score(const sim::Fleet& fleet, const Course& course, std::span<const T
     if (card.gpu_hours > 0.0)
         card.goodput_per_gpu = static_cast<double>(card.requests.good) / card.requests.gpu_time.count();
     card.actions = static_cast<std::int64_t>(fleet.book().targets().size());
+    card.above_target_by_reason = reasons_while_late(course, notes);
 
     const std::vector<bool> silent = silent_stretches(fleet, course, notes);
     Seconds hold{0.0};

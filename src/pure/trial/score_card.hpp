@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 
 #include "core/reasons.hpp"
@@ -21,6 +22,8 @@ struct ScoreCard {
     std::int64_t actions = 0;       // changes of a role's target
     double reversals_per_hour = 0;  // changes that undo one of the 10 minutes before, all roles
     Seconds above_target{0.0};      // stretches of 10 s in which most requests missed a target
+    // The same time by the planner's state: scaling_in_progress while replicas start, else its last reason.
+    std::map<Reason, Seconds> above_target_by_reason;
     // The longest time in such stretches without a change, a replica on its way, or a reason that names what
     // is in the way.
     Seconds silent_hold{0.0};

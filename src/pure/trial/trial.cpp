@@ -23,6 +23,28 @@ void match(Setup& s) {
     }
 }
 
+void deploy_as_dynamo(sim::FleetConfig& fleet) {
+    fleet.acknowledge.when = sim::Acknowledge::When::when_ready;
+    fleet.reports_when_draining = false;
+}
+
+sim::FleetConfig unobserved(sim::FleetConfig fleet) {
+    fleet.reports = false;
+    fleet.inventory_interval = Seconds{0.0};
+    return fleet;
+}
+
+Outcome conclude(sim::Fleet& fleet, TimePoint end, std::vector<TickNote> notes) {
+    std::vector<Event> ignored;
+    fleet.run_until(end, ignored);
+    Outcome o;
+    o.course = course_of(fleet, end, course_stretch);
+    o.card = score(fleet, o.course, notes, end);
+    o.notes = std::move(notes);
+    o.targets = fleet.book().targets();
+    return o;
+}
+
 Outcome run(const Setup& setup, std::uint64_t seed) {
     plan::Planner planner{setup.planner};
     planner.warm(setup.knowledge.windows);
@@ -37,16 +59,10 @@ Outcome run(const Setup& setup, std::uint64_t seed) {
     ClosedLoop loop{planner, fleet, limits};
     const TimePoint end = setup.fleet.start + setup.length;
     loop.run_until(end);
-    std::vector<Event> none;
-    fleet.run_until(end, none);  // what was paid for counts to the end
 
-    Outcome o;
-    o.course = course_of(fleet, end, course_stretch);
-    o.card = score(fleet, o.course, loop.notes(), end);
+    Outcome o = conclude(fleet, end, loop.notes());
     o.card.breaches = loop.breaches();
     o.decisions = loop.decisions();
-    o.notes = loop.notes();
-    o.targets = fleet.book().targets();
     o.violations = loop.violations();
     o.refusals = loop.refusals();
     o.timeouts = loop.timeouts();

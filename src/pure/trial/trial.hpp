@@ -49,6 +49,18 @@ struct Outcome {
 // engine's limits, the planner learns them from the fleet, as it would from model cards.
 void match(Setup&);
 
+// Gives Dynamo's rules the two things that they rely on in a Dynamo deployment: the connector accepts no
+// decision until the previous one is ready, and the subscriber hides FPMs of workers that left discovery.
+// Without the first, the rules cancel replicas that are starting. Without the second, they count a drained
+// worker and hold with worker_count_mismatch.
+void deploy_as_dynamo(sim::FleetConfig&);
+
+// The same fleet without FPMs and periodic inventory, for runs without a planner.
+sim::FleetConfig unobserved(sim::FleetConfig);
+
+// Runs the fleet until `end` and scores it.
+Outcome conclude(sim::Fleet&, TimePoint end, std::vector<TickNote> notes = {});
+
 // `setup` must be matched, its fleet free of problems, and its sweeps ones that a planner can use.
 Outcome run(const Setup& setup, std::uint64_t seed);
 

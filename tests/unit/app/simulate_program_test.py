@@ -45,8 +45,8 @@ class SimulateProgram(unittest.TestCase):
     def test_policies_are_compared_on_a_trace_with_fleets_that_know_the_future(self) -> None:
         said = json.loads(self.simulate("requests.csv", "--policy", "slow=load_adjustment_interval=30", "--seeds", "2", "--json").stdout)
         self.assertEqual([row["name"] for row in said["rows"]],
-                         ["dynaplan", "slow", "dynamo", "best static fleet", "clairvoyant schedule", "never short"])
-        self.assertEqual([row["policy"] for row in said["rows"]], [True, True, True, False, False, False])
+                         ["dynaplan", "slow", "dynamo", "tuned HPA", "best static fleet", "clairvoyant schedule", "never short"])
+        self.assertEqual([row["policy"] for row in said["rows"]], [True, True, True, False, False, False, False])
         for row in said["rows"]:
             self.assertEqual(row["requests"], 1200)
             self.assertGreater(row["gpu_hours"], 0)
@@ -91,6 +91,36 @@ class SimulateProgram(unittest.TestCase):
         self.assertGreater(rows[0]["attainment"], 0.95)
         self.assertLess(rows[1]["attainment"], rows[0]["attainment"])
         self.assertGreater(min(row["attainment"] for row in rows), 0.5)
+
+    def test_an_fpm_trace_gives_the_engines_their_pass_times(self) -> None:
+        for name, seconds, work in (("prefill", 0.2, {"sum_prefill_tokens": 8000}), ("decode", 0.033, {"num_decode_requests": 256})):
+            fpm = {"worker_id": name, "wall_time": seconds, "scheduled_requests": work}
+            line = json.dumps({"event": {"schema": "dynamo.fpm.trace.v1", "observed_at_unix_ms": 1, "fpm": fpm}})
+            (self.folder / f"{name}.jsonl").write_text(f"{line}\n" * 60 + "damaged\n")
+        done = self.simulate("constant", *QUICK, "--rate", "1", "--engine-trace", "prefill.jsonl", "--engine-trace", "decode.jsonl", "--json")
+        row = json.loads(done.stdout)["rows"][0]
+        self.assertAlmostEqual(row["ttft_ms"][0], 200, delta=1)
+        self.assertAlmostEqual(row["itl_ms"][0], 33, delta=1)
+        self.assertIn("skipped invalid lines: 1", done.stderr)
+        self.refused(*QUICK, "--engine-trace", "prefill.jsonl", says="has 0 passes without prefill")
+        self.refused(*QUICK, "--engine-trace", "requests.csv", says="has no FPM trace record")
+        self.refused(*QUICK, "--engine-trace", "run.journal", says="use --from")
+        self.refused(*QUICK, "--engine-trace", "absent", says="absent")
+        self.refused(*QUICK, "--engine-trace", "decode.jsonl", "--noise", "0.1", says="excludes")
+
+    def test_every_planner_runs_on_fpms_alone_in_each_dialect(self) -> None:
+        for dialect in ("vllm", "sglang", "trtllm"):
+            said = json.loads(self.simulate("--minutes", "1", "--seeds", "1", "--dialect", dialect, "--dp-ranks", "2", "--fpm-only",
+                                            "--unreported-queues", "--json").stdout)
+            self.assertEqual((said["dialect"], said["fpm_only"], len(said["rows"])), (dialect, True, 6))
+        self.refused(*QUICK, "--dialect", "other", says="exact, vllm, sglang, trtllm")
+        self.refused(*QUICK, "--fpm-only", "--traffic-counted", "2", says="excludes")
+
+    def test_router_skew_overloads_one_engine_and_the_output_gives_the_reasons(self) -> None:
+        said = self.simulate("constant", *QUICK, "--rate", "20", "--router-skew", "0.9,30").stdout
+        self.assertRegex(said, r"dynaplan was above target for 1[45]0 s: \w+ \d+ s")
+        for wrong in ("2", "nan", "0.5,", "0.5,-1"):
+            self.refused(*QUICK, "--router-skew", wrong, says="SHARE,FROM")
 
     def test_what_cannot_be_simulated_is_refused_with_the_way_out(self) -> None:
         self.refused("absent.csv", says="or one of constant, sine")

@@ -91,3 +91,11 @@ TEST_CASE("schedule: a fleet that follows one has the replicas when they are nee
     CHECK(o.card.gpu_hours == doctest::Approx((300.0 + 2 * 150.0) / 3600.0).epsilon(0.01));
     CHECK(o.card.actions == 2);
 }
+
+TEST_CASE("demand: a batch that is full below the ITL target runs at its own speed") {
+    sim::FleetConfig c = simple(Mode::decode);
+    c.role.decode.engine.max_num_seqs = 10;
+    const Demand demand{c, every(0.1, 0.0, 100.0, 100, 100), Seconds{100.0}, {.decode = 1.001}};
+    // A full pass takes 20 ms, so a request takes 2 s and 20 run at a time.
+    CHECK(demand.busy(Role::decode)[10] == doctest::Approx(2.0).epsilon(0.01));
+}

@@ -78,3 +78,10 @@ TEST_CASE("score card: goodput counts requests that met both targets, over the G
     CHECK(card.goodput_per_gpu == doctest::Approx(card.goodput));
     CHECK(card.actions == 0);
 }
+
+TEST_CASE("score card: time above target is attributed to the planner's reason") {
+    const Watched run{400.0};
+    const ScoreCard card = run.card(ticks(Reason::worker_count_mismatch));
+    CHECK(card.above_target_by_reason.at(Reason::worker_count_mismatch) == card.above_target);
+    CHECK(run.card({}).above_target_by_reason.empty());
+}

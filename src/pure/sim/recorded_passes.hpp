@@ -1,0 +1,60 @@
+// Pass times learned from the FPMs of a real engine. Passes without prefill have one model, and the time that
+// prefill adds to a pass has another.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/fpm.hpp"
+#include "core/result.hpp"
+#include "core/role.hpp"
+#include "sim/binned_time.hpp"
+#include "sim/pass_time.hpp"
+
+namespace dynaplan::sim {
+
+struct RecordedPasses {
+    std::optional<BinnedTime> decode;
+    std::optional<BinnedTime> prefill;
+
+    [[nodiscard]] Seconds typical(const Work& work) const;
+    [[nodiscard]] Seconds draw(const Work& work, Random& random) const;
+};
+
+// Keeps a uniform sample of each kind of pass, so a recording of any length fits in memory.
+class PassLearner {
+public:
+    // The first passes of an engine compile kernels and capture graphs, which does not recur.
+    static constexpr std::int64_t warmup_passes = 30;
+    static constexpr std::size_t min_passes = 20;
+    static constexpr std::size_t max_passes = 50'000;
+    static constexpr double max_wall_time = 600.0;
+
+    // Ignores heartbeats, empty passes, implausible times and each engine's warm-up.
+    void add(const Fpm& fpm);
+    // Fails if there are too few passes of a kind that the mode needs.
+    [[nodiscard]] Result<std::shared_ptr<const RecordedPasses>> learn(Mode mode) const;
+
+private:
+    struct Pass {
+        Work work;
+        double seconds = 0.0;
+    };
+    struct Reservoir {
+        std::vector<Pass> kept;
+        std::uint64_t seen = 0;
+    };
+
+    std::map<std::pair<std::string, std::int64_t>, std::int64_t> passes_of_engine_;
+    Reservoir decode_;
+    Reservoir prefill_;
+    Random random_{1};
+};
+
+}  // namespace dynaplan::sim

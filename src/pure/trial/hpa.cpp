@@ -1,0 +1,170 @@
+#include "trial/hpa.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <numeric>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "trial/foresight.hpp"
+
+namespace dynaplan::trial {
+
+namespace {
+
+constexpr double tolerance = 0.1;
+constexpr Seconds scale_down_window{300.0};
+constexpr std::int64_t scale_up_pods = 4;  // or 100% per sync period, whichever is more
+constexpr std::size_t metric_window_s = 30;
+constexpr double min_target = 0.05;
+
+// The mean of the last `count` values.
+double recent_mean(const std::vector<double>& values, std::size_t count) {
+    const auto n = static_cast<std::ptrdiff_t>(std::min(count, values.size()));
+    return n == 0 ? 0.0 : std::accumulate(values.end() - n, values.end(), 0.0) / static_cast<double>(n);
+}
+
+double median(std::vector<double>& values) {
+    std::ranges::sort(values);
+    return values.empty() ? 0.0 : values[values.size() / 2];
+}
+
+class Tuner {
+public:
+    Tuner(const Setup& setup, std::uint64_t seed, const Outcome& ample)
+        : setup_{setup}, seed_{seed}, ample_{ample} {}
+
+    [[nodiscard]] HpaRun tune() const {
+        constexpr double coarse = 1.3;
+        constexpr double fine = 1.14;
+        HpaRun best = run_hpa(setup_, first_guess(), seed_);
+        descend(best, coarse, std::nullopt);
+
+        HpaSettings settings = best.settings;
+        settings.metric = HpaMetric::in_flight;
+        for (const Role role : all_roles)
+            settings.role[role].target = std::max(best.in_flight_per_replica[role], min_target);
+        HpaRun other = run_hpa(setup_, settings, seed_);
+        descend(other, coarse, std::nullopt);
+        if (cost(other) < cost(best)) best = std::move(other);
+
+        for (const Role role : all_roles) {
+            if (has_role(setup_.fleet.mode, role)) descend(best, fine, role);
+        }
+        return best;
+    }
+
+private:
+    // The request rate that a replica carries, less some headroom.
+    [[nodiscard]] HpaSettings first_guess() const {
+        constexpr double utilization = 0.8;
+        const auto arrivals = sim::arrivals_of(setup_.fleet, seed_, setup_.fleet.start + setup_.length);
+        const Demand demand{setup_.fleet, arrivals, setup_.length, Use{}};
+        const double rate = static_cast<double>(arrivals.size()) / setup_.length.count();
+        HpaSettings settings;
+        for (const Role role : all_roles) {
+            Hpa::Spec& spec = settings.role[role];
+            const double busy = recent_mean(demand.busy(role), demand.busy(role).size());
+            if (busy > 0.0) spec.target = utilization * rate / busy;
+            spec.min_replicas = std::max(setup_.planner.minimum(role), Replicas{1});
+            spec.max_replicas = std::max(spec.min_replicas, size_of(ample_)[role]);
+        }
+        return settings;
+    }
+
+    [[nodiscard]] double excess_shortfall(const HpaRun& run) const {
+        const double shortfall = ample_.card.requests.attainment - run.outcome.card.requests.attainment;
+        return std::max(shortfall - attainment_given_away, 0.0);
+    }
+
+    [[nodiscard]] double cost(const HpaRun& run) const {
+        constexpr double penalty = 5.0;
+        return run.outcome.card.gpu_hours * (1.0 + penalty * excess_shortfall(run));
+    }
+
+    // Multiplies or divides the target of one role, or of both, by `step` until the cost rises.
+    void descend(HpaRun& best, double step, std::optional<Role> only) const {
+        constexpr int max_steps = 5;
+        const double first = excess_shortfall(best) > 0.0 ? 1.0 / step : step;
+        const double before = cost(best);
+        for (const double factor : {first, 1.0 / first}) {
+            HpaSettings settings = best.settings;
+            for (int i = 0; i < max_steps; ++i) {
+                for (const Role role : all_roles) {
+                    if (only.value_or(role) == role) settings.role[role].target *= factor;
+                }
+                HpaRun next = run_hpa(setup_, settings, seed_);
+                if (cost(next) > cost(best)) break;
+                if (cost(next) < cost(best)) best = std::move(next);
+            }
+            // Lower targets only add GPUs once the attainment is good enough.
+            if (cost(best) < before || excess_shortfall(best) == 0.0) return;
+        }
+    }
+
+    const Setup& setup_;
+    std::uint64_t seed_;
+    const Outcome& ample_;
+};
+
+}  // namespace
+
+Replicas Hpa::sync(double metric) {
+    const auto current = static_cast<double>(current_.count());
+    const double needed = metric / spec_.target;
+    const bool tolerated = std::abs(needed - current) <= tolerance * current;
+    recommendations_.push_back(tolerated ? current_ : Replicas{std::llround(std::ceil(needed))});
+    if (static_cast<double>(recommendations_.size()) > scale_down_window / sync_period)
+        recommendations_.pop_front();
+
+    if (recommendations_.back() > current_) {
+        current_ = std::min(recommendations_.back(), current_ + std::max(current_, Replicas{scale_up_pods}));
+    } else {
+        current_ = std::min(current_, *std::max_element(recommendations_.begin(), recommendations_.end()));
+    }
+    current_ = std::clamp(current_, spec_.min_replicas, spec_.max_replicas);
+    return current_;
+}
+
+HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed) {
+    sim::Fleet fleet{unobserved(setup.fleet), seed};
+    PerRole<Hpa> hpa{{settings.role.prefill, fleet.target(Role::prefill)},
+                     {settings.role.decode, fleet.target(Role::decode)}};
+    std::vector<double> rate;  // one sample per second
+    PerRole<std::vector<double>> in_flight;
+    PerRole<std::vector<double>> per_replica;
+    const auto sync = [&](Role role) {
+        const double requests = recent_mean(in_flight[role], metric_window_s);
+        per_replica[role].push_back(requests /
+                                    std::max(static_cast<double>(fleet.serving(role).count()), 1.0));
+        return hpa[role].sync(settings.metric == HpaMetric::in_flight ? requests
+                                                                      : recent_mean(rate, metric_window_s));
+    };
+    std::vector<Event> ignored;
+    DecisionId id = 0;
+    for (std::int64_t second = 1; static_cast<double>(second) < setup.length.count(); ++second) {
+        const TimePoint now = setup.fleet.start + Seconds{static_cast<double>(second)};
+        const std::int64_t arrived = fleet.requests_arrived();
+        fleet.run_until(now, ignored);
+        ignored.clear();
+        rate.push_back(static_cast<double>(fleet.requests_arrived() - arrived));
+        for (const Role role : all_roles)
+            in_flight[role].push_back(static_cast<double>(fleet.in_flight(role)));
+        if (second % std::llround(Hpa::sync_period.count()) != 0) continue;
+        ScaleTo scale;
+        if (has_prefill(setup.fleet.mode)) scale.prefill = sync(Role::prefill);
+        if (has_decode(setup.fleet.mode)) scale.decode = sync(Role::decode);
+        fleet.apply(scale, now, id++);
+    }
+    return {settings,
+            conclude(fleet, setup.fleet.start + setup.length),
+            {median(per_replica.prefill), median(per_replica.decode)}};
+}
+
+HpaRun tune_hpa(const Setup& setup, std::uint64_t seed, const Outcome& ample) {
+    return Tuner{setup, seed, ample}.tune();
+}
+
+}  // namespace dynaplan::trial
