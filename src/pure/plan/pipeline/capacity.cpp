@@ -25,11 +25,11 @@ double Capacity::engines_for(double load) const {
     const double queueing = prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share,
                                                                tuning::queue_burstiness)
                                                : 0.0;
-    return load +
-           std::max(0.0, std::max(queueing, deviations * std::sqrt(load)) + feedback * std::sqrt(load));
+    const double initial = std::max(queueing, deviations * std::sqrt(load));
+    return load + std::max(tuning::headroom_least_share * initial, initial + feedback * std::sqrt(load));
 }
 
-Capacity CapacityStage::run(const Meter& meter, const PlannerConfig& config) const {
+Capacity CapacityStage::run(const Demand& demand, const Meter& meter, const PlannerConfig& config) const {
     const Cost& cost = meter.cost();
     Capacity c;
     if (config.target_utilization) c.utilization = *config.target_utilization / 100.0;
@@ -38,6 +38,7 @@ Capacity CapacityStage::run(const Meter& meter, const PlannerConfig& config) con
     c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
     c.late_share = allowed_misses(config.ttft_percentile, config);
     if (requests_ >= 1.0) c.attainment = 1.0 - missed_ / requests_;
+    c.deviations = normal_deviate(c.late_share) * tuning::swing_deviations * demand.swing;
     if (cost.kind != EngineKind::prefill) {
         // Little's law gives the batch of an engine at its limit. The requests in flight vary by its square
         // root.
@@ -47,7 +48,10 @@ Capacity CapacityStage::run(const Meter& meter, const PlannerConfig& config) con
             batch = cost.limits.kv_tokens * ratio(meter.mix().decodes, meter.mix().kv);
         const double tail =
             cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-        c.deviations = tuning::batch_deviations * normal_deviate(tail) / std::sqrt(std::max(1.0, batch));
+        const double hardness = cost.bottleneck == Bottleneck::kv_cache ? tuning::kv_limit_headroom : 1.0;
+        c.deviations = hardness * normal_deviate(tail) *
+                       std::max(tuning::batch_deviations / std::sqrt(std::max(1.0, batch)),
+                                tuning::swing_deviations * demand.swing);
     }
     if (cost.best.ttft > 0.0) {
         const double service = cost.kind == EngineKind::prefill
@@ -76,13 +80,14 @@ void CapacityStage::measure(const Work& work, const Demand& demand, const Capaci
     const bool short_of_plan =
         tick.ready < tick.standing || tick.ready_engines() < std::max(demand.load, planned - tick.ranks);
     recovering_ = misses > 1.0 && (short_of_plan || (recovering_ && tick.survey.backlog.most > 0.0));
-    if (recovering_ || capacity.unreachable || capacity.utilization) return;
-    if (misses < 1.0 && tick.ready_engines() > planned + demand.noise + tuning::tested_replicas * tick.ranks)
+    incident_s_ = recovering_ ? incident_s_ + work.elapsed : 0.0;
+    if (incident_s_ > tuning::incident_most_s || capacity.unreachable || capacity.utilization) return;
+    if (misses < 1.0 &&
+        tick.ready_engines() > capacity.engines_for(demand.load) + tuning::tested_replicas * tick.ranks)
         return;
     const double change =
         tuning::feedback_per_s * work.elapsed * (std::min(misses, tuning::feedback_miss_most) - 1.0);
-    if (change > 0.0 || planned > demand.forecast)
-        feedback_ = std::clamp(feedback_ + change, tuning::feedback_least, tuning::feedback_most);
+    feedback_ = std::clamp(feedback_ + change, tuning::feedback_least, tuning::feedback_most);
 }
 
 }  // namespace dynaplan::plan::pipeline

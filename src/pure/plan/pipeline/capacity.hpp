@@ -27,11 +27,11 @@ class CapacityStage {
 public:
     // Takes the misses of one measuring interval.
     void measure(const Work&, const Demand&, const Capacity&, const RoleTick&, const PlannerConfig&);
-    [[nodiscard]] Capacity run(const Meter&, const PlannerConfig&) const;
+    [[nodiscard]] Capacity run(const Demand&, const Meter&, const PlannerConfig&) const;
 
     template <class Archive>
     void archive(Archive& a) {
-        a(feedback_, missed_, requests_, recovering_);
+        a(feedback_, missed_, requests_, recovering_, incident_s_);
     }
 
 private:
@@ -39,6 +39,7 @@ private:
     double missed_ = 0.0;  // decayed sums for the reported attainment
     double requests_ = 0.0;
     bool recovering_ = false;  // from a shortage that headroom is not meant to cover
+    double incident_s_ = 0.0;  // for how long
 };
 
 }  // namespace dynaplan::plan::pipeline

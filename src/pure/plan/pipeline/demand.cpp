@@ -6,7 +6,8 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-void keep_last(std::vector<double>& values, std::size_t count) {
+template <class T>
+void keep_last(std::vector<T>& values, std::size_t count) {
     if (values.size() > count)
         values.erase(values.begin(), values.end() - static_cast<std::ptrdiff_t>(count));
 }
@@ -70,16 +71,20 @@ void DemandStage::score_forecast(const RoleTick& tick, double quantile) {
     if (series_.size() < series_.steps_in(tuning::young_s)) return;
     const std::size_t lead = series_.steps_in(std::min(horizon_s(tick), tuning::error_window_s));
     keep_last(forecasts_, lead);
-    if (forecasts_.size() == lead)
-        errors_.push_back(series_.mean(series_.steps_in(tuning::error_span_s)) - forecasts_.front());
+    const double load = series_.mean(series_.steps_in(tuning::error_span_s));
+    if (forecasts_.size() == lead) errors_.emplace_back(load - forecasts_.front(), load);
     forecasts_.push_back(expected(horizon_s(tick)));
     keep_last(errors_, series_.steps_in(tuning::error_window_s));
-    if (errors_.empty()) return;
-    std::vector<double> sorted = errors_;
-    const auto at =
-        sorted.begin() + static_cast<std::ptrdiff_t>(quantile * static_cast<double>(sorted.size()));
-    std::ranges::nth_element(sorted, at);
-    margin_ = std::max(0.0, *at);
+    // Errors are weighted by the load, because that is when requests are affected.
+    std::vector<std::pair<double, double>> above;
+    double allowed = 0.0;
+    for (const auto& [error, weight] : errors_) {
+        allowed += (1.0 - quantile) * weight;
+        if (error > 0.0) above.emplace_back(error, weight);
+    }
+    std::ranges::sort(above, std::greater{});
+    const auto at = std::ranges::find_if(above, [&](const auto& e) { return (allowed -= e.second) < 0.0; });
+    margin_ = at == above.end() ? 0.0 : at->first;
 }
 
 std::optional<double> DemandStage::recurring(double seconds) const {
@@ -108,12 +113,17 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
 
     d.basis = idle_s_ >= config.policy.averages_window.count() ? DemandBasis::idle : DemandBasis::measured;
     d.load = series_.level();
-    d.noise = series_.noise(d.load) / std::sqrt(static_cast<double>(series_.steps_in(tuning::error_span_s)));
+    d.noise = series_.swing(d.load);
+    d.swing = series_.swing(1.0);
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     // After a jump the errors are as large as the jump, but no evidence of a load higher than any seen.
     const double peak = std::max(bursts_.past_peak(tuning::peak_memory_s), d.load);
-    const auto with_margin = [&](double load) { return std::max(load, std::min(load + margin_, peak)); };
+    const double unforeseen = std::min(1.0, d.load) * std::min(1.0, (tick.startup + tick.blocked).count() /
+                                                                        tuning::unforeseen_engine_s);
+    const auto with_margin = [&](double load) {
+        return std::max(load + unforeseen, std::min(load + margin_, peak));
+    };
     const double likely = expected(d.horizon.count());
     d.forecast = with_margin(likely);
     if (recurring(d.horizon.count()) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
@@ -125,9 +135,16 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
     if (saturated_s_ >= tuning::saturated_after_s)
         raise(tuning::saturated_growth * d.load, DemandBasis::saturation);
-    d.lasting = std::max(d.forecast, with_margin(expected(d.horizon.count() + tuning::blocked_horizon_share *
-                                                                                  tick.blocked.count())));
-    d.returning = recurring(d.horizon.count() + tuning::window_least_s).value_or(0.0);
+    // An order that cannot be topped up for a while assumes that a steep rise goes on.
+    const double later = d.horizon.count() + tick.blocked.count();
+    const double rise = bursts_.peak_ahead(later) ? 0.0 : series_.ahead(d.horizon.count()) - d.load;
+    const double further =
+        (tuning::rise_gain * rise +
+         tuning::steep_rise_gain * std::max(0.0, rise - tuning::steep_rise_share * d.load)) *
+        (tick.blocked / d.horizon);
+    d.lasting = std::max({d.forecast, with_margin(expected(later)),
+                          std::min(d.forecast + further, std::max(peak, tuning::steep_rise_most * d.load))});
+    d.returning = expected(d.horizon.count() + tuning::window_least_s);
     return d;
 }
 
@@ -136,7 +153,7 @@ void DemandStage::scale(double factor) {
     bursts_.scale(factor);
     days_.scale(factor);
     for (double& load : forecasts_) load *= factor;
-    for (double& error : errors_) error *= factor;
+    for (auto& error : errors_) error.first *= factor;
     margin_ *= factor;
 }
 

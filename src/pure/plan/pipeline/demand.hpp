@@ -21,6 +21,7 @@ struct Demand {
     double load = 0.0;
     double served = 0.0;
     double noise = 0.0;      // standard deviation of `load`
+    double swing = 0.0;      // the same at a load of 1
     double forecast = 0.0;   // within the horizon
     double lasting = 0.0;    // until an order that follows this one can be ready
     double returning = 0.0;  // expected back too soon for a scale-down to pay off
@@ -62,8 +63,8 @@ private:
     LoadSeries series_;
     Recurrence bursts_{tuning::burst_bucket_s};
     Recurrence days_{tuning::daily_bucket_s};
-    std::vector<double> forecasts_;  // whose time has not come, oldest first
-    std::vector<double> errors_;
+    std::vector<double> forecasts_;                  // whose time has not come, oldest first
+    std::vector<std::pair<double, double>> errors_;  // each with the load at its time
     double margin_ = 0.0;
     double served_ = 0.0;
     double requests_ = 0.0;  // decayed sums for the request rate

@@ -20,22 +20,33 @@ void LoadSeries::add(double load) {
         const double base = sums_.front();
         for (double& sum : sums_) sum -= base;
     }
-    // Second differences measure noise without the trend. Their mean size is 1.95 standard deviations.
+    measure_noise(dispersion_, 1, size() > 4 ? 2 : 1);
+    const std::size_t block = steps_in(tuning::swing_s);
+    measure_noise(swing_, block, block);
+}
+
+// Second differences measure noise without the trend. Their mean size is 1.95 standard deviations.
+void LoadSeries::measure_noise(Noise& noise, std::size_t block, std::size_t lag) const {
     constexpr double per_deviation = 1.95;
-    const std::size_t lag = size() > 4 ? 2 : 1;
-    const double around = mean(2 * lag + 1);
-    if (size() < 3 || around < tuning::negligible_load) return;
-    double sample =
-        std::abs(load - 2.0 * mean(1, lag) + mean(1, 2 * lag)) / per_deviation / std::sqrt(around);
-    if (size() > steps_in(tuning::young_s))
-        sample = std::min(sample, 4.0 * dispersion_ + tuning::negligible_load);
-    dispersion_ +=
-        (sample - dispersion_) / static_cast<double>(std::min(size() - 2, steps_in(tuning::noise_window_s)));
+    const std::size_t span = 2 * lag + block;
+    if (size() < span || mean(span) < tuning::negligible_load) return;
+    double sample = std::abs(mean(block) - 2.0 * mean(block, lag) + mean(block, 2 * lag)) / per_deviation /
+                    std::sqrt(mean(span));
+    if (noise.seconds > tuning::young_s)
+        sample = std::min(sample, tuning::noise_outlier_factor * noise.at_one + tuning::negligible_load);
+    noise.seconds = std::min(noise.seconds + step_s_, tuning::noise_window_s);
+    noise.at_one += (sample - noise.at_one) * step_s_ / noise.seconds;
+}
+
+double LoadSeries::swing(double load) const {
+    const double independent = dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(tuning::swing_s)));
+    return std::max(swing_.at_one, independent) * std::sqrt(std::max(load, 0.0));
 }
 
 void LoadSeries::scale(double factor) {
     for (double& sum : sums_) sum *= factor;
-    dispersion_ *= std::sqrt(factor);
+    dispersion_.at_one *= std::sqrt(factor);
+    swing_.at_one *= std::sqrt(factor);
 }
 
 double LoadSeries::mean(std::size_t steps, std::size_t back) const {
@@ -45,7 +56,7 @@ double LoadSeries::mean(std::size_t steps, std::size_t back) const {
     return std::max(0.0, (sums_[end] - sums_[end - count]) / static_cast<double>(count));
 }
 
-double LoadSeries::noise(double load) const { return dispersion_ * std::sqrt(std::max(load, 0.0)); }
+double LoadSeries::noise(double load) const { return dispersion_.at_one * std::sqrt(std::max(load, 0.0)); }
 
 // Widens the window while its mean stays within the confidence interval of every shorter one.
 double LoadSeries::level() const {
@@ -78,14 +89,18 @@ double LoadSeries::ahead(double seconds) const {
         const double second = mean(block, block);
         const double third = mean(block, 2 * block);
         const double oldest = mean(block, 3 * block);
-        const double error = noise(newest) * std::sqrt(2.0 / width);
+        const double error = swing(newest) * std::sqrt(2.0 * tuning::swing_s / step_s_ / width);
         if (newest - oldest <= tuning::trend_deviations * error) continue;
         const double weakest = std::min({newest - second, second - third, third - oldest});
-        const double rise =
-            std::min({(newest - third) / 2.0, newest - second + error, tuning::trend_unevenness * weakest});
+        const double rise = std::min(
+            std::clamp((newest - third) / 2.0, newest - second - error / 2.0, newest - second + error),
+            tuning::trend_unevenness * weakest);
         if (rise <= 0.0) continue;
         const double now = std::min(newest + rise / 2.0, mean((block + 1) / 2) + rise / 4.0);
-        most = std::max(most, now + rise * std::min(seconds / step_s_ / width, tuning::trend_reach_blocks));
+        // A rise that barely stands out from the noise is not followed far.
+        const double reach =
+            tuning::trend_reach_blocks * (1.0 - tuning::trend_deviations * error / (newest - oldest));
+        most = std::max(most, now + rise * std::min(seconds / step_s_ / width, reach));
     }
     return most;
 }

@@ -20,6 +20,8 @@ public:
     [[nodiscard]] double mean(std::size_t steps, std::size_t back = 0) const;
     // The standard deviation of one value at this load.
     [[nodiscard]] double noise(double load) const;
+    // The same for a mean over tuning::swing_s. Bursty traffic swings more than independent values would.
+    [[nodiscard]] double swing(double load) const;
     // The mean over the longest recent window in which the load did not change.
     [[nodiscard]] double level() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
@@ -30,17 +32,28 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         double step_s = step_s_;
-        a(step_s, sums_, dispersion_, jumps_);
+        a(step_s, sums_, dispersion_, swing_, jumps_);
         if constexpr (Archive::reading) {
             if (step_s != step_s_ || sums_.empty()) clear();
         }
     }
 
 private:
+    struct Noise {
+        double at_one = 0.0;   // standard deviation at a load of 1; it grows with the square root of the load
+        double seconds = 0.0;  // of evidence
+        template <class Archive>
+        void archive(Archive& a) {
+            a(at_one, seconds);
+        }
+    };
+    void measure_noise(Noise&, std::size_t block, std::size_t lag) const;
+
     double step_s_;
     std::vector<double> sums_{0.0};  // cumulative
-    double dispersion_ = 0.0;        // noise at a load of 1
-    std::size_t jumps_ = 0;          // consecutive steps far above the earlier load
+    Noise dispersion_;
+    Noise swing_;
+    std::size_t jumps_ = 0;  // consecutive steps far above the earlier load
 };
 
 }  // namespace dynaplan::plan::pipeline

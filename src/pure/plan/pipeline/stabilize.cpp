@@ -39,7 +39,7 @@ void StabilizeStage::track_changes(const RoleTick& tick) {
     const bool grew = tick.standing > *before;
     const std::optional<TimePoint> opposite = std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt);
     (grew ? grew_at_ : shrank_at_) = tick.now;
-    if (!grew) shrank_from_.add(tick.now, *before);
+    (grew ? enough_ : shrank_from_).add(tick.now, std::max(*before, tick.standing));
     if (!opposite || tick.now - *opposite > Seconds{tuning::reversal_s}) return;
     reversals_.push_back(tick.now);
     if (grew) regrets_.push_back(tick.now);

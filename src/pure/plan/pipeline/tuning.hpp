@@ -13,7 +13,7 @@ constexpr double step_least_share = 0.89;  // of an interval; an early tick with
 constexpr double mix_windows = 2.0;  // the request mix is averaged over this many averages_window_s
 constexpr double stall_factor = 4.0;  // times the prediction: noise stays well below this
 constexpr double stall_least_s = 0.25;  // shorter delays are ordinary jitter
-constexpr double running_work_share = 0.5;  // a running request is half done on average
+constexpr double running_work_share = 0.3;  // of a request is charged when it starts; more adds noise
 constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not promise unlimited capacity
 constexpr double assumed_osl = 256.0;  // tokens; only converts load to requests when none can be counted
 constexpr double assumed_batch = 256.0;  // requests; the usual default of max_num_seqs
@@ -39,16 +39,23 @@ constexpr double first_steps = 3.0;  // intervals before the first estimate, the
 constexpr double young_s = 60.0;  // until then there is too little history to call a breach chance
 constexpr double unheard_factor = 2.0;  // most that the load is scaled up for engines that do not report
 constexpr double noise_window_s = 600.0;  // enough intervals for an error of 10%
+constexpr double noise_outlier_factor = 3.0;  // times the noise; a larger difference is a change of level
+constexpr double swing_s = 20.0;  // a swing of this length outlasts queues and batches
 constexpr double level_window_s = 120.0;  // longer averages lag behind real changes
 constexpr double level_deviations = 3.5;  // a change of level must be this unlikely to be noise
-constexpr double trend_deviations = 4.0;  // the same for a rise; many windows are tested at each tick
-constexpr double trend_shortest_steps = 3.0;  // per block; a faster rise is treated as a jump
+constexpr double trend_deviations = 3.9;  // the same for a rise; many windows are tested at each tick
+constexpr double trend_shortest_steps = 4.0;  // per block; a faster rise is treated as a jump
 constexpr double trend_longest_s = 1200.0;  // slower changes are left to the predictor
 constexpr double trend_unevenness = 3.0;  // a slope counts up to this many times its flattest part
-constexpr double trend_reach_blocks = 6.0;  // a trend seen over 4 blocks is not trusted much further
+constexpr double trend_reach_blocks = 14.0;  // a trend seen over 4 blocks is not trusted much further
+constexpr double rise_gain = 1.0;  // a rise within the horizon is assumed to go on at this pace
+constexpr double steep_rise_share = 0.5;  // growth within the horizon that drift does not produce
+constexpr double steep_rise_gain = 3.0;  // the early part of a rise understates its slope
+constexpr double steep_rise_most = 3.5;  // times the load, unless a higher load has been seen
+constexpr double unforeseen_engine_s = 1500.0;  // a reaction time this long keeps one engine for new rises
 constexpr double error_span_s = 15.0;  // shorter peaks are absorbed by queues and headroom
 constexpr double error_window_s = 1800.0;  // forecast errors are remembered this long
-constexpr double error_quantile = 0.75;  // without forecast_quantile; headroom covers the rest
+constexpr double error_quantile = 0.8;  // without forecast_quantile; headroom covers the rest
 constexpr double peak_memory_s = 3600.0;  // the error margin stops at the highest load of this period
 constexpr double saturated_share = 0.96;  // of an engine's time or throughput
 constexpr double saturated_after_s = 15.0;  // a shorter busy spell is chance
@@ -71,12 +78,16 @@ constexpr double skill_share = 0.7;  // of the last value's error; `auto` must d
 
 // Capacity. Headroom is in multiples of the square root of the load.
 constexpr double batch_deviations = 0.6;  // of the batch size, per normal deviate of the attainment
+constexpr double swing_deviations = 0.55;  // the same for the measured swing of the load
+constexpr double kv_limit_headroom = 2.8;  // times the headroom: preemption adds work, so overload feeds itself
 constexpr double queue_burstiness = 1.0;  // assumed of arrivals until feedback corrects it; 1 is Poisson
-constexpr double feedback_per_s = 0.0003;  // headroom change while misses are twice the allowed share
-constexpr double feedback_miss_most = 10.0;  // times the allowed share; one incident has a bounded effect
-constexpr double feedback_least = -0.5;  // feedback may remove most of the initial headroom
+constexpr double feedback_per_s = 0.0001;  // headroom change while misses are twice the allowed share
+constexpr double feedback_miss_most = 20.0;  // times the allowed share; one incident has a bounded effect
+constexpr double incident_most_s = 30.0;  // of a shortage count; the rest depends on the start-up time
+constexpr double headroom_least_share = 0.5;  // of the first guess; misses begin abruptly near the limit
+constexpr double feedback_least = -0.3;  // feedback may remove most of the initial headroom
 constexpr double feedback_most = 1.5;  // misses that remain with this much are not for lack of replicas
-constexpr double tested_replicas = 1.5;  // with more spare replicas, success says nothing about headroom
+constexpr double tested_replicas = 2.0;  // with more spare replicas, success says nothing about headroom
 constexpr double attainment_window_s = 600.0;  // of the reported attainment
 
 // Recommend
@@ -86,13 +97,12 @@ constexpr double breach_after_s = 20.0;  // a mild breach that ends sooner neede
 constexpr double drain_least_s = 30.0;  // shortest time allowed for working off a backlog
 constexpr double drain_startups = 1.0;  // draining faster spends more GPU time on start-ups than on work
 constexpr double drain_most_share = 0.5;  // of the replicas that demand needs
-constexpr double blocked_horizon_share = 1.0;  // of the acknowledgement time is added to an order's horizon
 constexpr double helped_factor = 1.05;  // growth helped if the fleet now serves this much more
 constexpr double futile_attempts = 2.0;  // scale-ups without effect before growth is held
 constexpr double futile_hold_s = 1800.0;  // after which one more attempt is made
 
 // Stabilize
-constexpr double window_startups = 1.5;  // releasing a replica for less time than it takes to start is a loss
+constexpr double window_startups = 1.2;  // releasing a replica for less time than it takes to start is a loss
 constexpr double window_least_s = 120.0;  // one level window
 constexpr double window_most_s = 3600.0;  // bounds the cost of one very slow start-up
 constexpr double keep_deviations = 1.0;  // of the noise, between the scale-up and scale-down thresholds
@@ -100,7 +110,7 @@ constexpr double reversal_s = 600.0;  // a change of direction within this time 
 constexpr double reversal_memory_s = 3600.0;  // for this long a reversal lengthens the window
 constexpr double reversals_most = 8.0;  // per hour, for all roles together
 constexpr double regret_factor = 2.0;  // on the window, for each scale-down that had to be reversed
-constexpr double clear_surplus_share = 0.25;  // of the replicas; less does not justify undoing a scale-up
+constexpr double clear_surplus_share = 0.2;  // of the replicas; less does not justify undoing a scale-up
 constexpr double heard_share = 0.7;  // of the engines must report before the role scales down
 
 // Limit
