@@ -10,6 +10,7 @@
 #include "app/config_lists.hpp"
 #include "app/config_login.hpp"
 #include "app/config_words.hpp"
+#include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -270,12 +271,13 @@ private:
                 }
             }
         }
-        if (out_.config.metrics.warmup_trace && !p.enable_throughput_scaling) {
+        if (out_.config.metrics.warmup_trace && !p.enable_throughput_scaling && !uses_pipeline(p)) {
             const std::string target{to_string(p.optimization_target)};
             say("load_predictor_warmup_trace", p.easy()
                                                    ? "has no effect with optimization_target " + target
                                                    : "has no effect while enable_throughput_scaling is off");
         }
+        for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);
         const DeploymentConfig standard;
         if (out_.config.deployment.log_dir != standard.log_dir) say("log_dir", "has no effect");
         if (out_.config.deployment.load_metric_samples != standard.load_metric_samples) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config.hpp"
+#include "core/config_field.hpp"
 
 namespace dynaplan {
 
@@ -13,5 +13,8 @@ namespace dynaplan {
 
 // False for `preset: dynamo`, `policy.algorithm: classic`, a threshold target or a changed rule switch.
 [[nodiscard]] bool uses_pipeline(const PlannerConfig&);
+
+// Rule switches that select the classic policy, and settings that the selected policy cannot apply.
+[[nodiscard]] std::vector<Problem> algorithm_warnings(const PlannerConfig&);
 
 }  // namespace dynaplan

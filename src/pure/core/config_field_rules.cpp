@@ -3,6 +3,7 @@
 #include <cmath>
 #include <string>
 
+#include "core/algorithm_choice.hpp"
 #include "core/config_field.hpp"
 
 namespace dynaplan {
@@ -57,10 +58,10 @@ void check_schedule(const PlannerConfig& c, Problems& out) {
 // Only the regressions know what a percentile needs, and only of engines with one kind of work (ADR 14).
 void check_percentiles(const PlannerConfig& c, Problems& out) {
     const auto check = [&](const std::optional<double>& percentile, const char* name) {
-        if (!percentile) return;
+        if (!percentile || uses_pipeline(c)) return;
         if (c.mode == Mode::agg) {
             out.push_back({name,
-                           "is not allowed in mode agg: there is no such sizing of aggregated engines; "
+                           "is not allowed in mode agg under the classic policy; "
                            "leave it out and set a lower target"});
         } else if (c.throughput_method == ThroughputMethod::interpolation) {
             out.push_back({name, "needs throughput_method regression: a profile knows means only"});

@@ -88,18 +88,19 @@ std::vector<Field> scaling_rows() {
                       .maximum = year_ms,
                       .while_running = true},
                      "Target for the time between two tokens."),
-        row<&C::ttft_percentile>(
-            "", "ttft_percentile", {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
-            "Throughput scaling sizes the fleet so that this percentile of TTFT meets "
-            "ttft, queueing and the spread of prompt lengths included; null: a prompt of "
-            "mean length does."),
+        row<&C::ttft_percentile>("", "ttft_percentile",
+                                 {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
+                                 "The percentile of TTFT that must meet ttft; null: slo_attainment, or the "
+                                 "mean under the classic policy."),
         row<&C::itl_percentile>("", "itl_percentile",
                                 {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
                                 "The same for ITL and itl."),
         row<&C::load_scaling_down_sensitivity>(
             "", "load_scaling_down_sensitivity",
             {.unit = "percent", .minimum = 0, .maximum = 100, .while_running = true},
-            "Shrinking is considered when every estimate is below this share of its target."),
+            "How readily a role scales down. 0: never. Below 80, the remaining replicas must carry 80 / "
+            "value times the load. Classic policy: every latency estimate must be below this share of its "
+            "target."),
     };
 }
 
@@ -188,11 +189,10 @@ std::vector<Field> forecast_rows() {
             "", "prophet_window_size", {.unit = "windows", .minimum = 5, .maximum = 100'000},
             "Prophet: how many windows of traffic it looks at. Daily waves need more than two days of them, "
             "weekly ones more than two weeks."),
-        row<&C::forecast_quantile>("", "forecast_quantile",
-                                   {.minimum = 0, .above_minimum = true, .maximum = 0.999},
-                                   "Size for the number of requests that is not exceeded with this "
-                                   "probability, by what the forecasts "
-                                   "of this traffic have missed so far; null: for the most likely number."),
+        row<&C::forecast_quantile>(
+            "", "forecast_quantile", {.minimum = 0, .above_minimum = true, .maximum = 0.999},
+            "Size for the demand that is not exceeded with this probability, judged by past forecast errors; "
+            "null: 0.8 for the measured load, and the most likely value of load_predictor."),
     };
 }
 

@@ -15,9 +15,10 @@ constexpr double full_weight_error = 0.1;  // a sample with a larger relative er
 // Samples of nearly one shape cannot tell fixed cost from marginal cost. A ridge penalty that grows with the
 // noise then spreads the time over the terms, instead of letting the noise choose one.
 constexpr double ridge_per_variance = 10.0;
+constexpr double varied_share = 0.75;  // of the largest pass; with a smaller one the samples are not alike
 constexpr double ridge_floor = 1e-8;
-// The fit prefers the plain terms where the samples do not call for attention work, a step or a knee.
-constexpr PassFit::Terms ridge_weights{1.0, 1.0, 1.0, 0.2, 4.0, 4.0, 4.0, 4.0};
+// The fit prefers KV and prompt tokens where the samples do not call for attention work, a step or a knee.
+constexpr PassFit::Terms ridge_weights{1.5, 8.0, 1.0, 0.2, 4.0, 4.0, 4.0, 4.0};
 
 template <int n>
 using Vector = Eigen::Matrix<double, n, 1>;
@@ -84,15 +85,21 @@ PassFit::Terms fit(std::span<const PassSample> samples, double count, double fas
 PassFit PassFit::of(std::span<const PassSample> samples) {
     double count = 0.0;
     double fastest = std::numeric_limits<double>::infinity();
+    double smallest = fastest;
+    double largest = 0.0;
     bool prefill = false;
     for (const PassSample& sample : samples) {
         if (!(sample.seconds > 0.0)) continue;
         count += 1.0;
         fastest = std::min(fastest, sample.seconds);
+        const double size = sample.shape.batch + sample.shape.tokens;
+        smallest = std::min(smallest, size);
+        largest = std::max(largest, size);
         prefill = sample.shape.has_prefill();
     }
     if (count == 0.0) return {};
     PassFit result;
+    result.fixed_measured_ = smallest <= std::max(2.0, varied_share * largest);
     result.coefficients_ =
         prefill ? fit<prefill_terms>(samples, count, fastest) : fit<decode_terms>(samples, count, fastest);
     result.ready_ = std::ranges::all_of(result.coefficients_, [](double c) { return std::isfinite(c); });

@@ -71,6 +71,8 @@ public:
     [[nodiscard]] bool ready() const { return ready_; }
     // Seconds that every pass takes, whatever it holds.
     [[nodiscard]] double fixed() const { return coefficients_[0]; }
+    // False if the samples are too alike to tell the fixed cost from the rest.
+    [[nodiscard]] bool fixed_measured() const { return fixed_measured_; }
     // Predicted seconds; always positive.
     [[nodiscard]] double operator()(const PassShape& s) const {
         constexpr double shortest = 1e-6;
@@ -84,12 +86,13 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(coefficients_, ready_);
+        a(coefficients_, ready_, fixed_measured_);
     }
 
 private:
     Terms coefficients_{};
     bool ready_ = false;
+    bool fixed_measured_ = false;
 };
 
 }  // namespace dynaplan::model

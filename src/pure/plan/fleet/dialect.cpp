@@ -1,7 +1,7 @@
 #include "plan/fleet/dialect.hpp"
 
 #include <algorithm>
-#include <cmath>
+#include <bit>
 
 namespace dynaplan::plan {
 
@@ -13,8 +13,9 @@ constexpr double longest_pass_s = 600.0;
 constexpr Seconds idle_after{5.0};      // heartbeats for this long are no longer one long pass
 constexpr double longest_gap_s = 30.0;  // one report never stands for more time
 constexpr double delivery_jitter_s = 2.0;
-constexpr double continuous_batch = 4.0;   // this many requests do not all finish in the same pass
-constexpr std::int64_t budget_unit = 256;  // token budgets of a pass are multiples of this
+constexpr double continuous_batch = 4.0;    // this many requests do not all finish in the same pass
+constexpr std::int64_t round_prompt = 128;  // a multiple of this is a benchmark prompt, not a remainder
+constexpr double most_chunks = 64.0;        // of one prompt
 constexpr double cache_hit_smoothing = 0.01;
 constexpr double cache_in_use = 0.02;
 
@@ -130,15 +131,20 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
     const auto context = static_cast<double>(s.sum_prefill_kv_tokens);
     const double size = std::min(facts.shape.tokens + facts.shape.batch, static_cast<double>(largest_count));
     const double left_behind = e.last.has_prefill() ? e.last_context : 0.0;
-    sizes_vary_ = sizes_vary_ || (largest_pass_ > 0.0 && size != largest_pass_);
     largest_pass_ = std::max(largest_pass_, size);
     reports_context_ = reports_context_ || context > 0.0;
     if (consecutive)
         cache_hit_share_ += cache_hit_smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
 
     if (!reports_context_) {
-        facts.continued =
-            sizes_vary_ && is_full(e.last) && static_cast<std::int64_t>(largest_pass_) % budget_unit == 0;
+        // Only the pattern tells: passes that fill a round token budget, and then a remainder.
+        const bool follows_full = is_full(e.last) && s.num_prefill_requests <= 1 &&
+                                  std::has_single_bit(static_cast<std::uint64_t>(largest_pass_));
+        if (follows_full)
+            chunks_left_ = static_cast<std::int64_t>(size) % round_prompt != 0
+                               ? most_chunks
+                               : std::max(0.0, chunks_left_ - 1.0);
+        facts.continued = follows_full && chunks_left_ > 0.0;
     } else if (context > 0.0) {
         const bool plausible = !consecutive || context <= left_behind;
         facts.continued =

@@ -106,7 +106,7 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(engines_, workers_, largest_pass_, sizes_vary_, reports_context_, cache_hit_share_,
+        a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_,
           tokens_per_pass_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
@@ -135,7 +135,7 @@ private:
     std::vector<Engine> engines_;
     std::vector<Worker> workers_;
     double largest_pass_ = 0.0;
-    bool sizes_vary_ = false;
+    double chunks_left_ = 0.0;      // full passes that still count as chunks without another remainder
     bool reports_context_ = false;  // sum_prefill_kv_tokens has been nonzero
     double cache_hit_share_ = 0.0;  // of recent passes with prefill: those that proved a prefix cache hit
     double tokens_per_pass_ = 1.0;

@@ -25,41 +25,42 @@ double Capacity::engines_for(double load) const {
     const double queueing = prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share,
                                                                tuning::queue_burstiness)
                                                : 0.0;
-    const double initial = std::max(queueing, deviations * std::sqrt(load));
+    const double initial = std::max(randomness * queueing, deviations * std::sqrt(load));
     return load + std::max(tuning::headroom_least_share * initial, initial + feedback * std::sqrt(load));
 }
 
-Capacity CapacityStage::run(const Demand& demand, const Meter& meter, const PlannerConfig& config) const {
-    const Cost& cost = meter.cost();
+Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const PlannerConfig& config) {
     Capacity c;
     if (config.target_utilization) c.utilization = *config.target_utilization / 100.0;
     if (!cost.known) return c;
-    c.feedback = feedback_;
     c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
     c.late_share = allowed_misses(config.ttft_percentile, config);
-    if (requests_ >= 1.0) c.attainment = 1.0 - missed_ / requests_;
-    c.deviations = normal_deviate(c.late_share) * tuning::swing_deviations * demand.swing;
-    if (cost.kind != EngineKind::prefill) {
-        // Little's law gives the batch of an engine at its limit. The requests in flight vary by its square
-        // root.
-        double batch = ratio(cost.decode_passes * cost.planned.pass, cost.per_request);
-        if (cost.bottleneck == Bottleneck::sequences) batch = cost.limits.sequences;
-        if (cost.bottleneck == Bottleneck::kv_cache)
-            batch = cost.limits.kv_tokens * ratio(meter.mix().decodes, meter.mix().kv);
-        const double tail =
-            cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-        const double hardness = cost.bottleneck == Bottleneck::kv_cache ? tuning::kv_limit_headroom : 1.0;
-        c.deviations = hardness * normal_deviate(tail) *
-                       std::max(tuning::batch_deviations / std::sqrt(std::max(1.0, batch)),
-                                tuning::swing_deviations * demand.swing);
-    }
-    if (cost.best.ttft > 0.0) {
+    // Paced clients swing far less than random arrivals would, and need less headroom.
+    const double random_swing = std::sqrt(cost.per_request / tuning::swing_s);
+    if (swing) c.randomness = std::min(1.0, ratio(*swing, tuning::paced_share * random_swing, 1.0));
+
+    // The requests in flight vary by the square root of the batch size.
+    const double by_batch = cost.kind == EngineKind::prefill ? 0.0
+                                                             : c.randomness * tuning::batch_deviations /
+                                                                   std::sqrt(std::max(1.0, cost.batch));
+    const double tail =
+        cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
+    c.deviations = normal_deviate(tail) * std::max(by_batch, tuning::swing_deviations * swing.value_or(0.0));
+    if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= tuning::kv_limit_headroom;
+    if (cost.best.ttft > 0.0 && !cost.ttft_unreachable()) {
         const double service = cost.kind == EngineKind::prefill
                                    ? cost.per_request
                                    : std::min(cost.per_request, cost.prompt_tokens * cost.per_token);
         c.prompt_share = ratio(service, cost.per_request);
         c.patience = ratio(std::max(cost.planned.ttft - cost.best.ttft, cost.planned.ttft / 2.0), service);
     }
+    return c;
+}
+
+Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const PlannerConfig& config) const {
+    Capacity c = initial_capacity(cost, demand.swing, config);
+    c.feedback = feedback_;
+    if (requests_ >= 1.0) c.attainment = 1.0 - missed_ / requests_;
     return c;
 }
 

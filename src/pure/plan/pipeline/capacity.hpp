@@ -15,6 +15,7 @@ struct Capacity {
     double prompt_share = 0.0;          // of the load
     double patience = 0.0;              // prompt service times that a request may wait
     double late_share = 0.0;            // of requests may miss the TTFT target
+    double randomness = 1.0;            // 0 for evenly paced arrivals
     double feedback = 0.0;              // learned headroom, per square root of load
     bool unreachable = false;
     std::optional<double> attainment;
@@ -23,11 +24,14 @@ struct Capacity {
     [[nodiscard]] double engines_for(double load) const;
 };
 
+// The capacity before any feedback. Without a measured swing, arrivals are assumed to be random.
+[[nodiscard]] Capacity initial_capacity(const Cost&, std::optional<double> swing, const PlannerConfig&);
+
 class CapacityStage {
 public:
     // Takes the misses of one measuring interval.
     void measure(const Work&, const Demand&, const Capacity&, const RoleTick&, const PlannerConfig&);
-    [[nodiscard]] Capacity run(const Demand&, const Meter&, const PlannerConfig&) const;
+    [[nodiscard]] Capacity run(const Demand&, const Cost&, const PlannerConfig&) const;
 
     template <class Archive>
     void archive(Archive& a) {

@@ -42,9 +42,12 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         update_prefill(model.with_prefill(), mix, targets.ttft);
     if (kind != EngineKind::prefill) {
         const model::PassFit& fit = decode_fit(model);
-        const double mean_pass = mix.busy / mix.passes;
-        fixed = std::min(fit.fixed(), mean_pass);
-        best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), mean_pass);
+        // Engines that have only been seen full must not make the target look unreachable.
+        double most = mix.busy / mix.passes;
+        if (!model.without_prefill().fixed_measured() && most > targets.pass)
+            most = targets.pass * tuning::guessed_fixed_share;
+        fixed = std::min(fit.fixed(), most);
+        best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
@@ -52,6 +55,9 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     const Limited all = limited(mix, true);
     per_request = all.seconds / served;
     bottleneck = all.by;
+    batch = ratio(decode_passes * planned.pass, per_request);  // Little's law
+    if (bottleneck == Bottleneck::sequences) batch = limits.sequences;
+    if (bottleneck == Bottleneck::kv_cache) batch = limits.kv_tokens * ratio(mix.decodes, mix.kv);
 }
 
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {

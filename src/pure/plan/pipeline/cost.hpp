@@ -49,6 +49,7 @@ struct Cost {
     double prompt_tokens = 0.0;   // computed per request
     double computed_share = 1.0;  // of prompt tokens: not found in the prefix cache
     double decode_passes = 0.0;   // per request
+    double batch = 0.0;           // of an engine at its limit
     Bottleneck bottleneck = Bottleneck::compute;
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
@@ -69,7 +70,7 @@ struct Cost {
     template <class Archive>
     void archive(Archive& a) {
         a(known, limits, configured, planned, best, fixed, batching, per_token, per_request, prompt_tokens,
-          computed_share, decode_passes, bottleneck);
+          computed_share, decode_passes, batch, bottleneck);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

@@ -119,8 +119,9 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     // After a jump the errors are as large as the jump, but no evidence of a load higher than any seen.
     const double peak = std::max(bursts_.past_peak(tuning::peak_memory_s), d.load);
-    const double unforeseen = std::min(1.0, d.load) * std::min(1.0, (tick.startup + tick.blocked).count() /
-                                                                        tuning::unforeseen_engine_s);
+    const double unforeseen =
+        std::min({1.0, d.load, d.swing / tuning::steady_swing}) *
+        std::min(1.0, (tick.startup + tick.blocked).count() / tuning::unforeseen_engine_s);
     const auto with_margin = [&](double load) {
         return std::max(load + unforeseen, std::min(load + margin_, peak));
     };

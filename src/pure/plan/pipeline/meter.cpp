@@ -96,6 +96,10 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
     if (const auto* modelled = model_.find(index)) e.slowdown = modelled->slowdown;
     if (shape.batch > 0.0) {
         e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
+        // Three slow passes in a row are believed, whatever the model says.
+        if (cost_.kind == EngineKind::decode)
+            e.pass_now = std::max(e.pass_now, std::min({seconds, e.before[0], e.before[1]}));
+        e.before = {facts.seconds, e.before[0]};
         const double span = std::clamp(cost_.decode_passes * tuning::itl_span_share, tuning::itl_span_least,
                                        tuning::itl_span_most);
         if (e.decodes <= 0.0) e.pass_recent = e.pass_now;

@@ -59,7 +59,6 @@ public:
     [[nodiscard]] bool in_breach(EngineIndex) const;
 
     [[nodiscard]] const Cost& cost() const { return cost_; }
-    [[nodiscard]] const Work& mix() const { return mix_; }
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
     [[nodiscard]] model::FleetPassModel& model() { return model_; }
@@ -74,9 +73,10 @@ public:
 
 private:
     struct Engine {
-        double pass_now = 0.0;     // seconds of a decode pass at the current batch
-        double pass_recent = 0.0;  // moving average over about one request
-        double decode_time = 0.0;  // decayed sums for the long-run ITL, stalls included
+        double pass_now = 0.0;           // seconds of a decode pass at the current batch
+        std::array<double, 2> before{};  // seconds of the two passes before it
+        double pass_recent = 0.0;        // moving average over about one request
+        double decode_time = 0.0;        // decayed sums for the long-run ITL, stalls included
         double decodes = 0.0;
         double blocked_for =
             0.0;  // seconds for which requests have waited outside a batch that does not grow
@@ -86,7 +86,8 @@ private:
         bool hot = false;
         template <class Archive>
         void archive(Archive& a) {
-            a(pass_now, pass_recent, decode_time, decodes, blocked_for, slowdown, alone_since, breach, hot);
+            a(pass_now, before, pass_recent, decode_time, decodes, blocked_for, slowdown, alone_since, breach,
+              hot);
         }
     };
     struct Latency {

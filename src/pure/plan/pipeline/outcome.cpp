@@ -13,13 +13,22 @@ Reason summary_of(const Course& c) {
         const bool content = reason == Reason::no_change || reason == Reason::minimum_applied ||
                              reason == Reason::floor_applied || reason == Reason::scale;
         if (c.capacity.unreachable && c.demand.basis != DemandBasis::idle &&
-            (content || c.recommended.result.reason == Reason::scale_down))
+            (content || reason == Reason::insufficient_data ||
+             c.recommended.result.reason == Reason::scale_down))
             return Reason::sla_unreachable;
         return content ? Reason::no_change : reason;
     }
     if (count < c.tick.standing)
         return reason == Reason::budget_capped || reason == Reason::scale ? reason : Reason::scale_down;
     return reason == Reason::latency_breach || reason == Reason::backlog ? Reason::scale_up : reason;
+}
+
+// Where only the minimum or a traffic reading moved the role, the load reason still says what is missing.
+Reason load_reason_of(const Course& c, const PlannerConfig& config) {
+    if (!config.enable_load_scaling && !c.tick.restraint.closed) return Reason::disabled;
+    if (c.demand.measured || c.tick.survey.breach || c.limited.result.replicas == c.tick.standing)
+        return summary_of(c);
+    return c.tick.survey.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data;
 }
 
 // Which role speaks for the deployment.
@@ -90,11 +99,13 @@ void write_role(const Course& c, const Meter& meter, double tokens_per_pass, con
         why.demand_rps = traffic.rps;
         why.engine_rps = traffic.replica_rps;
     }
-    why.load_reason = summary_of(c);
+    why.load_reason = load_reason_of(c, config);
     why.load_desired = c.recommended.result.replicas;
     if (c.recommended.needed)
         why.floor = why.throughput_desired = std::max(*c.recommended.needed, config.minimum(role));
     why.clamps = c.limited.clamps;
+    if (c.recommended.from_traffic && config.enable_load_scaling)
+        why.clamps.insert(why.clamps.begin(), ClampStage::floor);
     if (c.held.result.replicas != c.recommended.result.replicas)
         why.clamps.insert(why.clamps.begin(), ClampStage::guard);
     if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
@@ -128,12 +139,7 @@ void write_decision(const PerRole<Course>& courses, const ScheduledTick& tick, c
             target[role] = c.limited.result.replicas;
         changed = changed || moves;
         out.cancels = out.cancels || (moves && c.held.cancels);
-        // Where only the minimum or a traffic reading moved the role, the load reason still says what is
-        // missing.
-        const bool by_engines = c.demand.measured || c.tick.survey.breach || !moves;
-        const Reason load_reason = by_engines                   ? summary_of(c)
-                                   : c.tick.survey.engines == 0 ? Reason::no_fpm_data
-                                                                : Reason::insufficient_data;
+        const Reason load_reason = load_reason_of(c, config);
         if (urgency_of(c) > urgency) {
             urgency = urgency_of(c);
             out.reason = summary_of(c);

@@ -13,7 +13,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         RoleState& s = state(role);
         Course& c = courses[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
-        c.capacity = s.capacity.run(c.demand, s.meter, config_);
+        c.capacity = s.capacity.run(c.demand, s.meter.cost(), config_);
         s.recommend.observe(c.demand, c.tick);
         c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
         ordering = ordering || c.recommended.result.replicas > c.tick.standing;

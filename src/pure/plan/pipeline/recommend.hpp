@@ -12,6 +12,16 @@ struct Recommendation {
     std::optional<Hold> hold;        // growth is held because it did not help
 };
 
+struct Attempt {  // the fleet during a breach, before it grew
+    Replicas ready{};
+    double served = 0.0;
+    double latency = 0.0;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(ready, served, latency);
+    }
+};
+
 class RecommendStage {
 public:
     // `joining`: the other role is about to order, which blocks this one until the order is acknowledged.
@@ -26,15 +36,6 @@ public:
     }
 
 private:
-    struct Attempt {  // the fleet during a breach, before it grew
-        Replicas ready{};
-        double served = 0.0;
-        double latency = 0.0;
-        template <class Archive>
-        void archive(Archive& a) {
-            a(ready, served, latency);
-        }
-    };
     [[nodiscard]] Replicas for_demand(const Demand&, const Capacity&, const RoleTick&, bool joining) const;
 
     std::optional<TimePoint> breach_since_;

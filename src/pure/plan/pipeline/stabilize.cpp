@@ -78,6 +78,11 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     keep(enough_.largest(tick.now - window(tick, config)).value_or(enough), Reason::scale_down_stabilizing);
 
     if (config.scale_down_window == Seconds{0.0}) {
+        if (!demand.measured) {  // readings come minutes apart, and one is not enough
+            keep(enough_.largest(tick.now - tuning::window_readings * config.throughput_adjustment_interval)
+                     .value_or(enough),
+                 Reason::scale_down_stabilizing);
+        }
         // A scale-down may have to be reversed, and is itself a reversal if the role has just grown.
         const bool undoes = grew_at_ && tick.now - *grew_at_ <= Seconds{tuning::reversal_s};
         const double allowed = tuning::reversals_most / (config.mode == Mode::disagg ? 2.0 : 1.0);

@@ -4,6 +4,7 @@
 
 #include "model/estimate.hpp"
 #include "plan/demand/forecast_span.hpp"
+#include "plan/pipeline/capacity.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -170,6 +171,7 @@ bool TrafficAdvisor::uses_profile(Role role, const PlannerConfig& c) const {
 void TrafficAdvisor::size_by_lengths(const RoleInput& in, const DemandForecast::Window& next,
                                      Seconds duration, const PlannerConfig& c) {
     const Role role = in.tick->role;
+    const Cost cost = in.meter->predicted_cost(next.isl, next.osl);
     double replica_rps = 0.0;
     if (uses_profile(role, c)) {
         const profile::Demand demand{next.num_req, next.isl, next.osl, duration};
@@ -180,14 +182,19 @@ void TrafficAdvisor::size_by_lengths(const RoleInput& in, const DemandForecast::
             need = profile_.need(role, demand, terms);
         }
         if (need) replica_rps = need->engine_rps;
-    } else if (const Cost cost = in.meter->predicted_cost(next.isl, next.osl); cost.known) {
+    } else if (cost.known) {
         replica_rps = ratio(in.tick->ranks, cost.per_request);
     }
     if (!(replica_rps > 0.0)) return;
     TrafficAdvice& advice = roles_[role].advice;
     advice.rps = next.num_req / duration.count();
     advice.replica_rps = replica_rps;
-    advice.floor = in.tick->replicas_for(*advice.rps / replica_rps * in.tick->ranks);
+    // A floor covers the mean load, unless the configuration asks for more.
+    const double load = std::min(*advice.rps / replica_rps * in.tick->ranks, tuning::most_replicas);
+    const bool headroom = c.target_utilization || (c.ttft_percentile && cost.kind != EngineKind::decode) ||
+                          (c.itl_percentile && cost.kind != EngineKind::prefill);
+    advice.floor =
+        in.tick->replicas_for(headroom ? initial_capacity(cost, std::nullopt, c).engines_for(load) : load);
 }
 
 // Requests and tokens are compared separately: chunks distort the one, cache hits and unfinished requests the
