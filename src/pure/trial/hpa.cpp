@@ -39,7 +39,10 @@ public:
     [[nodiscard]] HpaRun tune() const {
         constexpr double coarse = 1.3;
         constexpr double fine = 1.14;
-        HpaRun best = run_hpa(setup_, first_guess(), seed_);
+        const auto arrivals = sim::arrivals_of(setup_.fleet, seed_, setup_.fleet.start + setup_.length);
+        const Demand demand{setup_.fleet, arrivals, setup_.length, Use{}};
+        const double rate = static_cast<double>(arrivals.size()) / setup_.length.count();
+        HpaRun best = run_hpa(setup_, first_guess(demand, rate), seed_);
         descend(best, coarse, std::nullopt);
 
         HpaSettings settings = best.settings;
@@ -50,6 +53,13 @@ public:
         descend(other, coarse, std::nullopt);
         if (cost(other) < cost(best)) best = std::move(other);
 
+        // A tight maximum limits the overshoot while a backlog builds up.
+        settings = best.settings;
+        for (const Role role : all_roles)
+            settings.role[role].max_replicas = demand.quantile(role, 0.99, settings.role[role].min_replicas);
+        HpaRun capped = run_hpa(setup_, settings, seed_);
+        if (cost(capped) < cost(best)) best = std::move(capped);
+
         for (const Role role : all_roles) {
             if (has_role(setup_.fleet.mode, role)) descend(best, fine, role);
         }
@@ -58,11 +68,8 @@ public:
 
 private:
     // The request rate that a replica carries, less some headroom.
-    [[nodiscard]] HpaSettings first_guess() const {
+    [[nodiscard]] HpaSettings first_guess(const Demand& demand, double rate) const {
         constexpr double utilization = 0.8;
-        const auto arrivals = sim::arrivals_of(setup_.fleet, seed_, setup_.fleet.start + setup_.length);
-        const Demand demand{setup_.fleet, arrivals, setup_.length, Use{}};
-        const double rate = static_cast<double>(arrivals.size()) / setup_.length.count();
         HpaSettings settings;
         for (const Role role : all_roles) {
             Hpa::Spec& spec = settings.role[role];

@@ -53,7 +53,7 @@ HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t se
 
 // Searches in hindsight for the metric and targets with the fewest GPU-hours. Each point of attainment that
 // is more than `attainment_given_away` below `ample` counts as 5% more GPU-hours. `ample` is the outcome of
-// never_short(), and its size is maxReplicas. Takes 10 to 20 runs.
+// never_short(). maxReplicas is its size or the peak demand, whichever does better. Takes 10 to 20 runs.
 HpaRun tune_hpa(const Setup& setup, std::uint64_t seed, const Outcome& ample);
 
 }  // namespace dynaplan::trial
