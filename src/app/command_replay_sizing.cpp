@@ -40,18 +40,24 @@ std::string unreachable_row(std::string_view name, const std::optional<Millis>& 
                            best->count()));
 }
 
-std::string role_text(const RoleSizing& s, bool pipeline) {
-    std::string out = error_row("without", s.error_without_prefill) + error_row("with", s.error_with_prefill);
+std::string role_text(const replay::Sizing& sizing, Role role) {
+    const RoleSizing& s = sizing.role[role];
+    std::string out = error_row("without", sizing.errors[role].without_prefill) +
+                      error_row("with", sizing.errors[role].with_prefill);
     if (out.empty()) out = row("model error", "unknown: too few passes");
     out += unreachable_row("TTFT", s.best_reachable_ttft) + unreachable_row("ITL", s.best_reachable_itl);
     if (!s.bottleneck) {
-        return out + row("capacity", pipeline ? "unknown: the recording is too short or has too little work"
-                                              : "unknown: only the pipeline policy sizes a recording");
+        return out + row("capacity", sizing.pipeline
+                                         ? "unknown: the recording is too short or has too little work"
+                                         : "unknown: only the pipeline policy sizes a recording");
     }
+    out += row("sized on", fmt::format("{:.0f} s to {:.0f} s, without warm-up and drain",
+                                       seconds_of(sizing.from), seconds_of(sizing.to)));
     const std::string rate =
         s.engine_rps ? fmt::format("{:.2f} requests/s per replica", *s.engine_rps) : "request rate unknown";
-    out += row("capacity", fmt::format("{}, limited by {}", rate, to_string(*s.bottleneck)));
     const bool reachable = !s.best_reachable_ttft && !s.best_reachable_itl;
+    out += row("capacity", fmt::format("{}, limited by {}{}", rate, to_string(*s.bottleneck),
+                                       reachable ? "" : " (at a relaxed target)"));
     return out + range_row("demand", s.demand_rps, 2, "requests/s") +
            range_row("load", s.load, 2, "replicas") +
            range_row("replicas needed", s.needed, 0,
@@ -86,7 +92,7 @@ std::string sizing_text(const replay::Sizing& sizing) {
         out += sizing.mode == Mode::agg ? fmt::format("\nsizing of agg at {} and {}\n", ttft, itl)
                                         : fmt::format("\nsizing of {} at {}\n", to_string(role),
                                                       role == Role::prefill ? ttft : itl);
-        out += role_text(sizing.role[role], sizing.pipeline);
+        out += role_text(sizing, role);
     }
     return out;
 }
@@ -97,14 +103,15 @@ void write_sizing(wire::JsonWriter& w, const replay::Sizing& sizing) {
         if (!has_role(sizing.mode, role)) continue;
         const RoleSizing& s = sizing.role[role];
         w.key(to_string(role)).begin_object().key("model_error").begin_object();
-        write_errors(w, "without_prefill", s.error_without_prefill);
-        write_errors(w, "with_prefill", s.error_with_prefill);
+        write_errors(w, "without_prefill", sizing.errors[role].without_prefill);
+        write_errors(w, "with_prefill", sizing.errors[role].with_prefill);
         w.end_object().member_or_null("engine_rps", s.engine_rps);
         w.member_or_null("bottleneck", s.bottleneck ? std::optional{to_string(*s.bottleneck)} : std::nullopt);
         write_range(w, "demand_rps", s.demand_rps);
         write_range(w, "load", s.load);
         write_range(w, "replicas_needed", s.needed);
         write_range(w, "replicas_recommended", s.recommended);
+        w.member("from_t", seconds_of(sizing.from)).member("to_t", seconds_of(sizing.to));
         w.member_or_null("best_reachable_ttft_ms", wire::count_of(s.best_reachable_ttft));
         w.member_or_null("best_reachable_itl_ms", wire::count_of(s.best_reachable_itl)).end_object();
     }

@@ -147,7 +147,7 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
 }
 
 void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Recording& recording,
-         JournalOut& journal, Progress& progress) {
+         JournalOut& journal, Progress& progress, const std::function<void(const Event&)>& before_each) {
     constexpr std::size_t between_looks = 4096;
     Event event;
     for (std::size_t i = 0; i < timeline.size(); ++i) {
@@ -157,6 +157,7 @@ void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Reco
             journal.flush();
         }
         timeline.event(i, event);
+        before_each(event);
         if (const auto fed = feed.feed(event); !fed)
             recording.refusals().add("step_line", "", 0, fed.error().message);
     }
@@ -165,22 +166,17 @@ void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Reco
         recording.refusals().add("step_line", "", 0, fed.error().message);
 }
 
-void size_fleet(ReplayJob& job, const replay::Timeline& timeline, const PlannerConfig& config,
-                const WarmUp& past, Progress& progress) {
-    if (config.easy()) return;  // threshold targets have no model
-    constexpr std::size_t progress_interval = 4096;
-    replay::SizingRun sizing{config};
-    if (const auto given = past.give_to(sizing.planner()); !given) return job.problem(given.error().message);
-    Event event;
-    for (std::size_t i = 0; i < timeline.size(); ++i) {
-        if (i % progress_interval == 0) {
-            if (interrupted()) return;
-            progress.show("sizing", i, timeline.size());
-        }
+void add_sizing(ReplayJob& job, const replay::Timeline& timeline, const plan::Planner& planner,
+                const replay::ModelScore& score, Progress& progress) {
+    if (planner.config().easy()) return;  // threshold targets have no model
+    const replay::Sizing sizing = replay::size_fleet(planner, score, [&](std::size_t i, Event& event) {
+        constexpr std::size_t progress_interval = 4096;
+        if (i >= timeline.size() || interrupted()) return false;
+        if (i % progress_interval == 0) progress.show("sizing", i, timeline.size());
         timeline.event(i, event);
-        sizing.feed(event);
-    }
-    job.sizing = std::make_shared<const replay::Sizing>(sizing.result());
+        return true;
+    });
+    if (!interrupted()) job.sizing = std::make_shared<const replay::Sizing>(sizing);
 }
 
 }  // namespace
@@ -217,9 +213,11 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
         replay::Tape* tape = journal.begin(session, header_config(*loaded), first.at, timeline.origin_ms());
         replay::EventFeed events{session, job.report, tape};
         replay::TraceFeed feed{session, events};
-        run(timeline, feed, recording, journal, progress);
+        replay::ModelScore score;
+        run(timeline, feed, recording, journal, progress,
+            [&](const Event& event) { score.take(session.planner(), event); });
         job.policy = plan::StoredState::policy_name(session.planner());
-        size_fleet(job, timeline, config, *past, progress);
+        add_sizing(job, timeline, session.planner(), score, progress);
     }
     job.refusals = recording.refusals();
     job.run_time = Clock::now() - read;

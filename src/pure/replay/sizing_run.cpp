@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/algorithm_choice.hpp"
 
@@ -18,6 +19,15 @@ constexpr double bins_per_e_fold = 50.0;
 constexpr double peak_work_share = 0.5;
 // A target is unreachable if the planner says so for more than this share of the work.
 constexpr double unreachable_share = 0.5;
+// In replicas. A smaller excess is within the measuring error.
+constexpr double load_tolerance = 0.02;
+// The warm-up ends after this share of the work or this time, whichever comes first.
+constexpr double warm_up_share = 0.05;
+constexpr Seconds max_warm_up{60.0};
+// A shorter span is repeated for this long, so that the planner's averages settle, and then for scored_time.
+constexpr Seconds settling_time{120.0};
+constexpr Seconds scored_time{60.0};
+constexpr Seconds min_span{5.0};
 
 PlannerConfig without_decisions(PlannerConfig config) {
     config.advisory = true;
@@ -38,93 +48,46 @@ double weighted_median(std::vector<std::pair<double, double>> values) {
     return values.back().first;
 }
 
-}  // namespace
-
-void ErrorHistogram::add(double error) {
-    const double bin = error > smallest_error ? bins_per_e_fold * std::log(error / smallest_error) : 0.0;
-    ++bins_[static_cast<std::size_t>(std::min(bin, static_cast<double>(bins_.size() - 1)))];
-    ++count_;
+// The requests in a pass. In decode, this is the number of output tokens.
+double work_of(const Event& event) {
+    const auto* arrived = std::get_if<FpmArrived>(&event.body);
+    if (arrived == nullptr) return 0.0;
+    const ScheduledRequests& s = arrived->fpm.pass.scheduled;
+    return static_cast<double>(s.num_prefill_requests) + static_cast<double>(s.num_decode_requests);
 }
 
-std::optional<double> ErrorHistogram::quantile(double share) const {
-    std::int64_t seen = 0;
-    for (std::size_t bin = 0; bin < bins_.size(); ++bin) {
-        seen += bins_[bin];
-        if (seen == 0 || static_cast<double>(seen) < share * static_cast<double>(count_)) continue;
-        return bin == 0 ? 0.0 : smallest_error * std::exp((static_cast<double>(bin) + 0.5) / bins_per_e_fold);
+// From the end of the warm-up to the last prompt. Decode engines see no prompts, so their last pass counts.
+std::pair<TimePoint, TimePoint> serving_span(const EventSource& source, Mode mode) {
+    Event event;
+    double total = 0.0;
+    TimePoint first{};
+    TimePoint last{};
+    for (std::size_t i = 0; source(i, event); ++i) {
+        if (work_of(event) <= 0.0) continue;
+        if (total == 0.0) first = event.at;
+        total += work_of(event);
+        if (mode == Mode::decode ||
+            std::get<FpmArrived>(event.body).fpm.pass.scheduled.sum_prefill_tokens > 0)
+            last = event.at;
     }
-    return std::nullopt;
-}
-
-SizingRun::SizingRun(const PlannerConfig& config) : planner_{without_decisions(config)} {}
-
-void SizingRun::feed(const Event& event) {
-    if (const auto* arrived = std::get_if<FpmArrived>(&event.body)) {
-        if (has_role(planner_.config().mode, arrived->role)) take_pass(event, *arrived);
-    } else if (std::holds_alternative<EngineJoined>(event.body) ||
-               std::holds_alternative<EngineLeft>(event.body) ||
-               std::holds_alternative<TrafficObserved>(event.body)) {
-        take_effects(planner_.step(event));
+    TimePoint from = first;
+    double done = 0.0;
+    for (std::size_t i = 0; done < warm_up_share * total && source(i, event); ++i) {
+        done += work_of(event);
+        from = std::min(event.at, first + max_warm_up);
     }
+    return {from, std::max(from, last)};
 }
 
-void SizingRun::take_pass(const Event& event, const FpmArrived& arrived) {
-    RoleState& state = roles_[arrived.role];
-    std::optional<EngineIndex> engine;
-    if (const auto worker = state.engines.find(arrived.fpm.worker_id); worker != state.engines.end()) {
-        if (const auto rank = worker->second.find(arrived.fpm.dp_rank); rank != worker->second.end())
-            engine = rank->second;
-    }
-    const ScheduledRequests& work = arrived.fpm.pass.scheduled;
-    const std::optional<Seconds> predicted = planner_.policy().predict(arrived.role, engine, work);
-    const std::int64_t observed = planner_.observed(arrived.role);
-    take_effects(planner_.step(event));
-
-    const double measured = arrived.fpm.pass.wall_time;
-    const bool prefill = work.sum_prefill_tokens > 0;
-    const bool repeated = planner_.observed(arrived.role) == observed;
-    if (repeated || !(measured > 0.0) || (!prefill && work.num_decode_requests == 0)) return;
-    state.work += measured * std::max(1.0, static_cast<double>(work.num_prefill_requests) +
-                                               static_cast<double>(work.num_decode_requests));
-    if (!predicted) return;
-    ErrorHistogram& errors = prefill ? state.sizing.error_with_prefill : state.sizing.error_without_prefill;
-    errors.add(std::abs(predicted->count() - measured) / measured);
-}
-
-void SizingRun::take_effects(const Effects& effects) {
-    for (const Effect& effect : effects) {
-        if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
-            for (const Role role : all_roles) take_tick(role, *report);
-        }
-    }
-}
-
-void SizingRun::take_tick(Role role, const DiagnosticsReport& report) {
-    RoleState& state = roles_[role];
-    const std::optional<RoleWhy>& why = report.why.role[role];
-    if (!why || !(state.work > 0.0)) return;
-    const auto reported = planner_.engines().reported(role);
-    for (std::size_t i = 0; i < reported.size(); ++i)
-        state.engines[planner_.engines().key_of(role, i).worker_id][reported[i].dp_rank] = reported[i].engine;
-
-    Tick& tick = state.ticks.emplace_back();
-    tick.work = std::exchange(state.work, 0.0);
-    if (report.best_reachable_ttft && (role == Role::prefill || planner_.config().mode == Mode::agg))
-        tick.best_ttft_ms = report.best_reachable_ttft->count();
-    if (report.best_reachable_itl && role == Role::decode)
-        tick.best_itl_ms = report.best_reachable_itl->count();
-    const std::optional<Stages>& stages = why->stages;
-    if (!stages || !stages->demand.load) return;
-    tick.engine_rps = why->engine_rps;
-    tick.demand_rps = why->demand_rps;
-    tick.load = stages->demand.load;
-    tick.recommended = static_cast<double>(stages->recommend.replicas.count());
-    tick.bottleneck = stages->capacity.bottleneck;
-}
+struct Tick {
+    double work = 0.0;  // since the tick before
+    std::optional<double> engine_rps, demand_rps, load, recommended, best_ttft_ms, best_itl_ms;
+    std::optional<Bottleneck> bottleneck;
+};
 
 // Empty unless the ticks that have the value cover more than `min_share` of the work.
-std::optional<TypicalAndPeak> SizingRun::summarize(const std::vector<Tick>& ticks,
-                                                   std::optional<double> Tick::*member, double min_share) {
+std::optional<TypicalAndPeak> summarize(const std::vector<Tick>& ticks, std::optional<double> Tick::*member,
+                                        double min_share = 0.0) {
     std::vector<std::pair<double, double>> values;
     std::vector<std::pair<double, double>> works;
     double total = 0.0;
@@ -147,36 +110,172 @@ std::optional<TypicalAndPeak> SizingRun::summarize(const std::vector<Tick>& tick
     return TypicalAndPeak{typical, peak};
 }
 
-Sizing SizingRun::result() const {
-    const PlannerConfig& config = planner_.config();
-    Sizing all{config.mode,
-               config.ttft,
-               config.itl,
-               uses_pipeline(config),
-               {roles_.prefill.sizing, roles_.decode.sizing}};
-    for (const Role role : all_roles) {
-        const std::vector<Tick>& ticks = roles_[role].ticks;
-        RoleSizing& s = all.role[role];
-        if (const auto rps = summarize(ticks, &Tick::engine_rps)) s.engine_rps = rps->typical;
-        s.demand_rps = summarize(ticks, &Tick::demand_rps);
-        s.load = summarize(ticks, &Tick::load);
-        if (s.load)
-            s.needed = {std::max(1.0, std::ceil(s.load->typical)), std::max(1.0, std::ceil(s.load->peak))};
-        s.recommended = summarize(ticks, &Tick::recommended);
-        if (const auto best = summarize(ticks, &Tick::best_ttft_ms, unreachable_share))
-            s.best_reachable_ttft = Millis{best->typical};
-        if (const auto best = summarize(ticks, &Tick::best_itl_ms, unreachable_share))
-            s.best_reachable_itl = Millis{best->typical};
-        std::map<Bottleneck, double> work_by_bottleneck;
-        double most = 0.0;
-        for (const Tick& tick : ticks) {
-            if (!tick.bottleneck) continue;
-            const double work = work_by_bottleneck[*tick.bottleneck] += tick.work;
-            if (work > most) s.bottleneck = tick.bottleneck;
-            most = std::max(most, work);
+RoleSizing sizing_of(const std::vector<Tick>& ticks) {
+    RoleSizing s;
+    if (const auto rps = summarize(ticks, &Tick::engine_rps)) s.engine_rps = rps->typical;
+    s.demand_rps = summarize(ticks, &Tick::demand_rps);
+    s.load = summarize(ticks, &Tick::load);
+    const auto round_up = [](double load) { return std::max(1.0, std::ceil(load - load_tolerance)); };
+    if (s.load) s.needed = {round_up(s.load->typical), round_up(s.load->peak)};
+    s.recommended = summarize(ticks, &Tick::recommended);
+    if (const auto best = summarize(ticks, &Tick::best_ttft_ms, unreachable_share))
+        s.best_reachable_ttft = Millis{best->typical};
+    if (const auto best = summarize(ticks, &Tick::best_itl_ms, unreachable_share))
+        s.best_reachable_itl = Millis{best->typical};
+    std::map<Bottleneck, double> work_by_bottleneck;
+    double most = 0.0;
+    for (const Tick& tick : ticks) {
+        if (!tick.bottleneck) continue;
+        const double work = work_by_bottleneck[*tick.bottleneck] += tick.work;
+        if (work > most) s.bottleneck = tick.bottleneck;
+        most = std::max(most, work);
+    }
+    return s;
+}
+
+class SizingRun {
+public:
+    SizingRun(const plan::Planner& trained, TimePoint scored_from)
+        : planner_{without_decisions(trained.config())}, scored_from_{scored_from} {
+        for (const Role role : all_roles) {
+            if (has_role(trained.config().mode, role))
+                planner_.bootstrap(role, trained.policy().samples(role));
         }
     }
-    return all;
+
+    // Ignores events about decisions, leadership, inventory and settings.
+    void feed(Event& event, int lap) {
+        auto* arrived = std::get_if<FpmArrived>(&event.body);
+        if (arrived != nullptr) {
+            continue_counter(*arrived, lap);
+        } else if (!std::holds_alternative<EngineJoined>(event.body) &&
+                   !std::holds_alternative<EngineLeft>(event.body) &&
+                   !std::holds_alternative<TrafficObserved>(event.body)) {
+            return;
+        }
+        for (const Effect& effect : planner_.step(event)) {
+            if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
+                for (const Role role : all_roles) take_tick(role, *report);
+            }
+        }
+        if (arrived != nullptr && event.at >= scored_from_) work_[arrived->role] += work_of(event);
+    }
+
+    [[nodiscard]] RoleSizing result(Role role) const { return sizing_of(ticks_[role]); }
+
+private:
+    struct Counter {
+        int lap = 0;
+        std::uint64_t offset = 0;
+        std::uint64_t last = 0;
+    };
+
+    // Without this, each repetition would look like a restart of the engine.
+    void continue_counter(FpmArrived& arrived, int lap) {
+        Counter& counter = counters_[arrived.role][arrived.fpm.worker_id][arrived.fpm.dp_rank];
+        const auto recorded = static_cast<std::uint64_t>(arrived.fpm.pass.counter_id);
+        if (std::exchange(counter.lap, lap) != lap) counter.offset = counter.last + 1 - recorded;
+        counter.last = recorded + counter.offset;
+        arrived.fpm.pass.counter_id = static_cast<std::int64_t>(counter.last & (UINT64_MAX >> 1U));
+    }
+
+    void take_tick(Role role, const DiagnosticsReport& report) {
+        const std::optional<RoleWhy>& why = report.why.role[role];
+        if (!why || work_[role] <= 0.0) return;
+        Tick& tick = ticks_[role].emplace_back();
+        tick.work = std::exchange(work_[role], 0.0);
+        if (report.best_reachable_ttft && (role == Role::prefill || planner_.config().mode == Mode::agg))
+            tick.best_ttft_ms = report.best_reachable_ttft->count();
+        if (report.best_reachable_itl && role == Role::decode)
+            tick.best_itl_ms = report.best_reachable_itl->count();
+        const std::optional<Stages>& stages = why->stages;
+        if (!stages || !stages->demand.load) return;
+        tick.engine_rps = why->engine_rps;
+        tick.demand_rps = why->demand_rps;
+        tick.load = stages->demand.load;
+        tick.recommended = static_cast<double>(stages->recommend.replicas.count());
+        tick.bottleneck = stages->capacity.bottleneck;
+    }
+
+    plan::Planner planner_;
+    TimePoint scored_from_;
+    PerRole<double> work_;  // since the last tick
+    PerRole<std::vector<Tick>> ticks_;
+    PerRole<ByWorkerAndRank<Counter>> counters_;
+};
+
+}  // namespace
+
+void ErrorHistogram::add(double error) {
+    const double bin = error > smallest_error ? bins_per_e_fold * std::log(error / smallest_error) : 0.0;
+    ++bins_[static_cast<std::size_t>(std::min(bin, static_cast<double>(bins_.size() - 1)))];
+    ++count_;
+}
+
+std::optional<double> ErrorHistogram::quantile(double share) const {
+    std::int64_t seen = 0;
+    for (std::size_t bin = 0; bin < bins_.size(); ++bin) {
+        seen += bins_[bin];
+        if (seen == 0 || static_cast<double>(seen) < share * static_cast<double>(count_)) continue;
+        return bin == 0 ? 0.0 : smallest_error * std::exp((static_cast<double>(bin) + 0.5) / bins_per_e_fold);
+    }
+    return std::nullopt;
+}
+
+const EngineObservation* ModelScore::find(const plan::Tracker& tracker, const FpmArrived& arrived) {
+    const auto reported = tracker.reported(arrived.role);
+    auto& positions = positions_[arrived.role];
+    const auto [at, is_new] =
+        positions[arrived.fpm.worker_id].try_emplace(arrived.fpm.dp_rank, reported.size());
+    if (is_new) return nullptr;
+    // Positions change only when an engine leaves, so the first one tried is nearly always right.
+    for (std::size_t tried = 0; tried < reported.size(); ++tried) {
+        const std::size_t position = (at->second + reported.size() - tried) % reported.size();
+        const EngineKey key = tracker.key_of(arrived.role, position);
+        if (key.dp_rank != arrived.fpm.dp_rank || key.worker_id != arrived.fpm.worker_id) continue;
+        at->second = position;
+        return &reported[position];
+    }
+    return nullptr;
+}
+
+void ModelScore::take(const plan::Planner& planner, const Event& event) {
+    const auto* arrived = std::get_if<FpmArrived>(&event.body);
+    if (arrived == nullptr || !has_role(planner.config().mode, arrived->role)) return;
+    const ForwardPass& pass = arrived->fpm.pass;
+    const EngineObservation* known = find(planner.engines(), *arrived);
+    const bool repeated = known != nullptr && known->pass.counter_id == pass.counter_id;
+    if (repeated || !(pass.wall_time > 0.0) || work_of(event) <= 0.0) return;
+    const auto engine = known != nullptr ? std::optional{known->engine} : std::nullopt;
+    const std::optional<Seconds> predicted = planner.policy().predict(arrived->role, engine, pass.scheduled);
+    if (!predicted) return;
+    ModelErrors& errors = errors_[arrived->role];
+    (pass.scheduled.sum_prefill_tokens > 0 ? errors.with_prefill : errors.without_prefill)
+        .add(std::abs(predicted->count() / pass.wall_time - 1.0));
+}
+
+Sizing size_fleet(const plan::Planner& trained, const ModelScore& score, const EventSource& source) {
+    const PlannerConfig& config = trained.config();
+    const auto [from, to] = serving_span(source, config.mode);
+    Sizing sizing{config.mode, config.ttft, config.itl, uses_pipeline(config), from, to, {}, score.errors()};
+    const Seconds span = sizing.to - sizing.from;
+    if (!sizing.pipeline || span < min_span) return sizing;
+
+    const int settling_laps = span < settling_time ? static_cast<int>(std::ceil(settling_time / span)) : 0;
+    const int laps = settling_laps + static_cast<int>(std::ceil(scored_time / span));
+    SizingRun run{trained, sizing.from + settling_laps * span};
+    Event event;
+    for (int lap = 0; lap < laps; ++lap) {
+        for (std::size_t i = 0; source(i, event) && event.at <= sizing.to; ++i) {
+            // Model cards from before the span still apply.
+            if (event.at <= sizing.from && (lap > 0 || std::holds_alternative<FpmArrived>(event.body)))
+                continue;
+            event.at = std::max(event.at, sizing.from) + lap * span;
+            run.feed(event, lap);
+        }
+    }
+    for (const Role role : all_roles) sizing.role[role] = run.result(role);
+    return sizing;
 }
 
 }  // namespace dynaplan::replay

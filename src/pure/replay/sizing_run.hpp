@@ -1,15 +1,16 @@
 // Sizes a fleet from a recording: the model's error, the capacity of a replica and the replicas needed.
 //
-// A recorded fleet does not follow decisions, so this runs a planner of its own that makes none. Ticks are
-// weighted by the request-seconds served since the tick before, so warm-up and drain count little.
+// A recorded fleet does not follow decisions, so sizing runs a planner of its own that makes none. That
+// planner averages over minutes. It therefore sees neither the warm-up nor the drain of the recording, and it
+// sees a short recording several times.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <unordered_map>
-#include <vector>
 
 #include "plan/planner.hpp"
 
@@ -27,15 +28,34 @@ private:
     std::int64_t count_ = 0;
 };
 
+// |predicted - measured| / measured, each predicted before the model saw the pass.
+struct ModelErrors {
+    ErrorHistogram with_prefill;
+    ErrorHistogram without_prefill;
+};
+
+template <class T>
+using ByWorkerAndRank = std::unordered_map<std::string, std::unordered_map<std::int64_t, T>>;
+
+class ModelScore {
+public:
+    // Call this with each event before the planner takes it.
+    void take(const plan::Planner&, const Event&);
+    [[nodiscard]] const PerRole<ModelErrors>& errors() const { return errors_; }
+
+private:
+    const EngineObservation* find(const plan::Tracker&, const FpmArrived&);
+
+    PerRole<ModelErrors> errors_;
+    PerRole<ByWorkerAndRank<std::size_t>> positions_;  // in Tracker::reported(), when last seen
+};
+
 struct TypicalAndPeak {
     double typical = 0.0;  // the median, weighted by work
     double peak = 0.0;
 };
 
 struct RoleSizing {
-    // |predicted - measured| / measured, each predicted before the model saw the pass.
-    ErrorHistogram error_with_prefill;
-    ErrorHistogram error_without_prefill;
     std::optional<double> engine_rps;  // of one replica at the targets
     std::optional<Bottleneck> bottleneck;
     std::optional<TypicalAndPeak> demand_rps;
@@ -52,41 +72,16 @@ struct Sizing {
     Millis ttft{};
     Millis itl{};
     bool pipeline = false;
+    TimePoint from{};  // the part of the recording that was sized
+    TimePoint to{};
     PerRole<RoleSizing> role;
+    PerRole<ModelErrors> errors;
 };
 
-class SizingRun {
-public:
-    explicit SizingRun(const PlannerConfig&);
+// Fills the event with the given index. Events are in time order. Returns false at the end, or to cancel.
+using EventSource = std::function<bool(std::size_t, Event&)>;
 
-    // For a profile and a warm-up trace, before the first event.
-    [[nodiscard]] plan::Planner& planner() { return planner_; }
-    // Takes events in time order. Ignores those about decisions, leadership, inventory and settings.
-    void feed(const Event&);
-    [[nodiscard]] Sizing result() const;
-
-private:
-    struct Tick {
-        double work = 0.0;  // request-seconds
-        std::optional<double> engine_rps, demand_rps, load, recommended, best_ttft_ms, best_itl_ms;
-        std::optional<Bottleneck> bottleneck;
-    };
-    struct RoleState {
-        RoleSizing sizing;
-        double work = 0.0;  // since the last tick
-        std::vector<Tick> ticks;
-        // Dense engine numbers by worker and rank, as of the last tick.
-        std::unordered_map<std::string, std::unordered_map<std::int64_t, EngineIndex>> engines;
-    };
-
-    void take_pass(const Event&, const FpmArrived&);
-    void take_effects(const Effects&);
-    void take_tick(Role, const DiagnosticsReport&);
-    static std::optional<TypicalAndPeak> summarize(const std::vector<Tick>&, std::optional<double> Tick::*,
-                                                   double min_share = 0.0);
-
-    plan::Planner planner_;
-    PerRole<RoleState> roles_;
-};
+// `trained` has run over the same events. It provides the settings and the first samples.
+[[nodiscard]] Sizing size_fleet(const plan::Planner& trained, const ModelScore&, const EventSource&);
 
 }  // namespace dynaplan::replay

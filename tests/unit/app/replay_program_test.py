@@ -96,6 +96,14 @@ class CommandLine(Case):
 
 
 class Traces(Case):
+    def test_sizing_does_not_depend_on_assumed_decisions(self) -> None:
+        trace = self.write("t.jsonl", decode_trace(60))
+        sizing = self.replay(trace, "--itl", "30")["sizing"]
+        self.assertEqual(sizing, self.replay(trace, "--itl", "30", "--assume", "never")["sizing"])
+        self.assertLess(sizing["decode"]["model_error"]["without_prefill"]["p90"], 0.02)
+        self.assertEqual(self.replay(trace, "--itl", "200")["sizing"]["decode"]["replicas_needed"], {"typical": 1, "peak": 1})
+        self.assertIn("no replica count meets the ITL target", self.run_program("replay", trace, "--itl", "5").stdout)
+
     def test_decisions_with_reasons_and_the_inferred_configuration(self) -> None:
         trace = self.write("t.jsonl", decode_trace())
         said = self.replay(trace, "--set", "itl=30")
