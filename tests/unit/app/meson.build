@@ -8,7 +8,7 @@ test('app kubernetes', executable('app_kubernetes_test', files('kube_access_test
   dependencies: [app_config_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep, report_dep, runtime_dep, traffic_dep, test_dep]),
   suite: 'unit')
 # The program as a user runs it, and as a program in another language drives it.
-foreach name : ['profile_program_test', 'replay_program_test', 'step_program_test', 'warm_up_program_test']
+foreach name : ['profile_program_test', 'replay_program_test', 'step_program_test', 'upgrade_program_test', 'warm_up_program_test']
   test(name, find_program('python3'), args: [files(name + '.py'), dynaplan, meson.project_source_root()], depends: dynaplan,
     suite: 'unit', timeout: 120)
 endforeach
