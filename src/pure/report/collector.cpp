@@ -136,6 +136,13 @@ void Collector::take(const DiagnosticsReport& report, TimePoint at) {
     average_engines(at);
     if (report.ran_load) take_load(report, at);
     if (report.ran_throughput) take_forecast(report, at);
+    for (const Role role : all_roles) {
+        const auto& one = report.diagnostics.engine_rps[role];
+        if (!one && !report.ran_throughput) continue;  // the pipeline reports capacity at load ticks too
+        const auto ready = number_of(report.ready[role]);
+        line(Measure::engine_rps, role).add(at, one);
+        line(Measure::capacity_rps, role).add(at, one && ready ? std::optional{*one * *ready} : std::nullopt);
+    }
     take_reasons(report, at);
     last_tick_ = at;
 }
@@ -199,13 +206,7 @@ void Collector::take_forecast(const DiagnosticsReport& report, TimePoint at) {
     line(Measure::forecast_osl).add(end, d.predicted_osl);
     line(Measure::ttft_over_estimate).add(at, report.ttft_over_estimate);
     line(Measure::itl_over_estimate).add(at, report.itl_over_estimate);
-    for (const Role role : all_roles) {
-        const auto& one = d.engine_rps[role];
-        const auto ready = number_of(report.ready[role]);
-        line(Measure::engine_rps, role).add(at, one);
-        line(Measure::correction, role).add(at, report.correction[role]);
-        line(Measure::capacity_rps, role).add(at, one && ready ? std::optional{*one * *ready} : std::nullopt);
-    }
+    for (const Role role : all_roles) line(Measure::correction, role).add(at, report.correction[role]);
 }
 
 void Collector::take_reasons(const DiagnosticsReport& report, TimePoint at) {

@@ -127,6 +127,10 @@ TEST_CASE("collector: a forecast stands at the end of the window that it is for"
     CHECK(c.curve(Measure::forecast_rps_high).points() == std::vector<Point>{{360.0, 6.0}});
     CHECK(c.curve(Measure::itl_over_estimate).points() == std::vector<Point>{{180.0, 1.25}});
     CHECK(c.curve(Measure::capacity_rps, Role::decode).points() == std::vector<Point>{{180.0, 10.0}});
+    r.ran_throughput = false;
+    r.ready.decode = Replicas{6};
+    c.take(Effect{at_seconds(185.0), r}, "");
+    CHECK(c.curve(Measure::capacity_rps, Role::decode).highest() == 15.0);
 }
 
 TEST_CASE("collector: engines have lines of their own, and their mean is of those that still report") {
