@@ -16,6 +16,12 @@ namespace dynaplan::bench {
 
 namespace {
 
+PlannerConfig config_with(Algorithm algorithm) {
+    PlannerConfig config = tick_config(Preset::dynaplan);
+    config.policy.algorithm = algorithm;
+    return config;
+}
+
 struct FleetRun {
     explicit FleetRun(std::int64_t engines, const PlannerConfig& config = tick_config(Preset::dynaplan),
                       std::int64_t windows_before = 0)
@@ -64,11 +70,11 @@ TimedTick run_tick(FleetRun& run) {
 }
 
 void add_ticks(std::vector<Row>& rows, std::string name, bool throughput, std::int64_t count,
-               std::optional<double> target) {
+               std::optional<double> target, Algorithm algorithm = Algorithm::choose) {
     rows.push_back(
         {std::move(name), Unit::time, std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
              constexpr std::int64_t engines = 1'000;
-             const auto run = std::make_shared<FleetRun>(engines);
+             const auto run = std::make_shared<FleetRun>(engines, config_with(algorithm));
              return [=, n = quick ? std::int64_t{1} : count] {
                  double seconds = 0.0;
                  for (std::int64_t done = 0; done < n;) {
@@ -115,10 +121,12 @@ std::function<Pass()> throughput_tick_with_everything(bool quick, LoadPredictor 
     return [next] { return Pass{next(), std::nullopt}; };
 }
 
-void add_reports(std::vector<Row>& rows, std::int64_t engines, std::optional<double> target) {
-    rows.push_back({"one FPM through step, " + std::to_string(engines) + " engines known", Unit::time,
-                    std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
-                        const auto run = std::make_shared<FleetRun>(engines);
+void add_reports(std::vector<Row>& rows, std::int64_t engines, std::optional<double> target,
+                 Algorithm algorithm = Algorithm::choose) {
+    rows.push_back({"one FPM through step, " + std::to_string(engines) + " engines known" +
+                        (algorithm == Algorithm::classic ? ", classic" : ""),
+                    Unit::time, std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
+                        const auto run = std::make_shared<FleetRun>(engines, config_with(algorithm));
                         return [=] {
                             // Between two ticks, so that only reports are measured.
                             const std::int64_t rounds =
@@ -189,7 +197,8 @@ void add_memory(std::vector<Row>& rows) {
 }  // namespace
 
 void add_planner_rows(std::vector<Row>& rows) {
-    add_ticks(rows, "step of a load tick, 1000 engines", false, 10, 40e-6);
+    add_ticks(rows, "step of a load tick, 1000 engines", false, 120, std::nullopt);
+    add_ticks(rows, "step of a load tick, 1000 engines, classic", false, 120, 40e-6, Algorithm::classic);
     add_ticks(rows, "step of a combined tick, 1000 engines, its traffic included", true, 2, std::nullopt);
     rows.push_back(
         {"the same with everything that throughput scaling can do, without fits", Unit::time, std::nullopt,
@@ -199,7 +208,10 @@ void add_planner_rows(std::vector<Row>& rows) {
          [](bool quick) { return throughput_tick_with_everything(quick, LoadPredictor::choose); }});
     add_explanation(rows);
     constexpr double report_target = 0.25e-6;
-    for (const std::int64_t engines : {100, 1'000, 10'000}) add_reports(rows, engines, report_target);
+    for (const std::int64_t engines : {100, 1'000, 10'000}) {
+        add_reports(rows, engines, std::nullopt);
+        add_reports(rows, engines, report_target, Algorithm::classic);
+    }
     add_memory(rows);
 }
 

@@ -7,6 +7,7 @@
 
 #include <doctest/doctest.h>
 
+#include "plan/classic/rules.hpp"
 #include "plan/planner.hpp"
 #include "reference/differences.hpp"
 #include "reference/random_world.hpp"

@@ -35,9 +35,10 @@ void flatten(const Json& object, const std::string& section, std::vector<NamedVa
 
 class Player {
 public:
-    Player(const Scenario& scenario, Checkpoints checkpoints)
+    Player(const Scenario& scenario, Checkpoints checkpoints, Algorithm algorithm)
         : scenario_{scenario}, checkpoints_{checkpoints} {
         played_.lines = scenario.lines;
+        config_.policy.algorithm = algorithm;
     }
 
     Played run() {
@@ -211,6 +212,8 @@ private:
 
 }  // namespace
 
-Played play(const Scenario& scenario, Checkpoints checkpoints) { return Player{scenario, checkpoints}.run(); }
+Played play(const Scenario& scenario, Checkpoints checkpoints, Algorithm algorithm) {
+    return Player{scenario, checkpoints, algorithm}.run();
+}
 
 }  // namespace dynaplan::scenario

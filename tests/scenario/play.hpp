@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/policy.hpp"
 #include "scenario/scenario_file.hpp"
 
 namespace dynaplan::scenario {
@@ -26,6 +27,7 @@ enum class Checkpoints : std::uint8_t {
     at_each_expect,  // the planner is saved and loaded there: it must go on as if nothing had happened
 };
 
-Played play(const Scenario&, Checkpoints);
+// `algorithm` applies unless the file sets policy.algorithm.
+Played play(const Scenario&, Checkpoints, Algorithm algorithm);
 
 }  // namespace dynaplan::scenario

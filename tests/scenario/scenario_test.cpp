@@ -29,14 +29,15 @@ void rewrite(const fs::path& file, const std::vector<std::string>& lines) {
     for (const std::string& line : lines) out << line << '\n';
 }
 
-void check(const fs::path& file) {
+void check(const fs::path& file, Algorithm algorithm) {
+    INFO("policy.algorithm: ", std::string{algorithm == Algorithm::classic ? "classic" : "auto"});
     const auto scenario = scenario::read_scenario(file);
     if (!scenario) {
         FAIL_CHECK(scenario.error().message);
         return;
     }
     INFO(scenario->why);
-    const scenario::Played played = scenario::play(*scenario, scenario::Checkpoints::none);
+    const scenario::Played played = scenario::play(*scenario, scenario::Checkpoints::none, algorithm);
     if (std::getenv("SHOW") != nullptr) {
         for (const std::string& line : played.whole_play) MESSAGE(line);
     }
@@ -52,7 +53,8 @@ void check(const fs::path& file) {
     const bool expects = std::any_of(scenario->steps.begin(), scenario->steps.end(),
                                      [](const auto& s) { return s.kind == scenario::Step::Kind::expect; });
     CHECK_MESSAGE(expects, file.string(), ": a scenario without an expect can not fail");
-    const scenario::Played again = scenario::play(*scenario, scenario::Checkpoints::at_each_expect);
+    const scenario::Played again =
+        scenario::play(*scenario, scenario::Checkpoints::at_each_expect, algorithm);
     CHECK_MESSAGE(again.transcript == played.transcript, file.string(),
                   ": a planner that is saved and loaded at each expect goes on differently");
 }
@@ -60,7 +62,10 @@ void check(const fs::path& file) {
 void check_folder(const std::string& folder) {
     for (const fs::path& file : files_of(folder)) {
         const std::string name = file.stem().string();
-        SUBCASE(name.c_str()) { check(file); }
+        SUBCASE(name.c_str()) {
+            check(file, Algorithm::choose);
+            if (folder != "pipeline") check(file, Algorithm::classic);
+        }
     }
 }
 
@@ -69,5 +74,6 @@ void check_folder(const std::string& folder) {
 TEST_SUITE("scenario") {
     TEST_CASE("the cases that operators ask for") { check_folder("cases"); }
     TEST_CASE("every policy field, with the value of either preset") { check_folder("policy"); }
+    TEST_CASE("every stage of the pipeline") { check_folder("pipeline"); }
     TEST_CASE("every rule") { check_folder("rules"); }
 }

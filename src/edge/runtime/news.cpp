@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "core/algorithm_choice.hpp"
 #include "plan/demand/forecast_span.hpp"
 #include "runtime/decision_json.hpp"
 
@@ -89,7 +90,7 @@ void News::look_at_interval(std::vector<NewsLine>& lines) {
                                      planner.startup(Role::decode).value_or(Seconds{0.0}));
     if (advised_ || startup <= window) return;
     advised_ = true;
-    // docs/operating.md has what each is worth.
+    if (uses_pipeline(planner.config())) return;  // it forecasts at every load tick
     constexpr Seconds short_window{60.0};
     const std::string_view advice = window > short_window
                                         ? "throughput_adjustment_interval: 60 sees a rise earlier"

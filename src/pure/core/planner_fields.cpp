@@ -192,7 +192,8 @@ std::vector<Field> forecast_rows() {
         row<&C::forecast_quantile>(
             "", "forecast_quantile", {.minimum = 0, .above_minimum = true, .maximum = 0.999},
             "Size for the demand that is not exceeded with this probability, judged by past forecast errors; "
-            "null: 0.8 for the measured load, and the most likely value of load_predictor."),
+            "null: set by slo_attainment for the measured load, and the most likely value of "
+            "load_predictor."),
     };
 }
 

@@ -10,8 +10,11 @@ constexpr std::int64_t warmup_passes = 30;
 constexpr std::int64_t typical_store_factor =
     4;  // the role's model keeps this many times an engine's samples
 constexpr std::uint64_t engine_refit_every = 48;  // passes; the role's model answers until the first fit
-constexpr std::uint64_t sparsest_sampling = 16;   // a mature model samples 1 pass in this many
-constexpr double ratio_smoothing = 1.0 / 32.0;    // per pass
+// A mature model samples 1 pass in this many. A fit with prefill costs more.
+constexpr std::uint64_t sparsest_decode = 6;
+constexpr std::uint64_t sparsest_prefill = 16;
+constexpr std::uint64_t settled_passes = 1000;
+constexpr double ratio_smoothing = 1.0 / 32.0;  // per pass
 
 // A moving average that one stall moves by a few percent at most.
 void follow(double& average, double ratio) {
@@ -46,7 +49,8 @@ bool PassModel::observe(const PassSample& sample) {
     ++kind.seen;
     if (kind.fit.ready()) audit(kind, sample);
     const std::uint64_t capacity = kind.store.slots().size();
-    const std::uint64_t maturity = std::min(kind.seen / 4, sparsest_sampling * capacity);
+    const std::uint64_t sparsest = sample.shape.has_prefill() ? sparsest_prefill : sparsest_decode;
+    const std::uint64_t maturity = std::min(kind.seen / 4, sparsest * capacity);
     if (selected(kind.seen, capacity, maturity)) kind.store.add(sample);
     return passes_ - kind.fitted_at >= refit_every_ + maturity && refit(kind);
 }
@@ -55,12 +59,29 @@ void PassModel::audit(Kind& kind, const PassSample& sample) {
     follow(drift_, sample.seconds / kind.fit(sample.shape));
     const double allowed = trusted_ ? error_max_ : error_max_ / 2.0;
     const bool within = error_max_ <= 0.0 || std::abs(drift_ - 1.0) <= allowed;
-    if (trusted_ && !within) kind.seen = std::min<std::uint64_t>(kind.seen, kind.store.slots().size());
+    if (trusted_ && !within) {
+        // A settled fit that is wrong where it has samples means that the engine changed, and they are void.
+        const auto similar = [&](const PassSample& s) {
+            return s.seconds > 0.0 && std::abs(kind.fit(s.shape) / kind.fit(sample.shape) - 1.0) < error_max_;
+        };
+        const auto capacity = std::ssize(kind.store.slots());
+        const bool changed =
+            kind.seen > settled_passes && 4 * std::ranges::count_if(kind.store.slots(), similar) > capacity;
+        for (Kind* each : {&decode_, &prefill_}) {
+            if (changed) {
+                each->store.clear();
+                each->refilling = each->fit.ready();
+            }
+            each->seen = std::min(each->seen, static_cast<std::uint64_t>(capacity));
+        }
+    }
     trusted_ = within;
 }
 
 bool PassModel::refit(Kind& kind) {
     if (passes_ < min_observations_) return false;
+    if (kind.refilling && 4 * kind.store.size() < std::ssize(kind.store.slots())) return false;
+    kind.refilling = false;
     kind.fitted_at = passes_;
     kind.fit = PassFit::of(kind.store.slots());
     return true;

@@ -38,7 +38,6 @@ public:
     // Recent pass time over predicted pass time, with stalls clipped.
     [[nodiscard]] double drift() const { return drift_; }
     [[nodiscard]] bool trusted() const { return trusted_; }
-    [[nodiscard]] std::uint64_t passes() const { return passes_; }
     [[nodiscard]] std::int64_t size() const { return prefill_.store.size() + decode_.store.size(); }
     [[nodiscard]] std::vector<PassSample> samples() const;
 
@@ -52,11 +51,12 @@ private:
         explicit Kind(const PassModelSettings& s) : store{s.samples, s.buckets} {}
         std::uint64_t seen = 0;  // since the last drift
         std::uint64_t fitted_at = 0;
+        bool refilling = false;  // the old fit answers until the cleared store has enough samples
         PassFit fit;
         PassStore store;
         template <class Archive>
         void archive(Archive& a) {
-            a(seen, fitted_at, fit, store);
+            a(seen, fitted_at, refilling, fit, store);
         }
     };
     void audit(Kind&, const PassSample&);

@@ -35,6 +35,11 @@ void PassStore::add(const PassSample& sample) {
     if (!(displaced.seconds > 0.0)) ++size_;
 }
 
+void PassStore::clear() {
+    std::ranges::fill(slots_, PassSample{});
+    size_ = 0;
+}
+
 void PassStore::resize(std::size_t capacity, std::size_t buckets) {
     if (capacity == slots_.size() && buckets == next_in_bucket_.size()) return;
     PassStore resized{static_cast<std::int64_t>(capacity), static_cast<std::int64_t>(buckets)};

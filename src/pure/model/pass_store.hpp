@@ -16,6 +16,7 @@ public:
 
     // O(1); does not allocate.
     void add(const PassSample&);
+    void clear();
     [[nodiscard]] std::int64_t size() const { return size_; }
     // Includes unused slots.
     [[nodiscard]] std::span<const PassSample> slots() const { return slots_; }

@@ -13,7 +13,7 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
 plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/demand.cpp', 'pipeline/hold.cpp',
   'pipeline/limit.cpp', 'pipeline/load_series.cpp', 'pipeline/meter.cpp', 'pipeline/outcome.cpp', 'pipeline/pipeline.cpp',
   'pipeline/pipeline_state.cpp', 'pipeline/recommend.cpp', 'pipeline/recurrence.cpp', 'pipeline/stabilize.cpp',
-  'pipeline/traffic.cpp')
+  'pipeline/traffic.cpp', 'pipeline/batch_limits.cpp')
 
 plan_lib = static_library('plan', plan_sources,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])

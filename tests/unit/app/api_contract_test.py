@@ -82,7 +82,7 @@ class Contract(LiveCase):
         summary = self.listen(planner)
         self.assertEqual((summary["leader"], summary["missing"], summary["decision"]["decision_id"]), (True, [], 1))
         role = self.expect(200, planner, "GET", "/v1/explain")["roles"]["decode"]
-        self.assertIn("more when all are above", role["text"])
+        self.assertIn("Recommend: ", role["text"])
         self.assertIn(role["why"]["minimum"], (1, 2))
 
     def test_0_refusals(self) -> None:

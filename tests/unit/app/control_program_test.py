@@ -46,7 +46,7 @@ class Control(LiveCase):
 
     def test_a_paused_role_is_left_alone_and_says_so(self) -> None:
         planner = self.planner("", "--set", "pause_decode=true")
-        state = until(lambda: (s := planner.call("GET", "/v1/state")[1])["holds"] and len(s["engines"]) == 2 and s, "a hold")
+        state = until(lambda: (s := planner.call("GET", "/v1/state")[1])["holds"] and s["leader"] and len(s["engines"]) == 2 and s, "a hold")
         self.assertIn("paused", [h["reason"] for h in state["holds"]])
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= 2, "two ticks")
         self.assertIsNone(planner.call("GET", "/v1/state")[1]["decision"])

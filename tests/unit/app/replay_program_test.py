@@ -70,7 +70,7 @@ class CommandLine(Case):
         trace = self.write("trace.jsonl", decode_trace())
         text = self.run_program("replay", trace, "--explain", "12").stdout
         self.assertRegex(text, r"The last tick by then, at 00:00:1[0-2]")
-        self.assertRegex(text, r"decode: \d+ ready.* Load scaling: .*ITL is estimated at .* more when all are above")
+        self.assertRegex(text, r"decode: \d+ ready.* ITL is estimated at .* Demand: .* Recommend: ")
         explained = json.loads(self.run_program("replay", trace, "--explain", "12", "--json").stdout)["explained"]
         self.assertLessEqual(explained["t"], 12)
         self.assertIn("target_ms", explained["roles"]["decode"]["why"])

@@ -68,9 +68,10 @@ class TrafficSource(LiveCase):
         self.addCleanup(self.frontend.stop)
 
     def serve(self, *more: str):
-        """Targets that the engines meet with ease: only demand can make the fleet grow."""
+        """Targets that the engines meet with ease: only demand can make the fleet grow. The pipeline would
+        also react to the queues in the recording."""
         return self.planner("", "--set", "itl=2000", "--set", "load_adjustment_interval=1", "--set",
-                            "throughput_adjustment_interval=3", *more)
+                            "throughput_adjustment_interval=3", "--set", "policy.algorithm=classic", *more)
 
     def grows_by_forecast(self, planner) -> None:
         state = until(lambda: (s := planner.call("GET", "/v1/state")[1])["traffic"]["state"] == "known" and s, "known traffic")
@@ -115,7 +116,7 @@ class TrafficSource(LiveCase):
         prometheus.start()
         planner = self.planner("", "--set", "load_adjustment_interval=1", "--set", "throughput_adjustment_interval=3", "--set",
                                "pause_decode=true", "--set", f"metric_pulling_prometheus_endpoint={prometheus.url}", "--set",
-                               "namespace=ns-a", "--set", "model_name=m")
+                               "namespace=ns-a", "--set", "model_name=m", "--set", "policy.algorithm=classic")
         until(lambda: 'reason="set_lower_bound"' in planner.call("GET", "/metrics")[1], "a floor out of a forecast")
         self.assertEqual(planner.call("PATCH", "/v1/config", {"pause_decode": False})[0], 200)
         decision = planner.decision(0)

@@ -89,7 +89,7 @@ class Step(Case):
 class Replay(Case):
     def test_the_first_window_is_forecast_from_the_past(self) -> None:
         steps = self.folder / "steps.jsonl"
-        steps.write_text(traffic([270]) + '{"expect":{"diagnostics":{"predicted_num_req":{"between":[280,300]}}}}\n')
+        steps.write_text(traffic([270]) + '{"expect":{"diagnostics":{"predicted_num_req":{"between":[300,310]}}}}\n')
         self.run_program("replay", str(steps), *DECODE, *self.warmed_with("past.csv"))
         self.run_program("replay", str(steps), *DECODE, code=3)
 
@@ -127,7 +127,9 @@ class Serve(Case):
 
     def test_there_is_no_start_without_the_trace(self) -> None:
         done = self.run_program("serve", *DECODE, "--set", "http.listen=off", "--set", "journal.dir=null",
-                                "--set", f"decisions.path={self.folder}/decisions", *self.warmed_with("none.csv"), code=2)
+                                "--set", f"decisions.path={self.folder}/decisions", "--config",
+                                json.dumps({"bus": {"endpoints": [{"url": f"ipc://{self.folder}/fpm", "role": "decode"}]}}),
+                                *self.warmed_with("none.csv"), code=2)
         self.assertIn("load_predictor_warmup_trace: ", done.stderr)
 
 

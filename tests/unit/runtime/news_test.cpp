@@ -96,6 +96,7 @@ TEST_CASE("news: a bus that cannot be reached is told once, and that it is there
 
 TEST_CASE("news: a start-up time longer than a throughput window is worth one piece of advice") {
     PlannerConfig config = decode_config();
+    config.policy.algorithm = Algorithm::classic;
     config.enable_throughput_scaling = true;
     config.throughput_adjustment_interval = Seconds{60.0};
     Rig rig{config};
@@ -126,7 +127,8 @@ TEST_CASE("news: models that are off are told, and that they are right again") {
     rig.service.start(true);
     for (int i = 0; i < 20; ++i) rig.run(i + 1.0, {"1"}, 200'000 + 5'000 * i);
     static_cast<void>(news.look());
-    slow_passes(rig, 200, 0.5);
+    slow_passes(rig, 200, 1.0);
+    slow_passes(rig, 30, 0.5);
     CHECK(said(news.look(), "decode: passes take longer or shorter", true));
     CHECK(news.look().empty());
     for (int i = 0; i < 60; ++i) rig.run(30.0 + i, {"1"}, 200'000 + 5'000 * (i % 20));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace dynaplan::plan {
 
@@ -10,13 +11,18 @@ namespace {
 constexpr std::int64_t largest_count = 1'000'000'000'000;  // keeps sums of counts exact
 constexpr double shortest_pass_s = 1e-6;
 constexpr double longest_pass_s = 600.0;
-constexpr Seconds idle_after{5.0};      // heartbeats for this long are no longer one long pass
-constexpr double longest_gap_s = 30.0;  // one report never stands for more time
+constexpr Seconds idle_after{5.0};  // heartbeats for this long are no longer one long pass
 constexpr double delivery_jitter_s = 2.0;
-constexpr double continuous_batch = 4.0;    // this many requests do not all finish in the same pass
-constexpr std::int64_t round_prompt = 128;  // a multiple of this is a benchmark prompt, not a remainder
-constexpr double most_chunks = 64.0;        // of one prompt
-constexpr double cache_hit_smoothing = 0.01;
+constexpr double continuous_batch = 4.0;      // this many requests do not all finish in the same pass
+constexpr std::int64_t round_prompt = 128;    // a multiple of this is a benchmark prompt, not a remainder
+constexpr double most_chunks = 64.0;          // of one prompt
+constexpr double overhead_window_s = 1000.0;  // of engine time
+constexpr double overhead_evidence_s = 20.0;
+constexpr double overhead_least = 1.01;  // less is delivery jitter
+constexpr double overhead_most = 1.35;   // more means that reports are sampled
+constexpr double smoothing = 0.01;
+constexpr double most_tokens_per_pass = 8.0;
+constexpr double speculating = 1.3;  // tokens per pass
 constexpr double cache_in_use = 0.02;
 
 std::int64_t bounded(std::int64_t count) { return std::min(count, largest_count); }
@@ -27,14 +33,17 @@ Backlog backlog_of(const QueuedRequests& q) {
             static_cast<double>(bounded(q.num_decode_requests))};
 }
 
+bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
+    return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
+}
+
 // Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
 // reports was busy throughout, even if a relay renumbered the reports that it let through.
 double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed) {
     if (facts.seconds <= 0.0 || !e.baseline) return 1.0;
-    const bool busy = !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
     e.unexplained += elapsed;
     const double fitting = e.unexplained / facts.seconds;
-    const bool thinned = busy && fitting >= 2.0;
+    const bool thinned = stayed_busy(e, facts) && fitting >= 2.0;
     double weight = std::max(1.0, thinned ? fitting : std::min(fitting, reports));
     if (fitting < 1.0) weight = std::clamp(fitting + 1.0 + delivery_jitter_s / facts.seconds, 0.0, 1.0);
     e.unexplained = std::min(e.unexplained - weight * facts.seconds, reports > 1.0 ? elapsed : 0.0);
@@ -77,7 +86,7 @@ Backlog Dialect::set_queue(Engine& e, const Backlog& queue) {
 PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
     const ForwardPass& pass = report.pass;
     Engine& e = engine_of(report, now);
-    if ((now - e.heard_at).count() > longest_gap_s) e.baseline = false;
+    if (now - e.heard_at > silent_after_ + Seconds{pass.wall_time}) e.baseline = false;
     const double reports = pass.counter_id > e.counter
                                ? static_cast<double>(pass.counter_id) - static_cast<double>(e.counter)
                                : 1.0;
@@ -94,17 +103,25 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         if (heartbeat && queue.empty()) queue = e.queue;
         if (!heartbeat || (queue.empty() && now - e.passed_at >= idle_after)) e.last = {};
         if (e.queue.empty() && e.last.empty()) e.passed_at = now;
-        // The time may belong to a long pass that is still running, but not to passes that went unreported.
-        e.unexplained = std::min(e.unexplained + elapsed, 0.0);
+        // Lost reports may have been passes, which the next pass then stands for.
+        e.missed =
+            now - e.passed_at < silent_after_ && !e.last.empty() ? e.missed + reports - 1.0 : reports - 1.0;
+        e.unexplained = std::min(e.unexplained + elapsed, e.missed > 0.0 ? silent_after_.count() : 0.0);
     } else {
         if (pass.wall_time > 0.0) facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass_s);
-        facts.weight = weight_of(e, facts, reports, elapsed);
+        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed);
         const bool consecutive = e.baseline && reports <= 1.0;
         if (kind_ == EngineKind::decode) {
             facts.counted = consecutive && facts.weight <= 1.0;
             facts.started = count_admissions(e.last, facts.shape);
         } else if (facts.shape.has_prefill()) {
             count_prompts(e, pass.scheduled, consecutive, facts);
+        }
+        if (consecutive && facts.seconds > 0.0 &&
+            (stayed_busy(e, facts) || (facts.continued && reports_context_))) {
+            const double kept = std::max(0.0, 1.0 - facts.seconds / overhead_window_s);
+            spacing_s_ = kept * spacing_s_ + (now - e.passed_at).count();
+            reported_s_ = kept * reported_s_ + facts.seconds;
         }
         e.last = facts.shape;
         e.last_context = facts.shape.tokens + static_cast<double>(pass.scheduled.sum_prefill_kv_tokens);
@@ -121,6 +138,12 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
     return facts;
 }
 
+double Dialect::overhead() const {
+    if (reported_s_ < overhead_evidence_s) return 1.0;
+    const double factor = spacing_s_ / reported_s_;
+    return factor > overhead_least && factor < overhead_most ? factor : 1.0;
+}
+
 bool Dialect::is_full(const model::PassShape& shape) const {
     return shape.has_prefill() && shape.tokens + shape.batch >= largest_pass_;
 }
@@ -133,8 +156,7 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
     const double left_behind = e.last.has_prefill() ? e.last_context : 0.0;
     largest_pass_ = std::max(largest_pass_, size);
     reports_context_ = reports_context_ || context > 0.0;
-    if (consecutive)
-        cache_hit_share_ += cache_hit_smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
+    if (consecutive) cache_hit_share_ += smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
 
     if (!reports_context_) {
         // Only the pattern tells: passes that fill a round token budget, and then a remainder.
@@ -152,16 +174,19 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
     }
     facts.full = is_full(facts.shape);
     facts.cached = facts.continued ? 0.0 : context;
-    facts.started =
-        std::max(1.0, static_cast<double>(s.num_prefill_requests)) - (facts.continued ? 1.0 : 0.0);
+    facts.prompts = std::max(1.0, static_cast<double>(s.num_prefill_requests));
+    facts.started = facts.prompts - (facts.continued ? 1.0 : 0.0);
 }
 
 // Without admissions or completions, KV tokens grow by exactly the tokens generated. An admission that is
 // hidden by a completion in the same pass breaks that balance.
-double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) const {
+double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) {
     if (after.batch != before.batch) return std::max(0.0, after.batch - before.batch);
-    const double growth = after.kv - before.kv;
-    return growth < 0.0 || growth > before.batch * tokens_per_pass_ ? 1.0 : 0.0;
+    const double growth = (after.kv - before.kv) / std::max(1.0, before.batch);
+    if (growth >= 1.0 && growth <= most_tokens_per_pass)
+        tokens_per_pass_ += smoothing * (growth - tokens_per_pass_);
+    const double expected = tokens_per_pass_ > speculating ? most_tokens_per_pass : 1.0;
+    return growth < 0.0 || growth > expected ? 1.0 : 0.0;
 }
 
 void Dialect::drop_queue(EngineIndex index) {

@@ -6,6 +6,7 @@
 // - A timed pass with nothing scheduled is a rank waiting for its siblings. It is neither work nor a sample.
 // - A decode worker may list waiting requests as prefill.
 // - The ranks of a worker serve one queue, whichever rank reports it.
+// - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
 // - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
 #pragma once
 
@@ -47,6 +48,7 @@ struct PassFacts {
     model::PassShape shape;  // empty: a sign of life only
     double seconds = 0.0;    // 0: not reported
     double weight = 0.0;     // the number of passes that the report stands for
+    double prompts = 0.0;    // new and continued
     double started = 0.0;    // new requests
     bool counted = true;     // false: `started` cannot be told
     bool continued = false;  // holds the rest of an earlier prompt
@@ -68,16 +70,19 @@ public:
         TimePoint passed_at{};
         double unexplained =
             0.0;                // elapsed seconds that no report accounts for; negative if reports run ahead
+        double missed = 0.0;    // reports lost since the last pass
         model::PassShape last;  // the last pass; empty once the engine is idle
         double last_context = 0.0;
         Backlog queue;
         template <class Archive>
         void archive(Archive& a) {
-            a(known, baseline, worker, counter, heard_at, passed_at, unexplained, last, last_context, queue);
+            a(known, baseline, worker, counter, heard_at, passed_at, unexplained, missed, last, last_context,
+              queue);
         }
     };
 
-    explicit Dialect(EngineKind kind) : kind_{kind} {}
+    // A report never stands for a gap longer than `silent_after`.
+    Dialect(EngineKind kind, Seconds silent_after) : kind_{kind}, silent_after_{silent_after} {}
 
     // O(1). Allocates only for a new engine.
     [[nodiscard]] PassFacts read(const EngineObservation&, TimePoint now);
@@ -86,8 +91,6 @@ public:
     void resume();
     // Gives up on a queue that the engine never worked off: its requests were cancelled.
     void drop_queue(EngineIndex);
-    // With speculative decoding, a pass adds up to this many tokens to each request.
-    void set_tokens_per_pass(double tokens) { tokens_per_pass_ = tokens; }
 
     [[nodiscard]] const Engine* find(EngineIndex engine) const {
         const std::size_t i = number_of(engine);
@@ -101,13 +104,15 @@ public:
         share.add(worker.queue, 1.0 / worker.ranks);
         return share;
     }
+    // The time that a pass occupies its engine, over the reported time; at least 1.
+    [[nodiscard]] double overhead() const;
     // The largest pass with prefill so far, in tokens. Model cards often overstate it.
     [[nodiscard]] double largest_pass() const { return largest_pass_; }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_,
-          tokens_per_pass_);
+        a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_, spacing_s_,
+          reported_s_, tokens_per_pass_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
                 if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
@@ -127,18 +132,20 @@ private:
     Engine& engine_of(const EngineObservation&, TimePoint now);
     Backlog set_queue(Engine&, const Backlog&);
     void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
-    [[nodiscard]] double count_admissions(const model::PassShape& before,
-                                          const model::PassShape& after) const;
+    [[nodiscard]] double count_admissions(const model::PassShape& before, const model::PassShape& after);
     [[nodiscard]] bool is_full(const model::PassShape&) const;
 
     EngineKind kind_;
+    Seconds silent_after_;
     std::vector<Engine> engines_;
     std::vector<Worker> workers_;
     double largest_pass_ = 0.0;
     double chunks_left_ = 0.0;      // full passes that still count as chunks without another remainder
     bool reports_context_ = false;  // sum_prefill_kv_tokens has been nonzero
     double cache_hit_share_ = 0.0;  // of recent passes with prefill: those that proved a prefix cache hit
-    double tokens_per_pass_ = 1.0;
+    double spacing_s_ = 0.0;        // decayed sums over back-to-back passes
+    double reported_s_ = 0.0;
+    double tokens_per_pass_ = 1.0;  // per request; more with speculative decoding
 };
 
 }  // namespace dynaplan::plan

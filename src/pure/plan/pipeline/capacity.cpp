@@ -4,21 +4,6 @@
 
 namespace dynaplan::plan::pipeline {
 
-namespace {
-
-double allowed_misses(const std::optional<double>& percentile, const PlannerConfig& config) {
-    return 1.0 - percentile.value_or(config.slo_attainment) / 100.0;
-}
-
-// The standard normal deviate that is exceeded with this probability (Tukey's lambda approximation).
-double normal_deviate(double tail) {
-    constexpr double scale = 4.91;
-    constexpr double lambda = 0.14;
-    return std::max(0.0, scale * (std::pow(1.0 - tail, lambda) - std::pow(tail, lambda)));
-}
-
-}  // namespace
-
 double Capacity::engines_for(double load) const {
     if (!(load > 0.0)) return 0.0;
     if (utilization) return load / *utilization;
@@ -36,8 +21,7 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
     c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
     c.late_share = allowed_misses(config.ttft_percentile, config);
     // Paced clients swing far less than random arrivals would, and need less headroom.
-    const double random_swing = std::sqrt(cost.per_request / tuning::swing_s);
-    if (swing) c.randomness = std::min(1.0, ratio(*swing, tuning::paced_share * random_swing, 1.0));
+    if (swing) c.randomness = std::min(1.0, ratio(*swing, tuning::paced_share * cost.random_swing(), 1.0));
 
     // The requests in flight vary by the square root of the batch size.
     const double by_batch = cost.kind == EngineKind::prefill ? 0.0
@@ -60,7 +44,10 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
 Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
     c.feedback = feedback_;
-    if (requests_ >= 1.0) c.attainment = 1.0 - missed_ / requests_;
+    if (requests_ >= 1.0 && !c.unreachable) c.attainment = 1.0 - missed_ / requests_;
+    c.met =
+        missed_ <=
+        requests_ * allowed_misses(cost.kind == EngineKind::prefill ? Role::prefill : Role::decode, config);
     return c;
 }
 
@@ -86,6 +73,7 @@ void CapacityStage::measure(const Work& work, const Demand& demand, const Capaci
     if (misses < 1.0 &&
         tick.ready_engines() > capacity.engines_for(demand.load) + tuning::tested_replicas * tick.ranks)
         return;
+    if (misses < 1.0 && !capacity.met) return;
     const double change =
         tuning::feedback_per_s * work.elapsed * (std::min(misses, tuning::feedback_miss_most) - 1.0);
     feedback_ = std::clamp(feedback_ + change, tuning::feedback_least, tuning::feedback_most);

@@ -17,6 +17,7 @@ struct Capacity {
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
     double feedback = 0.0;              // learned headroom, per square root of load
+    bool met = true;                    // recent misses are within the allowed share
     bool unreachable = false;
     std::optional<double> attainment;
 

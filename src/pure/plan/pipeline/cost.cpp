@@ -53,7 +53,9 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
                reachable(targets.pass, best.pass, itl_unreachable())};
     configured = targets;
     const Limited all = limited(mix, true);
-    per_request = all.seconds / served;
+    per_request = overhead * all.seconds / served;
+    const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
+    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / tuning::sampled_starts) : 1.0);
     bottleneck = all.by;
     batch = ratio(decode_passes * planned.pass, per_request);  // Little's law
     if (bottleneck == Bottleneck::sequences) batch = limits.sequences;
@@ -72,7 +74,7 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
 
     // Under load, prompts share passes up to the size that the TTFT target allows.
     double low = std::min(prompt_tokens, largest);
-    double high = largest;
+    double high = std::clamp(limits.pass_prompts * prompt_tokens, low, largest);
     constexpr int halvings = 10;
     for (int i = 0; i < halvings; ++i) {
         const double middle = (low + high) / 2.0;

@@ -19,9 +19,10 @@ struct EngineLimits {
     double pass_tokens = 0.0;
     double sequences = 0.0;
     double kv_tokens = 0.0;
+    double pass_prompts = 0.0;  // the most that were available for one pass
     template <class Archive>
     void archive(Archive& a) {
-        a(pass_tokens, sequences, kv_tokens);
+        a(pass_tokens, sequences, kv_tokens, pass_prompts);
     }
 };
 
@@ -39,6 +40,7 @@ struct Cost {
     bool known = false;
     EngineKind kind{};
     EngineLimits limits;
+    double overhead = 1.0;  // engine time per second of reported pass time
     Targets configured;
     Targets planned;              // relaxed where an idle engine misses the configured target
     Targets best;                 // what an idle engine achieves
@@ -46,6 +48,7 @@ struct Cost {
     double batching = 1.0;        // prefill time at the limit over measured prefill time
     double per_token = 0.0;       // seconds to work off one computed prompt token
     double per_request = 0.0;     // load in engine-seconds
+    double per_waiting = 0.0;     // the same for a backlog; less while sampled FPMs have shown few requests
     double prompt_tokens = 0.0;   // computed per request
     double computed_share = 1.0;  // of prompt tokens: not found in the prefix cache
     double decode_passes = 0.0;   // per request
@@ -57,20 +60,24 @@ struct Cost {
     void update(const model::PassModel&, const Work& mix, const Targets&, double hit_rate);
 
     // Engine-seconds within the latency targets.
-    [[nodiscard]] double load(const Work& work) const { return limited(work, true).seconds; }
+    [[nodiscard]] double load(const Work& work) const { return overhead * limited(work, true).seconds; }
     // Engine-seconds at any latency.
-    [[nodiscard]] double throughput_load(const Work& work) const { return limited(work, false).seconds; }
+    [[nodiscard]] double throughput_load(const Work& work) const {
+        return overhead * limited(work, false).seconds;
+    }
     // Queued work in requests of the mean size.
     [[nodiscard]] double requests_in(double tokens, double requests) const {
         return ratio(tokens * computed_share, prompt_tokens) + requests;
     }
+    // The swing that Poisson arrivals cause at a load of 1.
+    [[nodiscard]] double random_swing() const { return std::sqrt(per_request / tuning::swing_s); }
     [[nodiscard]] bool ttft_unreachable() const { return planned.ttft > configured.ttft; }
     [[nodiscard]] bool itl_unreachable() const { return planned.pass > configured.pass; }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(known, limits, configured, planned, best, fixed, batching, per_token, per_request, prompt_tokens,
-          computed_share, decode_passes, batch, bottleneck);
+        a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
+          per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

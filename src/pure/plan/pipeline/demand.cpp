@@ -14,6 +14,13 @@ void keep_last(std::vector<T>& values, std::size_t count) {
 
 }  // namespace
 
+void DemandStage::restart(Seconds gap, const RoleTick& tick) {
+    skip(gap.count());
+    silent_ = tick.survey.engines == 0;
+    carried_ = {};
+    carried_.elapsed = (tick.now - tick.survey.heard_at.value_or(tick.now)).count();
+}
+
 void DemandStage::skip(double seconds) {
     // Silence is not a lack of requests. Periods keep their phase across the gap.
     bursts_.add(series_.mean(1), seconds);
@@ -22,14 +29,29 @@ void DemandStage::skip(double seconds) {
     if (blind_s_ > tuning::level_window_s) series_.clear();
 }
 
-std::optional<Arrivals> DemandStage::measure(const Work& work, double upstream_requests, const Cost& cost,
+std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests, const Cost& cost,
                                              const RoleTick& tick, const PlannerConfig& config) {
-    const bool stalled = work.passes <= 0.0 && (tick.survey.stalled_since || work.reports <= 0.0);
-    if (tick.survey.engines == 0 || stalled || (work.passes > 0.0 && !cost.known)) {
+    // An interval ends at its last report, because the next report stands for the time after that.
+    work.add(std::exchange(carried_, {}));
+    const double unreported = (tick.now - tick.survey.heard_at.value_or(tick.now)).count();
+    if (tick.survey.engines > 0 && (work.reports <= 0.0 || work.elapsed - unreported < step_s_ / 2.0)) {
+        carried_ = work;
+        return std::nullopt;
+    }
+    carried_.elapsed = std::min(unreported, work.elapsed);
+    work.elapsed -= carried_.elapsed;
+    const bool few = static_cast<double>(tick.survey.engines + tick.survey.stuck) <
+                     tuning::heard_share * tick.ready_engines();
+    unheard_since_ = few && ever_measured_ ? std::optional{unheard_since_.value_or(tick.now)} : std::nullopt;
+    // The interval in which reports return is incomplete.
+    const bool returning = std::exchange(silent_, tick.survey.engines == 0);
+    if (silent_ || returning || work.untimed > work.passes ||
+        (work.passes > 0.0 ? !cost.known : tick.survey.stalled_since.has_value())) {
         skip(work.elapsed);
         return std::nullopt;
     }
     blind_s_ = 0.0;
+    ever_measured_ = true;
     // Ready engines that keep silent are assumed to do the same work as the others.
     const double unheard = std::clamp(tick.ready_engines() / static_cast<double>(tick.survey.engines), 1.0,
                                       tuning::unheard_factor);
@@ -40,13 +62,15 @@ std::optional<Arrivals> DemandStage::measure(const Work& work, double upstream_r
         const double queued = cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests;
         arrivals.requests = coverage * (work.requests + queued);
         arrivals.load = coverage * (cost.load(work) +
-                                    (queued + tuning::running_work_share * work.running) * cost.per_request);
+                                    (queued + tuning::running_work_share * work.running) * cost.per_waiting);
+        random_swing_ = cost.random_swing();
         served_ = cost.load(work) / work.elapsed;
         detect_saturation(work, cost, tick);
     }
     const double load =
         std::clamp(arrivals.load / work.elapsed, -tick.ready_engines(), tuning::most_replicas);
-    const double kept = std::exp(-work.elapsed / config.policy.averages_window.count());
+    const double kept = retained(work.elapsed, config.policy.averages_window.count(),
+                                 step_s_ * static_cast<double>(series_.size()));
     requests_ = kept * requests_ + arrivals.requests;
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
@@ -54,7 +78,8 @@ std::optional<Arrivals> DemandStage::measure(const Work& work, double upstream_r
     days_.add(load, work.elapsed);
     for (std::size_t i = series_.steps_in(std::min(work.elapsed, tuning::trend_longest_s)); i > 0; --i) {
         series_.add(load);
-        score_forecast(tick, config.forecast_quantile.value_or(tuning::error_quantile));
+        score_forecast(tick, config.forecast_quantile.value_or(
+                                 std::min(0.5 + tick.caution * (tuning::error_quantile - 0.5), 1.0)));
     }
     return arrivals;
 }
@@ -65,6 +90,8 @@ void DemandStage::detect_saturation(const Work& work, const Cost& cost, const Ro
         tuning::saturated_share * static_cast<double>(tick.survey.engines) * work.elapsed;
     const bool saturated = cost.throughput_load(work) >= available && tick.survey.backlog.most <= 0.0;
     saturated_s_ = saturated ? saturated_s_ + work.elapsed : 0.0;
+    const bool hidden = tick.survey.pinned || saturated_s_ >= tuning::saturated_after_s;
+    hidden_for_s_ = hidden ? horizon_s(tick) + tuning::level_window_s : hidden_for_s_ - work.elapsed;
 }
 
 void DemandStage::score_forecast(const RoleTick& tick, double quantile) {
@@ -91,9 +118,15 @@ std::optional<double> DemandStage::recurring(double seconds) const {
     return std::max(bursts_.peak_ahead(seconds), days_.peak_ahead(seconds));
 }
 
+// A known period says more than a trend. After saturation, the load rises only because the fleet has grown.
+double DemandStage::extrapolated(double seconds) const {
+    return bursts_.peak_ahead(0.0) || hidden_for_s_ > 0.0
+               ? series_.level()
+               : series_.ahead(seconds, tuning::trend_random_share * random_swing_);
+}
+
 double DemandStage::expected(double seconds) const {
-    const double own = bursts_.peak_ahead(seconds) ? series_.level() : series_.ahead(seconds);
-    return std::max(own, recurring(seconds).value_or(0.0));
+    return std::max(extrapolated(seconds), recurring(seconds).value_or(0.0));
 }
 
 Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
@@ -101,18 +134,27 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     Demand d;
     d.traffic = traffic;
     d.horizon = Seconds{horizon_s(tick)};
+    d.unheard_since = unheard_since_;
     d.served = served_;
-    d.young = series_.size() < series_.steps_in(tuning::young_s);
     d.measured = tick.survey.engines > 0 && blind_s_ <= 2.0 * step_s_ &&
                  static_cast<double>(series_.size()) >= tuning::first_steps;
     if (tick.survey.engines > 0 && idle_s_ < config.policy.averages_window.count() && series_.size() > 0)
         d.traffic.idle = false;
+    if (traffic.disagrees) d.traffic.idle = false;
     if (traffic.floor) d.basis = DemandBasis::traffic;
     if (d.traffic.idle) d.basis = DemandBasis::idle;
     if (!d.measured) return d;
 
     d.basis = idle_s_ >= config.policy.averages_window.count() ? DemandBasis::idle : DemandBasis::measured;
+    if (d.traffic.idle || idle_s_ >= static_cast<double>(config.policy.idle_windows) *
+                                         config.throughput_adjustment_interval.count()) {
+        if (!recurring(0.0) && traffic.predicted_load <= tuning::negligible_load) {
+            d.rps = 0.0;
+            return d;  // no margin for load that has stopped
+        }
+    }
     d.load = series_.level();
+    d.mean = series_.mean(series_.steps_in(tuning::noise_window_s));
     d.noise = series_.swing(d.load);
     d.swing = series_.swing(1.0);
     d.jumping = series_.jumping();
@@ -120,7 +162,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     // After a jump the errors are as large as the jump, but no evidence of a load higher than any seen.
     const double peak = std::max(bursts_.past_peak(tuning::peak_memory_s), d.load);
     const double unforeseen =
-        std::min({1.0, d.load, d.swing / tuning::steady_swing}) *
+        tick.caution * std::min({1.0, d.load, d.swing / tuning::steady_swing}) *
         std::min(1.0, (tick.startup + tick.blocked).count() / tuning::unforeseen_engine_s);
     const auto with_margin = [&](double load) {
         return std::max(load + unforeseen, std::min(load + margin_, peak));
@@ -134,11 +176,11 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         d.basis = basis;
     };
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
-    if (saturated_s_ >= tuning::saturated_after_s)
+    if (tick.survey.pinned || saturated_s_ >= tuning::saturated_after_s)
         raise(tuning::saturated_growth * d.load, DemandBasis::saturation);
     // An order that cannot be topped up for a while assumes that a steep rise goes on.
     const double later = d.horizon.count() + tick.blocked.count();
-    const double rise = bursts_.peak_ahead(later) ? 0.0 : series_.ahead(d.horizon.count()) - d.load;
+    const double rise = extrapolated(d.horizon.count()) - d.load;
     const double further =
         (tuning::rise_gain * rise +
          tuning::steep_rise_gain * std::max(0.0, rise - tuning::steep_rise_share * d.load)) *

@@ -16,9 +16,9 @@ namespace dynaplan::plan::pipeline {
 struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
-    bool young = true;     // little history
     bool jumping = false;  // the next interval will show the size of a jump
     double load = 0.0;
+    double mean = 0.0;  // of the load over several minutes
     double served = 0.0;
     double noise = 0.0;      // standard deviation of `load`
     double swing = 0.0;      // the same at a load of 1
@@ -26,6 +26,7 @@ struct Demand {
     double lasting = 0.0;    // until an order that follows this one can be ready
     double returning = 0.0;  // expected back too soon for a scale-down to pay off
     std::optional<double> rps;
+    std::optional<TimePoint> unheard_since;  // too few of the ready engines report
     Seconds horizon{0.0};
     TrafficAdvice traffic;
 };
@@ -36,18 +37,19 @@ public:
 
     // Takes one measuring interval. `upstream_requests` is the growth of the prefill queues in front of a
     // decode role. Returns nothing if the engines were not heard.
-    std::optional<Arrivals> measure(const Work&, double upstream_requests, const Cost&, const RoleTick&,
+    std::optional<Arrivals> measure(Work, double upstream_requests, const Cost&, const RoleTick&,
                                     const PlannerConfig&);
     [[nodiscard]] Demand run(const RoleTick&, const TrafficAdvice&, const PlannerConfig&) const;
     // Takes an interval about which nothing is known.
-    void skip(double seconds);
+    void restart(Seconds gap, const RoleTick&);
     // The unit of load has changed.
     void scale(double factor);
 
     template <class Archive>
     void archive(Archive& a) {
-        a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, requests_, requests_s_, unheard_,
-          saturated_s_, idle_s_, blind_s_);
+        a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, random_swing_, hidden_for_s_,
+          requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
+          unheard_since_, silent_);
     }
 
 private:
@@ -55,7 +57,9 @@ private:
         return tick.startup.count() + 2.0 * step_s_;
     }
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
+    [[nodiscard]] double extrapolated(double seconds) const;
     [[nodiscard]] double expected(double seconds) const;
+    void skip(double seconds);
     void score_forecast(const RoleTick&, double quantile);
     void detect_saturation(const Work&, const Cost&, const RoleTick&);
 
@@ -71,8 +75,14 @@ private:
     double requests_s_ = 0.0;
     double unheard_ = 1.0;  // ready engines per reporting engine in the last interval
     double saturated_s_ = 0.0;
+    double hidden_for_s_ = 0.0;  // until trends are believed again after saturation
+    double random_swing_ = 0.0;
     double idle_s_ = 0.0;
     double blind_s_ = 0.0;
+    Work carried_;  // into the next interval
+    bool ever_measured_ = false;
+    std::optional<TimePoint> unheard_since_;
+    bool silent_ = false;  // no engine was heard in the last interval
 };
 
 }  // namespace dynaplan::plan::pipeline

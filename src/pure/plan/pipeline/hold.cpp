@@ -9,6 +9,8 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
     if (const auto& since = tick.survey.stalled_since)
         return Hold{tick.role, Reason::engines_stuck, *since,
                     *since + config.policy.engine_stuck + Seconds{tuning::stuck_hold_s}};
+    if (demand.unheard_since && !demand.traffic.idle && !tick.restraint.shrink_blocked)
+        return Hold{tick.role, Reason::engines_missing, *demand.unheard_since, std::nullopt};
     if (const auto& since = demand.traffic.unreadable_since) {
         // If the source stays away, FPMs alone decide.
         const TimePoint deadline =
@@ -31,9 +33,9 @@ Held hold(StageResult in, const Demand& demand, const RoleTick& tick, const Plan
         if (in.replicas == tick.standing && missing->reason == Reason::engines_stuck)
             in.reason = missing->reason;
     }
-    const auto heard = static_cast<double>(tick.survey.engines + tick.survey.stuck);
-    if (demand.measured && !demand.traffic.idle && heard < tuning::heard_share * tick.ready_engines())
-        blind = Reason::engines_missing;
+    if (config.mode == Mode::agg && tick.survey.ttft.count <= 0.0 && demand.measured &&
+        demand.basis != DemandBasis::idle)
+        blind = Reason::insufficient_data;  // the cost of prefill is unknown
 
     if (restraint.closed) {
         const Held held{{tick.standing, *restraint.closed}, restraint.frozen};

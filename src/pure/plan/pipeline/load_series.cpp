@@ -79,7 +79,7 @@ double LoadSeries::level() const {
 
 // A trend is a rise through four consecutive blocks. A jump leaves at least one of the three differences
 // flat.
-double LoadSeries::ahead(double seconds) const {
+double LoadSeries::ahead(double seconds, double least_swing) const {
     double most = level();
     const std::size_t longest = std::min(size(), steps_in(tuning::trend_longest_s)) / 4;
     for (auto block = static_cast<std::size_t>(tuning::trend_shortest_steps); block <= longest;
@@ -89,13 +89,14 @@ double LoadSeries::ahead(double seconds) const {
         const double second = mean(block, block);
         const double third = mean(block, 2 * block);
         const double oldest = mean(block, 3 * block);
-        const double error = swing(newest) * std::sqrt(2.0 * tuning::swing_s / step_s_ / width);
+        const double error = std::max(swing(newest), least_swing * std::sqrt(newest)) *
+                             std::sqrt(2.0 * tuning::swing_s / step_s_ / width);
         if (newest - oldest <= tuning::trend_deviations * error) continue;
         const double weakest = std::min({newest - second, second - third, third - oldest});
         const double rise = std::min(
             std::clamp((newest - third) / 2.0, newest - second - error / 2.0, newest - second + error),
             tuning::trend_unevenness * weakest);
-        if (rise <= 0.0) continue;
+        if (weakest < tuning::trend_flattest_share * (newest - oldest)) continue;
         const double now = std::min(newest + rise / 2.0, mean((block + 1) / 2) + rise / 4.0);
         // A rise that barely stands out from the noise is not followed far.
         const double reach =

@@ -25,7 +25,8 @@ public:
     // The mean over the longest recent window in which the load did not change.
     [[nodiscard]] double level() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
-    [[nodiscard]] double ahead(double seconds) const;
+    // `least_swing`, at a load of 1, is assumed even if less has been measured.
+    [[nodiscard]] double ahead(double seconds, double least_swing = 0.0) const;
     // The load jumped up during the last step, so that step understates the new level.
     [[nodiscard]] bool jumping() const { return jumps_ == 1; }
 

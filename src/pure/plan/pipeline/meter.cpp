@@ -12,7 +12,7 @@ Meter::Meter(const PlannerConfig& c, Role role)
     : policy_{c.policy},
       model_{{c.max_num_fpm_samples, c.fpm_sample_bucket_size, c.load_min_observations,
               c.policy.warmup_outlier, c.policy.model_error_max}},
-      dialect_{kind_of(c.mode, role)} {
+      dialect_{kind_of(c.mode, role), c.policy.engine_silent} {
     cost_.kind = kind_of(c.mode, role);
 }
 
@@ -30,14 +30,17 @@ bool Meter::take(const EngineObservation& report, TimePoint now) {
     if (facts.seconds > 0.0) seen = model_.observe(report.engine, {facts.shape, facts.seconds});
     double seconds =
         facts.seconds > 0.0 && !seen.outlier ? facts.seconds : model_.predict(report.engine, facts.shape);
-    if (seconds <= 0.0) return true;
+    if (seconds <= 0.0) {
+        open_.untimed += 1.0;
+        return true;
+    }
     if (seen.own > 0.0 && seconds > tuning::stall_factor * seen.own + tuning::stall_least_s) {
         stalled_ += seconds - seen.own;
         seconds = seen.own;
     }
     const Backlog queue = dialect_.queue_of(*dialect_.find(report.engine));
     add_work(facts, seconds, seen.typical);
-    learn_limits(engines_[index], facts, queue);
+    limits_.observe(facts, queue, engines_[index].blocked);
     if (seen.refitted && mix_.passes <= 0.0) update_cost();  // a breach can come before the first tick
     track_latency(report.engine, facts, seconds, queue);
     return !seen.outlier;
@@ -53,41 +56,15 @@ void Meter::add_work(const PassFacts& facts, double seconds, double predicted) {
     open_.attention += n * facts.shape.attention;
     open_.decodes += n * facts.shape.batch;
     open_.kv += n * facts.shape.kv;
-    open_.decode_time += n * facts.shape.batch * std::max(seconds, facts.seconds);
+    open_.decode_time += n * cost_.overhead * facts.shape.batch * std::max(seconds, facts.seconds);
     open_.requests += n * (facts.counted ? facts.started
                                          : facts.shape.batch *
                                                ratio(mix_.requests, mix_.decodes, 1.0 / tuning::assumed_osl));
+    open_.seen_starts += facts.started;
     if (!facts.continued) {
         open_.cached += n * facts.cached;
         open_.cached_among += n * facts.started;
     }
-}
-
-// An engine is at its limit when requests keep waiting although its passes have room for their tokens.
-void Meter::learn_limits(Engine& e, const PassFacts& facts, const Backlog& queue) {
-    const model::PassShape& shape = facts.shape;
-    peak_.sequences = std::max(peak_.sequences, shape.batch);
-    peak_.kv_tokens = std::max(peak_.kv_tokens, shape.kv);
-    if (cost_.kind == EngineKind::prefill ||
-        queue.prompts + queue.requests < 1.0 + tuning::blocked_queue_share * shape.batch) {
-        e.blocked_for = 0.0;
-        return;
-    }
-    if (facts.full) return;
-    e.blocked_for += facts.weight * facts.seconds;
-    if (e.blocked_for < tuning::blocked_after_s) return;
-    if (shape.kv >= tuning::near_limit_share * peak_.kv_tokens) learned_.kv_tokens = peak_.kv_tokens;
-    if (shape.batch >= peak_.sequences) learned_.sequences = peak_.sequences;
-}
-
-// A limit that a pass has exceeded is wrong, whether it comes from the model card or was learned.
-EngineLimits Meter::limits() const {
-    const auto limit = [&](double EngineLimits::*which) {
-        const double least = tuning::near_limit_share * peak_.*which;
-        if (learned_.*which > 0.0 && learned_.*which >= least) return peak_.*which;
-        return card_.*which >= least ? card_.*which : 0.0;
-    };
-    return {dialect_.largest_pass(), limit(&EngineLimits::sequences), limit(&EngineLimits::kv_tokens)};
 }
 
 void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seconds, const Backlog& queue) {
@@ -100,6 +77,8 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         if (cost_.kind == EngineKind::decode)
             e.pass_now = std::max(e.pass_now, std::min({seconds, e.before[0], e.before[1]}));
         e.before = {facts.seconds, e.before[0]};
+        e.at_limit = std::max(ratio(shape.batch, cost_.limits.sequences),
+                              ratio(shape.kv, cost_.limits.kv_tokens)) >= tuning::cache_full_share;
         const double span = std::clamp(cost_.decode_passes * tuning::itl_span_share, tuning::itl_span_least,
                                        tuning::itl_span_most);
         if (e.decodes <= 0.0) e.pass_recent = e.pass_now;
@@ -121,11 +100,12 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
 }
 
 double Meter::wait(const Backlog& queue, const Engine& e) const {
-    const double for_slots = queue.requests > 0.0 || e.blocked_for > cost_.planned.ttft / 2.0
-                                 ? queue.prompts + queue.requests - 1.0
-                                 : 0.0;
+    const double for_slots =
+        (queue.requests > 0.0 && e.at_limit) || e.blocked.seconds > cost_.planned.ttft / 2.0
+            ? queue.prompts + queue.requests - 1.0
+            : 0.0;
     return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown,
-                    for_slots * cost_.per_request);
+                    for_slots * cost_.per_waiting);
 }
 
 Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) const {
@@ -143,12 +123,12 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) con
         const double waiting = wait(queue, e);
         const bool overflowing = queue.requests > std::max(facts.last.batch, tuning::overflow_least);
         l.ttft += waiting;
-        l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_request;
-        l.ttft_breach = l.ttft > cost_.planned.ttft || overflowing;
+        l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_waiting;
+        l.breach = l.ttft > cost_.planned.ttft || overflowing;
         l.severe =
             l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, tuning::severe_wait_s);
     }
-    l.breach = l.ttft_breach || pass > cost_.planned.pass;
+    l.breach = l.breach || pass > cost_.planned.pass;
     return l;
 }
 
@@ -161,7 +141,6 @@ bool Meter::in_breach(EngineIndex index) const {
 Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) {
     Survey s;
     std::int64_t breaching = 0;
-    std::int64_t waiting = 0;
     std::int64_t severe = 0;
     bool outliers = false;
     for (const EngineObservation& report : reports) {
@@ -175,6 +154,7 @@ Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) 
             ++s.silent;
             continue;
         }
+        s.heard_at = std::max(s.heard_at.value_or(report.heard_at), report.heard_at);
         if (const Seconds still = now - facts->passed_at;
             still >= policy_.engine_silent && !facts->queue.empty()) {
             if (still < policy_.engine_stuck + Seconds{tuning::stuck_hold_s}) {
@@ -190,18 +170,17 @@ Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) 
         ++s.engines;
         if (!cost_.known) continue;
         const Latency l = latency(*facts, e);
-        if (cost_.best.ttft > 0.0) s.ttft.add(l.ttft);
-        if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass);
+        if (cost_.best.ttft > 0.0) s.ttft.add(l.ttft * cost_.overhead);
+        if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
         s.backlog.add(l.backlog);
         e.breach = l.breach;
         breaching += l.breach ? 1 : 0;
-        waiting += l.ttft_breach ? 1 : 0;
         severe += l.severe ? 1 : 0;
         outliers = outliers || l.breach || e.alone_since || e.slowdown > tuning::slow_engine_factor;
     }
+    s.pinned = limits_.pinned();
     s.backlogged = severe;
     s.breach = s.engines > 0 && breaching == s.engines;
-    s.ttft_breach = s.breach && waiting == s.engines;
     s.severe = s.breach && severe == s.engines;
     if (outliers) find_outliers(reports, breaching, now, s);
     return s;
@@ -237,8 +216,10 @@ Work Meter::close(Seconds elapsed) {
     open_.modelled += stalls;
     open_.elapsed = elapsed.count();
     const Work work = std::exchange(open_, {});
+    limits_.close(work);
     if (work.passes > 0.0) {  // an idle role keeps its last request mix
-        mix_.scale(std::pow(kept, 1.0 / tuning::mix_windows));
+        worked_s_ += work.elapsed;
+        mix_.scale(retained(work.elapsed, tuning::mix_windows * policy_.averages_window.count(), worked_s_));
         mix_.add(work);
     }
     update_cost();
@@ -246,8 +227,10 @@ Work Meter::close(Seconds elapsed) {
 }
 
 void Meter::update_cost() {
-    cost_.limits = limits();
-    cost_.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_, targets_, hit_rate_);
+    cost_.limits = limits_.limits(dialect_.largest_pass());
+    cost_.overhead = dialect_.overhead();
+    cost_.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_,
+                 {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead}, hit_rate_);
 }
 
 double Meter::set_targets(const Targets& targets, double hit_rate, double tokens_per_pass) {
@@ -259,28 +242,15 @@ double Meter::set_targets(const Targets& targets, double hit_rate, double tokens
     return ratio(cost_.per_request, before, 1.0);
 }
 
-void Meter::set_card(const Capabilities& card) {
-    const auto number = [](const std::optional<std::int64_t>& n) {
-        return static_cast<double>(n.value_or(0));
-    };
-    const EngineLimits next{number(card.max_num_batched_tokens), number(card.max_num_seqs),
-                            number(card.max_kv_tokens)};
-    // Engines were restarted with other limits, so what the old ones held no longer says anything.
-    const auto changed = [&](double EngineLimits::*which) {
-        return card_.*which > 0.0 && next.*which > 0.0 && card_.*which != next.*which;
-    };
-    if (changed(&EngineLimits::sequences) || changed(&EngineLimits::kv_tokens)) peak_ = learned_ = {};
-    card_ = next;
-    dialect_.set_tokens_per_pass(1.0 + number(card.speculative_nextn));
-}
+void Meter::set_card(const Capabilities& card) { limits_.set_card(card); }
 
 Cost Meter::predicted_cost(double isl, double osl) const {
     Cost cost;
     cost.kind = cost_.kind;
-    cost.limits = limits();
+    cost.limits = limits_.limits(dialect_.largest_pass());
     const double prompt = std::max(1.0, isl * (1.0 - hit_rate_));
-    cost.limits.pass_tokens =
-        card_.pass_tokens > 0.0 ? card_.pass_tokens : std::max(prompt, cost.limits.pass_tokens);
+    cost.limits.pass_tokens = limits_.card().pass_tokens > 0.0 ? limits_.card().pass_tokens
+                                                               : std::max(prompt, cost.limits.pass_tokens);
     const Work work = predicted_work(cost.kind, model_.typical(), cost.limits, prompt, isl + osl / 2.0,
                                      std::max(1.0, osl / tokens_per_pass_));
     cost.update(model_.typical(), work, targets_, hit_rate_);

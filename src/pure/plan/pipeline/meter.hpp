@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/config.hpp"
-#include "plan/pipeline/cost.hpp"
+#include "plan/pipeline/batch_limits.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -31,10 +31,11 @@ struct Survey {
     std::int64_t stuck = 0;
     std::int64_t backlogged = 0;             // far behind
     std::optional<TimePoint> stalled_since;  // the last pass of an engine that sits on queued work
+    std::optional<TimePoint> heard_at;       // the newest report
     Spread ttft;
     Spread pass;
     Spread backlog;                  // engine-seconds of queued load
-    bool ttft_breach = false;        // on every engine
+    bool pinned = false;             // see BatchLimits
     bool breach = false;             // every engine misses a target
     bool severe = false;             // by more than chance explains
     std::optional<std::size_t> hot;  // positions in the snapshot
@@ -67,7 +68,7 @@ public:
     // Without the model, which has its own checkpoint section.
     template <class Archive>
     void archive(Archive& a) {
-        a(dialect_, engines_, cost_, open_, mix_, stalled_, card_, peak_, learned_, targets_, hit_rate_,
+        a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, limits_, targets_, hit_rate_,
           tokens_per_pass_);
     }
 
@@ -78,32 +79,29 @@ private:
         double pass_recent = 0.0;        // moving average over about one request
         double decode_time = 0.0;        // decayed sums for the long-run ITL, stalls included
         double decodes = 0.0;
-        double blocked_for =
-            0.0;  // seconds for which requests have waited outside a batch that does not grow
+        Blockage blocked;
+        bool at_limit = false;  // of slots or KV cache
         double slowdown = 1.0;
         std::optional<TimePoint> alone_since;  // in breach while most engines are not
         bool breach = false;                   // at the last survey
         bool hot = false;
         template <class Archive>
         void archive(Archive& a) {
-            a(pass_now, before, pass_recent, decode_time, decodes, blocked_for, slowdown, alone_since, breach,
-              hot);
+            a(pass_now, before, pass_recent, decode_time, decodes, blocked, at_limit, slowdown, alone_since,
+              breach, hot);
         }
     };
     struct Latency {
         double ttft = 0.0;
         double pass = 0.0;
         double backlog = 0.0;
-        bool ttft_breach = false;
         bool breach = false;
         bool severe = false;
     };
     [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
-    [[nodiscard]] EngineLimits limits() const;
     void add_work(const PassFacts&, double seconds, double predicted);
     void track_latency(EngineIndex, const PassFacts&, double seconds, const Backlog& queue);
-    void learn_limits(Engine&, const PassFacts&, const Backlog& queue);
     void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now, Survey&);
     void update_cost();
 
@@ -112,12 +110,11 @@ private:
     Dialect dialect_;
     std::vector<Engine> engines_;
     Cost cost_;
-    Work open_;             // of the current interval
-    Work mix_;              // of recent intervals, decayed
-    double stalled_ = 0.0;  // engine-seconds of stalls that have not been charged yet
-    EngineLimits card_;
-    EngineLimits peak_;     // the largest batch seen
-    EngineLimits learned_;  // the batch at which requests had to wait
+    Work open_;              // of the current interval
+    Work mix_;               // of recent intervals, decayed
+    double worked_s_ = 0.0;  // the time that has entered mix_
+    double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
+    BatchLimits limits_;
     Targets targets_;
     double hit_rate_ = 0.0;
     double tokens_per_pass_ = 1.0;

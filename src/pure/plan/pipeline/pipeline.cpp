@@ -50,7 +50,7 @@ PerRole<Course> Pipeline::measure(const TickInput& in) {
         RoleState& s = state(role);
         const Work work = closes ? s.meter.close(elapsed) : Work{};
         const RoleTick& tick = courses[role].tick = tick_of(role, in);
-        if (closes && !whole) s.demand.skip(elapsed.count());
+        if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
         if (const auto arrivals = s.demand.measure(work, upstream_requests, s.meter.cost(), tick, config_)) {
             traffic_.add(role, *arrivals);
@@ -76,6 +76,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.expected = counts.expected[role];
     tick.standing = tick.expected.value_or(tick.ready);
     tick.ranks = s.ranks;
+    tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::window_most_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.restraint = in.restraint[role];

@@ -19,10 +19,8 @@ double drain_engines(const Demand& demand, const RoleTick& tick) {
 }  // namespace
 
 void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
-    if (std::exchange(standing_, tick.standing) != tick.standing || tick.ready >= tick.standing)
-        ordered_for_.reset();
-    if (!ordered_for_ && demand.measured && tick.ready < tick.standing)
-        ordered_for_ = std::min(demand.forecast, tick.standing_engines());
+    if (std::exchange(standing_, tick.standing) != tick.standing) ordered_for_.reset();
+    if (!ordered_for_ && demand.measured) ordered_for_ = std::min(demand.forecast, tick.standing_engines());
     if (!tick.survey.breach) {
         breach_since_.reset();
         // A new replica starts empty, so the breach is over only once the load has had time to spread.
@@ -54,7 +52,11 @@ Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capaci
     const double engines = capacity.engines_for(demand.forecast);
     const double tolerance =
         capacity.utilization ? 0.0 : tuning::growth_tolerance_share * (engines - demand.forecast);
-    const bool covered = ordered_for_ && demand.forecast <= tuning::reorder_factor * *ordered_for_;
+    // The same demand is not ordered twice, and a fleet that copes with it gets no replica for headroom
+    // alone.
+    const bool coping = capacity.met && !capacity.utilization && demand.load < tick.ready_engines();
+    const bool covered = (tick.ready < tick.standing || coping) && ordered_for_ &&
+                         demand.forecast <= tuning::reorder_factor * *ordered_for_;
     const double order = capacity.engines_for(demand.lasting);
     if (covered || (joining ? order : engines) - tolerance <= tick.standing_engines())
         return std::min(tick.standing, tick.replicas_for(engines));

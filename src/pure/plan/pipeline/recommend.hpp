@@ -41,7 +41,7 @@ private:
     std::optional<TimePoint> breach_since_;
     bool sudden_ = false;  // the breach was severe from its first tick
     Replicas standing_{};
-    std::optional<double> ordered_for_;  // the forecast when the replicas that are starting were ordered
+    std::optional<double> ordered_for_;  // the forecast when the count last changed
     std::optional<Attempt> attempt_;
     double failures_ = 0.0;
     TimePoint failed_at_{};

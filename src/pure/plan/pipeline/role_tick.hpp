@@ -7,6 +7,7 @@
 #include "core/config.hpp"
 #include "core/tick.hpp"
 #include "plan/pipeline/meter.hpp"
+#include "plan/pipeline/risk.hpp"
 #include "plan/pipeline/tuning.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -16,8 +17,9 @@ struct RoleTick {
     TimePoint now{};
     Replicas ready{};
     std::optional<Replicas> expected;
-    Replicas standing{};  // ready and starting
-    double ranks = 1.0;   // engines per replica
+    Replicas standing{};   // ready and starting
+    double ranks = 1.0;    // engines per replica
+    double caution = 1.0;  // factor on reserves
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one

@@ -20,8 +20,8 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap =
-        tuning::keep_deviations * demand.noise * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double gap = std::max(tick.caution, tuning::keep_least_share) * tuning::keep_deviations *
+                       demand.noise * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load =
         std::max({demand.forecast, demand.load + gap, demand.returning}) * std::max(1.0, usual / sensitivity);
     return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
@@ -29,7 +29,7 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
 
 }  // namespace
 
-void StabilizeStage::track_changes(const RoleTick& tick) {
+void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick) {
     const auto expired = [&](TimePoint at) { return tick.now - at > Seconds{tuning::reversal_memory_s}; };
     std::erase_if(reversals_, expired);
     std::erase_if(regrets_, expired);
@@ -40,6 +40,11 @@ void StabilizeStage::track_changes(const RoleTick& tick) {
     const std::optional<TimePoint> opposite = std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt);
     (grew ? grew_at_ : shrank_at_) = tick.now;
     (grew ? enough_ : shrank_from_).add(tick.now, std::max(*before, tick.standing));
+    if (!grew) shrank_at_load_ = demand.mean;
+    const bool constant = std::abs(demand.mean - shrank_at_load_) < tuning::same_load_share * demand.mean &&
+                          demand.load < demand.mean + tuning::level_deviations * demand.noise &&
+                          demand.basis == DemandBasis::measured;
+    if (grew && opposite && constant) too_few_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
     if (!opposite || tick.now - *opposite > Seconds{tuning::reversal_s}) return;
     reversals_.push_back(tick.now);
     if (grew) regrets_.push_back(tick.now);
@@ -54,7 +59,7 @@ Seconds StabilizeStage::window(const RoleTick& tick, const PlannerConfig& config
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
                                 const RoleTick& tick, const PlannerConfig& config) {
-    track_changes(tick);
+    track_changes(demand, tick);
     const Replicas enough = enough_now(demand, capacity, tick, config);
     enough_.add(tick.now, std::min(enough, std::max(tick.standing, in.replicas)));
     enough_.forget_before(tick.now - std::max(Seconds{tuning::window_most_s}, config.scale_down_window));
@@ -83,6 +88,9 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
                      .value_or(enough),
                  Reason::scale_down_stabilizing);
         }
+        if (tick.now - too_few_.at < Seconds{tuning::too_few_s} &&
+            demand.mean > (1.0 - tuning::same_load_share) * too_few_.load)
+            keep(too_few_.count + Replicas{1}, Reason::scale_down_refused_consolidation);
         // A scale-down may have to be reversed, and is itself a reversal if the role has just grown.
         const bool undoes = grew_at_ && tick.now - *grew_at_ <= Seconds{tuning::reversal_s};
         const double allowed = tuning::reversals_most / (config.mode == Mode::disagg ? 2.0 : 1.0);

@@ -9,6 +9,17 @@
 
 namespace dynaplan::plan::pipeline {
 
+// A count that was tried at a constant load and had to be raised again.
+struct TooFew {
+    Replicas count{};
+    double load = 0.0;
+    TimePoint at{};
+    template <class Archive>
+    void archive(Archive& a) {
+        a(count, load, at);
+    }
+};
+
 class StabilizeStage {
 public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
@@ -19,17 +30,20 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(enough_, standing_, grew_at_, shrank_at_, shrank_from_, reversals_, regrets_);
+        a(enough_, standing_, grew_at_, shrank_at_, shrank_from_, reversals_, regrets_, shrank_at_load_,
+          too_few_);
     }
 
 private:
-    void track_changes(const RoleTick&);
+    void track_changes(const Demand&, const RoleTick&);
 
     RecentPeak enough_;  // the counts that recent ticks found sufficient
     std::optional<Replicas> standing_;
     std::optional<TimePoint> grew_at_;
     std::optional<TimePoint> shrank_at_;
     RecentPeak shrank_from_;
+    double shrank_at_load_ = 0.0;
+    TooFew too_few_;
     std::vector<TimePoint> reversals_;
     std::vector<TimePoint> regrets_;  // reversals of a scale-down
 };

@@ -146,12 +146,14 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
         advice.window_load = std::max(0.0, ratio(state.window.load, work.elapsed));
         advice.predicted_load = 0.0;
         advice.read = read.has_value();
-        advice.disagrees = false;
+        // Readings that contradicted the engines stay suspect while the engines are not heard.
+        if (2.0 * work.elapsed >= interval.count()) advice.disagrees = false;
         if (read || measured) advice.floor.reset();
         if (next && read) {
             const bool by_lengths =
                 !measured || !c.enable_load_scaling || c.throughput_method == ThroughputMethod::interpolation;
-            if (by_lengths && !advice.idle) size_by_lengths(roles[role], *next, read->duration, c);
+            if (by_lengths && !advice.idle && !advice.disagrees)
+                size_by_lengths(roles[role], *next, read->duration, c);
             if (!by_lengths) compare(roles[role], *read, c);
         }
         if (next && predictor_counts(c) && !advice.disagrees && !advice.idle) {
@@ -232,9 +234,9 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     advice.disagrees = state.windows_since_probe > 1.0;
     if (advice.disagrees) return;
     size_by_lengths(in, {t.num_req, t.isl, t.osl}, t.duration, c);
-    const bool strained = advice.window_load * tuning::disagreement_factor >= tick.ready_engines();
+    if (advice.floor && t.ttft > c.ttft) advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
     if (!helped) cap_floor(tick.role, tick.standing);
-    if (!strained) cap_floor(tick.role, tick.replicas_for(tuning::probe_growth * tick.ready_engines() + 1.0));
+    cap_floor(tick.role, tick.replicas_for(tuning::probe_growth * tick.ready_engines() + 1.0));
 }
 
 void TrafficAdvisor::correct_itl(const Traffic& t) {

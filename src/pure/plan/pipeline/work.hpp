@@ -1,7 +1,11 @@
 // What the engines of a role did over some time. Every member is a sum, so periods can be added and decayed.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <cmath>
+
+#include "plan/pipeline/tuning.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -12,8 +16,10 @@ struct Work {
     double predicted = 0.0;  // the model's time for those passes
     double reports = 0.0;    // heartbeats included
     double passes = 0.0;
-    double requests = 0.0;  // started
-    double tokens = 0.0;    // prompt tokens computed
+    double requests = 0.0;     // started
+    double seen_starts = 0.0;  // the same, without those assumed for lost reports
+    double untimed = 0.0;      // passes of unknown duration, which enter no other sum
+    double tokens = 0.0;       // prompt tokens computed
     double attention = 0.0;
     double decodes = 0.0;          // batch sizes
     double kv = 0.0;               // KV tokens of the batches
@@ -27,13 +33,13 @@ struct Work {
     double late_decodes = 0.0;     // of `decodes`: served while the engine was above the ITL target
 
     static constexpr auto members() {
-        return std::array{&Work::elapsed,         &Work::busy,         &Work::modelled,
-                          &Work::predicted,       &Work::reports,      &Work::passes,
-                          &Work::requests,        &Work::tokens,       &Work::attention,
-                          &Work::decodes,         &Work::kv,           &Work::decode_time,
-                          &Work::cached,          &Work::cached_among, &Work::queued_tokens,
-                          &Work::queued_requests, &Work::running,      &Work::late_requests,
-                          &Work::late_decodes};
+        return std::array{&Work::elapsed,      &Work::busy,          &Work::modelled,
+                          &Work::predicted,    &Work::reports,       &Work::passes,
+                          &Work::requests,     &Work::seen_starts,   &Work::untimed,
+                          &Work::tokens,       &Work::attention,     &Work::decodes,
+                          &Work::kv,           &Work::decode_time,   &Work::cached,
+                          &Work::cached_among, &Work::queued_tokens, &Work::queued_requests,
+                          &Work::running,      &Work::late_requests, &Work::late_decodes};
     }
     void add(const Work& other) {
         for (const auto member : members()) this->*member += other.*member;
@@ -46,6 +52,12 @@ struct Work {
         for (const auto member : members()) a(this->*member);
     }
 };
+
+// The share of an average that is left after `elapsed` seconds. An average of `age` seconds forgets faster
+// while it is young, because the first passes of an engine are warm-up and benchmarks.
+inline double retained(double elapsed, double window, double age) {
+    return std::exp(-elapsed / std::min(window, std::max(elapsed, tuning::young_window_share * age)));
+}
 
 // part / whole, or `otherwise` when there is no whole.
 inline double ratio(double part, double whole, double otherwise = 0.0) {

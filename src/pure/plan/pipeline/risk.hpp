@@ -1,0 +1,37 @@
+// Turns slo_attainment and the percentile targets into the risks that the stages may take.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/config.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// The share of requests that may miss the target that `percentile` belongs to.
+inline double allowed_misses(const std::optional<double>& percentile, const PlannerConfig& config) {
+    return 1.0 - percentile.value_or(config.slo_attainment) / 100.0;
+}
+
+// The standard normal deviate that is exceeded with this probability (Tukey's lambda approximation).
+inline double normal_deviate(double tail) {
+    constexpr double scale = 4.91;
+    constexpr double lambda = 0.14;
+    return std::max(0.0, scale * (std::pow(1.0 - tail, lambda) - std::pow(tail, lambda)));
+}
+
+// The same for the strictest target of a role.
+inline double allowed_misses(Role role, const PlannerConfig& config) {
+    const double ttft = allowed_misses(config.ttft_percentile, config);
+    const double itl = allowed_misses(config.itl_percentile, config);
+    if (config.mode == Mode::agg) return std::min(ttft, itl);
+    return role == Role::prefill ? ttft : itl;
+}
+
+// The factor on every reserve: 1 at the default attainment, and 0 at 50%.
+inline double caution(Role role, const PlannerConfig& config) {
+    return normal_deviate(allowed_misses(role, config)) /
+           normal_deviate(allowed_misses(role, PlannerConfig{}));
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,117 @@
+#include "plan/fleet/dialect.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace dynaplan;
+using namespace dynaplan::plan;
+
+namespace {
+
+// The ranks of one worker.
+struct Worker {
+    explicit Worker(EngineKind kind) : dialect{kind, Seconds{10.0}} {}
+    PassFacts report(double seconds, const ScheduledRequests& scheduled, const QueuedRequests& queued = {},
+                     std::uint32_t rank = 0) {
+        now += seconds > 0.0 ? seconds : 1.0;
+        EngineObservation e;
+        e.engine = EngineIndex{rank};
+        e.pass = {++counters.at(rank), seconds, scheduled, queued};
+        return dialect.read(e, at_seconds(now));
+    }
+    double prompt(std::int64_t tokens, std::int64_t context) {
+        return report(0.1, {1, tokens, 0.0, context}).started;
+    }
+    [[nodiscard]] Backlog queue(std::uint32_t rank = 0) const {
+        return dialect.queue_of(*dialect.find(EngineIndex{rank}));
+    }
+
+    Dialect dialect;
+    std::array<std::int64_t, 4> counters{};
+    double now = 0.0;
+};
+
+}  // namespace
+
+TEST_CASE("dialect: the chunks of a prompt are one request") {
+    Worker w{EngineKind::prefill};
+    double started = 0.0;
+    const auto prompts = [&](std::initializer_list<std::pair<int, int>> chunks) {
+        for (int i = 0; i < 100; ++i) {
+            for (const auto& [tokens, context] : chunks) started += w.prompt(tokens, context);
+        }
+    };
+    SUBCASE("in full passes") { prompts({{8192, 0}, {8192, 8192}, {3616, 16384}}); }
+    SUBCASE("without reported context") { prompts({{8192, 0}, {8192, 0}, {3616, 0}}); }
+    SUBCASE("cut at block boundaries") { prompts({{7392, 0}, {2112, 7392}, {210, 9504}}); }
+    SUBCASE("and equal prompts of a round length are not chunks") { prompts({{8192, 0}}); }
+    CHECK(started >= 100.0);
+    CHECK(started <= 101.0);
+}
+
+TEST_CASE("dialect: a prefix cache hit is a new request") {
+    Worker w{EngineKind::prefill};
+    w.prompt(8192, 0);
+    double started = 0.0;
+    for (int i = 0; i < 200; ++i) started += w.prompt(100 + i, i % 3 == 0 ? 4000 : 256);
+    CHECK(started >= 190.0);
+}
+
+TEST_CASE("dialect: a heartbeat keeps the queue, unless reports were lost before it") {
+    Worker w{EngineKind::prefill};
+    w.report(1.8, {1, 8000}, {25, 200'000});
+    CHECK(w.report(0.0, {}).queue_growth.tokens == 0.0);
+    CHECK(w.queue().tokens == 200'000);
+    w.counters[0] += 25;
+    w.report(0.0, {});
+    CHECK(w.queue().empty());
+}
+
+TEST_CASE("dialect: ranks share the queue of their worker") {
+    Worker w{EngineKind::prefill};
+    for (std::uint32_t rank = 0; rank < 4; ++rank)
+        w.report(0.1, {4, 8000}, rank == 0 ? QueuedRequests{200, 400'000} : QueuedRequests{}, rank);
+    CHECK(w.queue(0).tokens == 100'000);
+    CHECK(w.queue(3).tokens == 100'000);
+    w.dialect.forget(EngineIndex{0});
+    CHECK(w.queue(3).empty());
+}
+
+TEST_CASE("dialect: a timed pass with nothing scheduled is no work") {
+    Worker w{EngineKind::prefill};
+    const PassFacts facts = w.report(0.17, {});
+    CHECK(facts.shape.empty());
+    CHECK(facts.weight == 0.0);
+}
+
+TEST_CASE("dialect: what a decode worker queues as prefill waits for a decode slot") {
+    Worker w{EngineKind::decode};
+    w.report(0.026, {0, 0, 0.0, 0, 65, 195'000}, {200, 600'000});
+    CHECK(w.queue().requests == 200);
+    CHECK(w.queue().tokens == 0);
+}
+
+TEST_CASE("dialect: a report stands for lost ones, as far as they fit into the elapsed time") {
+    Worker w{EngineKind::prefill};
+    w.report(0.1, {1, 1000});
+    w.counters[0] += 1'000'000;
+    w.now += 0.9;
+    CHECK(w.report(0.1, {1, 1000}).weight == doctest::Approx(10.0));
+    w.counters[0] += 2;
+    w.now += 0.9;
+    CHECK(w.report(0.1, {1, 1000}).weight == doctest::Approx(3.0));
+}
+
+TEST_CASE("dialect: an admission is counted when a completion hides it") {
+    Worker w{EngineKind::decode};
+    w.report(0.01, {0, 0, 0.0, 0, 10, 20'000});
+    CHECK(w.report(0.01, {0, 0, 0.0, 0, 10, 20'010}).started == 0.0);
+    CHECK(w.report(0.01, {0, 0, 0.0, 0, 10, 19'700}).started == 1.0);
+    CHECK(w.report(0.01, {0, 0, 0.0, 0, 12, 23'700}).started == 2.0);
+}
+
+TEST_CASE("dialect: tokens accepted by speculative decoding are no admissions") {
+    Worker w{EngineKind::decode};
+    double started = 0.0;
+    for (int i = 0; i < 1000; ++i) started += w.report(0.01, {0, 0, 0.0, 0, 10, 20'000 + 30 * i}).started;
+    CHECK(started < 30.0);
+}

@@ -1,0 +1,72 @@
+#include <cmath>
+#include <random>
+
+#include <doctest/doctest.h>
+
+#include "plan/pipeline/load_series.hpp"
+#include "plan/pipeline/recurrence.hpp"
+
+using namespace dynaplan::plan::pipeline;
+
+namespace {
+
+// Uniform between -0.5 and 0.5.
+double noise(std::mt19937& random) { return static_cast<double>(random() % 1001) / 1000.0 - 0.5; }
+
+}  // namespace
+
+TEST_CASE("load series: noise is averaged, and a jump is followed at once but not extrapolated") {
+    std::mt19937 random{1};
+    LoadSeries series{5.0};
+    for (int i = 0; i < 200; ++i) series.add(5.0 + noise(random));
+    CHECK(std::abs(series.ahead(300.0) - 5.0) < 0.2);
+    for (int i = 0; i < 200; ++i) {
+        series.add(20.0 + noise(random));
+        CHECK(series.jumping() == (i == 0));
+        CHECK(series.level() > 19.0);
+        CHECK(series.ahead(300.0) < 24.0);
+    }
+}
+
+TEST_CASE("load series: a steady rise is extrapolated") {
+    std::mt19937 random{2};
+    LoadSeries series{5.0};
+    for (int i = 0; i <= 100; ++i) series.add(5.0 + 0.1 * i + noise(random));
+    CHECK(std::abs(series.ahead(200.0) - 19.0) < 1.5);
+}
+
+TEST_CASE("recurrence: the third burst is expected, and is forgotten when bursts stop") {
+    std::mt19937 random{3};
+    Recurrence recurrence{20.0};
+    for (int t = 0; t < 2600; t += 5)
+        recurrence.add((t % 1000 >= 700 && t % 1000 < 850 ? 9.0 : 2.0) + noise(random), 5.0);
+    CHECK(recurrence.peak_ahead(40.0).value_or(9.0) < 3.0);
+    CHECK(recurrence.peak_ahead(130.0).value_or(0.0) > 8.0);
+    for (int t = 0; t < 1000; t += 5) recurrence.add(2.0 + noise(random), 5.0);
+    CHECK_FALSE(recurrence.peak_ahead(130.0));
+}
+
+TEST_CASE("recurrence: the start of a working day is expected") {
+    std::mt19937 random{4};
+    Recurrence recurrence{300.0};
+    for (int minute = 0; minute < (48 + 9) * 60 - 4; ++minute) {
+        const int hour = minute / 60 % 24;
+        recurrence.add((hour >= 9 && hour < 18 ? 12.0 : 3.0) + noise(random), 60.0);
+    }
+    CHECK(recurrence.peak_ahead(300.0).value_or(0.0) > 11.0);
+}
+
+TEST_CASE("recurrence: noise, a ramp and a step have no period") {
+    std::mt19937 random{5};
+    for (int shape = 0; shape < 3; ++shape) {
+        Recurrence recurrence{20.0};
+        bool found = false;
+        for (int t = 0; t < 7200; t += 5) {
+            recurrence.add(
+                1.0 + noise(random) + (shape == 1 ? t / 500.0 : 0.0) + (shape == 2 && t > 2000 ? 8.0 : 0.0),
+                5.0);
+            found = found || recurrence.peak_ahead(100.0);
+        }
+        CHECK_FALSE(found);
+    }
+}
