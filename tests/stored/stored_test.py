@@ -24,6 +24,7 @@ from live_servers import Etcd, need  # noqa: E402
 
 DYNAPLAN = pathlib.Path(sys.argv.pop(1)).resolve()
 V9_SUMS_SHA256 = "796c4f8acb726dfecf4bbd1df81b2c255495c004a011cbfeca911be73bb197e6"
+V10_SHA256 = "862a3772eb19d9ce5862773b1002a2efcdc2734ca6ca1c048277402369182722"
 
 
 class Recorded(NamedTuple):
@@ -101,6 +102,17 @@ class Offline(WithCopy):
         found = {str(path.relative_to(self.copy)): hashlib.sha256(path.read_bytes()).hexdigest()
                  for path in self.copy.rglob("*") if path.is_file()}
         self.assertEqual(found, {**listed, "SHA256SUMS": V9_SUMS_SHA256})
+
+    def test_version_10_is_unchanged_and_opens(self) -> None:
+        segments = sorted((HERE / "v10" / "journal").iterdir())
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in segments)).hexdigest(), V10_SHA256)
+        self.assertEqual(self.replay(*segments)["fpm"]["taken"], 428)
+        self.assertEqual(self.replay(*segments, "--set", "itl=40")["fpm"]["taken"], 428)
+        # The last segment has no FPMs, so its models come from the checkpoint.
+        page = self.scratch / "report.html"
+        self.dynaplan("report", segments[-1], "--out", page)
+        data = json.loads(re.search(r'id="data"[^>]*>(.*?)</script', page.read_text(), re.DOTALL)[1])
+        self.assertEqual([len(model["samples"]) > 64 for model in data["models"]], [True, True])
 
     def test_replay_verifies_every_effect(self) -> None:
         for journal, recorded in JOURNALS.items():
