@@ -37,6 +37,11 @@ bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
     return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
 }
 
+// Proves that no pass lies between two reports, even if a relay sends them on a timer and renumbers them.
+bool advanced_one_token(const model::PassShape& before, const model::PassShape& after) {
+    return after.batch > 0.0 && after.batch == before.batch && after.kv == before.kv + after.batch;
+}
+
 // Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
 // reports was busy throughout, even if a relay renumbered the reports that it let through.
 double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed) {
@@ -118,7 +123,7 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
             count_prompts(e, pass.scheduled, consecutive, facts);
         }
         if (consecutive && facts.seconds > 0.0 &&
-            (stayed_busy(e, facts) || (facts.continued && reports_context_))) {
+            (advanced_one_token(e.last, facts.shape) || (facts.continued && reports_context_))) {
             const double kept = std::max(0.0, 1.0 - facts.seconds / overhead_window_s);
             spacing_s_ = kept * spacing_s_ + (now - e.passed_at).count();
             reported_s_ = kept * reported_s_ + facts.seconds;
