@@ -25,6 +25,7 @@ struct DeploymentConfig {
     std::optional<std::string> global_planner_namespace;
     std::optional<std::string> graph_name;     // DYN_PARENT_DGD_K8S_NAME, not a field
     std::optional<std::string> pod_namespace;  // POD_NAMESPACE, not a field
+    std::optional<std::string> pod_name;       // POD_NAME, not a field
     // Where the workers of the newest generation register, as the graph says; empty: in dynamo_namespace.
     std::optional<std::string> worker_namespace;  // not a field
     std::optional<std::string> log_dir;           // without effect, in Dynamo too
@@ -42,6 +43,7 @@ struct MetricsConfig {
     bool pulling_ssl_verify = false;
     std::map<std::string, std::string> pulling_query_params;
     std::optional<std::string> pulling_ca_bundle;
+    std::optional<double> pulling_request_timeout_s;
     TrafficMetrics throughput_source = TrafficMetrics::frontend;
     std::optional<std::string> warmup_trace;  // a file, a glob or a folder: traffic before the first tick
     std::optional<std::string> profile_results_dir;  // or the name of a pre-swept configuration
@@ -54,6 +56,9 @@ struct TrafficConfig {
     Seconds query_timeout{1.0};
     std::int64_t self_check_windows = 3;
     bool accept_length = false;
+    std::map<std::string, std::string> headers;  // sent with every request
+    std::optional<std::string> username;         // basic authentication
+    std::optional<std::string> password;
 };
 
 struct ReportConfig {
@@ -84,6 +89,8 @@ struct BusConfig {
     std::optional<std::string> nkey;
     std::optional<std::string> credentials_file;
     std::optional<std::string> tls_ca;
+    std::optional<std::string> tls_client_cert;
+    std::optional<std::string> tls_client_key;
     bool tls_insecure = false;
     // ZeroMQ behind brokers: their addresses as text, or found by discovery.
     std::optional<std::string> broker;
@@ -145,11 +152,18 @@ struct KubernetesConfig {
     std::optional<bool> shrink_when_not_ready;  // empty: as the preset has it
     std::optional<bool> count_nodes;            // likewise
     WorkerUnit discovery_mode = WorkerUnit::pod;
+    std::optional<bool> leader_election;    // empty: when the Lease may be used
+    std::optional<std::string> lease_name;  // empty: derived from the graph's name
+    Seconds lease_duration{15.0};
 };
 
 struct HttpConfig {
     std::string listen = "127.0.0.1:9086";  // "off": no server
     std::optional<std::string> token_file;
+    std::vector<std::string> allowed_hosts;   // accepted in the Host header, besides loopback names
+    std::optional<std::int64_t> system_port;  // Dynamo's probes and runtime reconfiguration
+    bool enable_runtime_reconfiguration = false;
+    std::optional<std::string> runtime_warmup_trace_dir;
 };
 
 struct JournalConfig {

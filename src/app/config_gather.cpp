@@ -38,8 +38,7 @@ void check_later(const LaterField& f, const Node& node, const Origin& at, Gather
         report(out, at, at.name, value.error().message);
         return;
     }
-    const bool off = f.info.name == "min_gpu_budget" && std::get<std::int64_t>(*value) < 0;
-    if (!f.harmless && !off && *value != f.standard) refuse();
+    if (!f.harmless && *value != f.standard) refuse();
     out.settings[f.path()] = Setting{find_row(f.path()), at, *value, {}};
 }
 

@@ -25,7 +25,6 @@ LaterField structure(std::string_view section, std::string_view name, std::strin
 }
 
 constexpr std::string_view no_profile = "profiles are read from files only";
-constexpr std::string_view no_power = "power awareness does not exist yet";
 constexpr std::string_view no_plugins = "plug-ins do not exist yet";
 
 std::vector<LaterField> top_level() {
@@ -41,13 +40,6 @@ std::vector<LaterField> top_level() {
     rows.push_back(sweeping);
     rows.push_back(structure("", "aic_interpolation", no_profile));
     rows.push_back(structure("", "aic_perf_model", no_profile));
-    LaterField floor = later("", "min_gpu_budget", integer, std::int64_t{-1},
-                             "a lower bound of GPUs is kept among several `deployments` only");
-    floor.info.unit = "GPUs";
-    floor.info.help = "Fewest GPUs; any negative value means off. For several deployments only.";
-    rows.push_back(floor);
-    rows.push_back(later("", "enable_power_awareness", boolean, false, no_power));
-    rows.push_back(later("", "total_gpu_power_limit", integer, {}, no_power));
     return rows;
 }
 

@@ -116,7 +116,6 @@ std::string later_table() {
         std::string accepted = default_text(f.info, f.standard);
         if (f.structured) accepted = "left out, null or empty";
         if (f.harmless) accepted = values_text(f.info);
-        if (f.info.name == "min_gpu_budget") accepted = "any negative number; any with `deployments`";
         out += "| " + code(f.path()) + " | " + accepted + " | " +
                (f.harmless ? std::string{f.info.help} : std::string{f.missing}) + " |\n";
     }

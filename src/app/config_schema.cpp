@@ -96,7 +96,6 @@ Json later_type(const LaterField& f) {
                   {{"type", "object"}, {"maxProperties", 0}}}}};
     }
     if (f.harmless) return type_of(f.info);
-    if (f.info.name == "min_gpu_budget") return {{"type", "integer"}};  // see `deployments`
     return {{"const", json_of(f.info, f.standard)}};
 }
 

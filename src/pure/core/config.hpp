@@ -45,6 +45,11 @@ struct PlannerConfig {
     std::optional<std::int64_t> prefill_engine_num_gpu;  // GPUs per replica
     std::optional<std::int64_t> decode_engine_num_gpu;
 
+    std::int64_t min_gpu_budget = -1;  // GPUs; negative = none
+    bool enable_power_awareness = false;
+    std::optional<std::int64_t> total_gpu_power_limit;            // watts
+    std::optional<std::int64_t> max_throughput_scaling_replicas;  // per role and throughput window
+
     LoadPredictor load_predictor = LoadPredictor::choose;
     bool load_predictor_log1p = false;
     double kalman_q_level = 1.0;

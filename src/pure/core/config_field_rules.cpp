@@ -128,6 +128,16 @@ void check_budget(const PlannerConfig& c, Problems& out) {
                                          " GPUs, budget " + std::to_string(c.max_gpu_budget)});
 }
 
+void check_other_budgets(const PlannerConfig& c, Problems& out) {
+    if (c.max_gpu_budget >= 0 && c.min_gpu_budget > c.max_gpu_budget) {
+        out.push_back({"min_gpu_budget", "must be at most max_gpu_budget (" +
+                                             std::to_string(c.max_gpu_budget) + "), not " +
+                                             std::to_string(c.min_gpu_budget)});
+    }
+    if (c.enable_power_awareness && !c.total_gpu_power_limit)
+        out.push_back({"total_gpu_power_limit", "is required when enable_power_awareness is true"});
+}
+
 }  // namespace
 
 std::vector<Problem> find_problems(const PlannerConfig& c) {
@@ -139,6 +149,7 @@ std::vector<Problem> find_problems(const PlannerConfig& c) {
     check_thresholds(c, problems);
     check_minimum(c, problems);
     check_budget(c, problems);
+    check_other_budgets(c, problems);
     return problems;
 }
 

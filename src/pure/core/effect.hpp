@@ -70,6 +70,7 @@ struct RoleWhy {
     // shrink yet, by what this tick and those of the last minutes needed.
     std::optional<Reason> held;
     std::optional<Replicas> needed;
+    Replicas unavailable{};        // desired replicas that are lost or overdue
     std::optional<Stages> stages;  // pipeline policy only
 };
 struct Why {
@@ -83,6 +84,8 @@ struct ScaleTo {
     Reason reason{};
     bool cancels = false;  // takes back capacity that is still pending: may supersede an open decision
     Why why;
+    // The counts that the fleet is observed to aim for. They may differ from those of the last decision.
+    PerRole<std::optional<Replicas>> observed{};
 };
 struct TrafficWanted {
     Seconds window{0.0};

@@ -43,6 +43,9 @@ struct InventoryRead {  // what the fleet's operator says about a role
     std::optional<Replicas> ready;
     std::optional<Replicas> expected;
     bool rolling = false;
+    // What one more replica costs. Empty: the last value stays.
+    std::optional<Gpus> gpus{};
+    std::optional<std::int64_t> watts{};
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};

@@ -136,6 +136,21 @@ std::vector<Field> limit_rows() {
             "", "max_gpu_budget",
             {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
             "Most GPUs that all replicas together may hold; negative means unlimited."),
+        row<&C::min_gpu_budget>(
+            "", "min_gpu_budget",
+            {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
+            "Fewest GPUs that all replicas together keep; negative means no lower bound."),
+        row<&C::enable_power_awareness>("", "enable_power_awareness", {},
+                                        "Keep the fleet within total_gpu_power_limit."),
+        row<&C::total_gpu_power_limit>(
+            "", "total_gpu_power_limit",
+            {.unit = "W", .minimum = 1, .maximum = tokens_max, .while_running = true},
+            "Upper bound on the sum of the power caps of all GPUs. Needs enable_power_awareness."),
+        row<&C::max_throughput_scaling_replicas>(
+            "", "max_throughput_scaling_replicas",
+            {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
+            "Most replicas by which one traffic forecast moves a role, up or down; null: only "
+            "policy.decision_step_max applies."),
         row<&C::min_endpoint>("", "min_endpoint",
                               {.unit = "replicas", .minimum = 0, .maximum = count_max, .while_running = true},
                               "Fewest replicas of each role; 0 allows a fleet to go to sleep."),

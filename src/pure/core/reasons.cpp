@@ -41,6 +41,13 @@ constexpr std::array<std::string_view, reason_count> names{
     "scale_down_stabilizing",
     "scale_down_disabled",
     "engines_stuck",
+    "fleet_not_ready",
+    "decision_refused",
+    "gpu_budget_guard_hold",
+    "gpu_budget_reconcile",
+    "power_budget_clamped",
+    "power_budget_scale_up_suppressed",
+    "power_rebalance_staged",
 };
 }  // namespace
 

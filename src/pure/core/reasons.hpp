@@ -46,8 +46,15 @@ enum class Reason : std::uint8_t {
     scale_down_stabilizing,
     scale_down_disabled,
     engines_stuck,
+    fleet_not_ready,
+    decision_refused,
+    gpu_budget_guard_hold,
+    gpu_budget_reconcile,
+    power_budget_clamped,
+    power_budget_scale_up_suppressed,
+    power_rebalance_staged,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::engines_stuck) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::power_rebalance_staged) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

@@ -90,6 +90,9 @@ struct Restraint {
     std::optional<Replicas> minimum_at_least;
     std::optional<TimePoint> since;
     std::optional<TimePoint> deadline;
+    // Desired replicas that count against the budget, but not as capacity.
+    Replicas lost{};     // were ready before
+    Replicas overdue{};  // did not start before their deadline
 };
 
 struct TickInput {

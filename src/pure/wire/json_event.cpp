@@ -100,6 +100,9 @@ void read_body(Fields& f, InventoryRead& out) {
     out.ready = replicas_at(f, 3);
     out.expected = replicas_at(f, 4);
     out.rolling = f.flag(5).value_or(false);
+    const auto gpus = f.count(6);
+    out.gpus = gpus ? std::optional{Gpus{*gpus}} : std::nullopt;
+    out.watts = f.count(7);
 }
 
 // The counts are one more than the bounds where the last bucket has none.
@@ -272,7 +275,8 @@ constexpr std::array<EventForm, 15> forms{
     form<FpmArrived>("fpm", "role", "fpm"),
     form<EngineJoined>("engine_joined", "role", "worker_id", "dp_rank", "capabilities"),
     form<EngineLeft>("engine_left", "role", "worker_id", "dp_rank", "all_ranks"),
-    form<InventoryRead>("inventory", "role", "ready", "expected", "rolling"),
+    form<InventoryRead>("inventory", "role", "ready", "expected", "rolling", "gpus_per_replica",
+                        "watts_per_replica"),
     form<TrafficObserved>("traffic", "window_s", "num_req", "isl", "osl", "ttft_ms", "itl_ms", "kv_hit_rate",
                           "idle", "request_duration_s", "accept_length", "isl_buckets", "osl_buckets"),
     form<TickDue>("tick"),

@@ -36,6 +36,8 @@ void write_body(JsonWriter& w, const InventoryRead& e) {
     w.member("event", "inventory").member("role", to_string(e.role));
     w.member_or_null("ready", count_of(e.ready)).member_or_null("expected", count_of(e.expected));
     w.member("rolling", e.rolling);
+    if (e.gpus) w.member("gpus_per_replica", e.gpus->count());
+    if (e.watts) w.member("watts_per_replica", *e.watts);
 }
 
 // A last bucket without a bound has its count alone.
