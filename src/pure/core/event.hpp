@@ -99,9 +99,16 @@ struct DiscoveryChanged {
     bool complete = true;  // all that there are have joined; false: it begins anew, and may not answer
 };
 
-using EventBody = std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
-                               DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored,
-                               ConfigChanged, BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged>;
+// Restarts the predictors from these windows of traffic, oldest first. Only num_req, isl and osl are used.
+struct ForecastWarmed {
+    static constexpr std::size_t max_windows = 4096;
+    std::vector<Traffic> windows;  // empty: a cold start
+};
+
+using EventBody =
+    std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
+                 DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored, ConfigChanged,
+                 BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged, ForecastWarmed>;
 struct Event {
     TimePoint at{};
     EventBody body;

@@ -179,7 +179,7 @@ std::vector<Field> limit_rows() {
 std::vector<Field> forecast_rows() {
     return {
         row<&C::load_predictor>(
-            "", "load_predictor", {},
+            "", "load_predictor", {.while_running = true},
             "How the traffic of the next windows is forecast. auto mixes the others by what "
             "they would have missed on the traffic seen so far, and says how."),
         row<&C::throughput_method>(
@@ -188,20 +188,25 @@ std::vector<Field> forecast_rows() {
             "profile in profile_results_dir; null: by the profile where there is one."),
         row<&C::no_correction>("", "no_correction", {},
                                "Take a profile's latencies as they are, whatever the fleet's are."),
-        row<&C::load_predictor_log1p>("", "load_predictor_log1p", {},
+        row<&C::load_predictor_log1p>("", "load_predictor_log1p", {.while_running = true},
                                       "Forecast the logarithm of 1 + value: for traffic that grows in "
                                       "proportion, and never below 0."),
-        row<&C::kalman_q_level>("", "kalman_q_level", {.minimum = 0, .maximum = noise_max},
+        row<&C::kalman_q_level>("", "kalman_q_level",
+                                {.minimum = 0, .maximum = noise_max, .while_running = true},
                                 "Kalman: how much the level may wander from window to window (variance)."),
-        row<&C::kalman_q_trend>("", "kalman_q_trend", {.minimum = 0, .maximum = noise_max},
+        row<&C::kalman_q_trend>("", "kalman_q_trend",
+                                {.minimum = 0, .maximum = noise_max, .while_running = true},
                                 "Kalman: how much the trend may wander (variance)."),
-        row<&C::kalman_r>("", "kalman_r", {.minimum = 0, .above_minimum = true, .maximum = noise_max},
+        row<&C::kalman_r>("", "kalman_r",
+                          {.minimum = 0, .above_minimum = true, .maximum = noise_max, .while_running = true},
                           "Kalman: noise of one window's count (variance)."),
         row<&C::kalman_min_points>(
-            "", "kalman_min_points", {.unit = "windows", .minimum = 1, .maximum = count_max},
+            "", "kalman_min_points",
+            {.unit = "windows", .minimum = 1, .maximum = count_max, .while_running = true},
             "Windows before the filter is trusted; until then policy.kalman_warmup says what is used."),
         row<&C::prophet_window_size>(
-            "", "prophet_window_size", {.unit = "windows", .minimum = 5, .maximum = 100'000},
+            "", "prophet_window_size",
+            {.unit = "windows", .minimum = 5, .maximum = 100'000, .while_running = true},
             "Prophet: how many windows of traffic it looks at. Daily waves need more than two days of them, "
             "weekly ones more than two weeks."),
         row<&C::forecast_quantile>(

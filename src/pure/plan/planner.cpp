@@ -1,6 +1,7 @@
 #include "plan/planner.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/algorithm_choice.hpp"
 #include "core/config_field.hpp"
@@ -197,6 +198,12 @@ void Planner::take(const DiscoveryChanged& e) {
 
 void Planner::take(const SeriesStudied& e) { policy_->demand().studied(e.series); }
 
+void Planner::take(const ForecastWarmed& e) {
+    policy_->reset_forecasts();
+    if (!e.windows.empty()) policy_->warm(e.windows);
+    want_studies(now_);
+}
+
 void Planner::take(const ConfigChanged& e) {
     PlannerConfig changed = config();
     const std::vector<std::string> problems = set_fields(changed, e.set, true);
@@ -209,7 +216,14 @@ void Planner::take(const ConfigChanged& e) {
     }
     const std::int64_t gpus = config().max_gpu_budget;
     const bool more_gpus = gpus >= 0 && (changed.max_gpu_budget > gpus || changed.max_gpu_budget < 0);
+    const auto predictor = [](const PlannerConfig& c) {
+        return std::tuple{c.load_predictor, c.load_predictor_log1p, c.kalman_q_level,     c.kalman_q_trend,
+                          c.kalman_r,       c.kalman_min_points,    c.prophet_window_size};
+    };
+    const bool other_predictor = predictor(changed) != predictor(config());
     policy_->reconfigure(changed);
+    if (other_predictor)
+        take(ForecastWarmed{policy_->demand().past_traffic(changed.throughput_adjustment_interval)});
     guard_.reconfigure(changed, now_);
     refresh_capabilities();
     // Somebody may be waiting for them.

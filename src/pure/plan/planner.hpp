@@ -126,6 +126,7 @@ private:
     void take(const LeaderChanged&);
     void take(const DiscoveryChanged&);
     void take(const SeriesStudied&);
+    void take(const ForecastWarmed&);
 
     void note_breach(Role, const EngineObservation&);
     void forget(Role, EngineIndex);

@@ -46,27 +46,6 @@ Compatible compare(const Planner& old, const Planner& next) {
     return same;
 }
 
-// The stored traffic, oldest first. Idle windows store no lengths, so the series are aligned from the end.
-std::vector<Traffic> history_of(const DemandForecast& demand, Seconds interval) {
-    const std::span<const double> requests = demand.history(Series::num_req);
-    std::vector<Traffic> windows(requests.size());
-    for (const auto& [series, length] :
-         {std::pair{Series::isl, &Traffic::isl}, {Series::osl, &Traffic::osl}}) {
-        std::vector<double> lengths;
-        for (const double value : demand.history(series)) {
-            if (value > 0.0) lengths.push_back(value);
-        }
-        for (std::size_t i = windows.size(); i-- > 0;) {
-            windows[i].duration = interval;
-            windows[i].num_req = requests[i];
-            if (requests[i] <= 0.0 || lengths.empty()) continue;
-            windows[i].*length = lengths.back();
-            if (lengths.size() > 1) lengths.pop_back();
-        }
-    }
-    return windows;
-}
-
 // Spreads requests over windows of another length. The last window ends where the history ends. A history
 // that is shorter than one window gives one window at its mean rate.
 std::vector<Traffic> rebin(std::vector<Traffic> old, Seconds interval) {
@@ -135,7 +114,7 @@ bool copy_policy(ScalingPolicy& from, ScalingPolicy& to, const Compatible& same,
     }
 
     const std::vector<Traffic> windows =
-        rebin(history_of(from.demand(), before.throughput_adjustment_interval),
+        rebin(from.demand().past_traffic(before.throughput_adjustment_interval),
               after.throughput_adjustment_interval);
     if (same.forecasts) {
         if (!copy(PolicySection::forecasts)) return false;

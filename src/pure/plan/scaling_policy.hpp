@@ -55,6 +55,9 @@ public:
     virtual Result<void> use_profile(const std::optional<profile::PrefillSweep>&,
                                      const std::optional<profile::DecodeSweep>&) = 0;
 
+    // Replaces the predictors with empty ones of the configured kind.
+    virtual void reset_forecasts() = 0;
+
     // Takes a new FPM. Returns false if the pass was set aside as a warm-up outlier.
     virtual bool take_report(Role, const EngineObservation&, TimePoint now) = 0;
     virtual void forget(Role, EngineIndex) = 0;

@@ -157,6 +157,9 @@ void Digest::body(const EventBody& b) {
                    [&](const BusChanged& x) { put(x.connected); },
                    [&](const LeaderChanged& x) { put(x.leading); },
                    [&](const SeriesStudied& x) { put(x.series); },
+                   [&](const ForecastWarmed& x) {
+                       for (const Traffic& window : x.windows) put(window.num_req);
+                   },
                    [&](const DiscoveryChanged& x) { put(x.complete); },
                    [](const TickDue&) {},
                },

@@ -245,6 +245,19 @@ void read_body(Fields& f, LeaderChanged& out) {
     out.leading = f.flag(2).value_or(false);
 }
 
+void read_body(Fields& f, ForecastWarmed& out) {
+    std::size_t field = f_first;
+    for (const auto series : {&Traffic::num_req, &Traffic::isl, &Traffic::osl}) {
+        const std::vector<double> values = f.amounts(field).value_or(std::vector<double>{});
+        if (values.size() > ForecastWarmed::max_windows)
+            return f.fail_at(field, "must have at most 4096 values");
+        if (field == f_first) out.windows.assign(values.size(), Traffic{});
+        if (values.size() != out.windows.size()) return f.fail_at(field, "must be as long as num_req");
+        for (std::size_t i = 0; i < values.size(); ++i) out.windows[i].*series = values[i];
+        ++field;
+    }
+}
+
 void read_body(Fields& f, DiscoveryChanged& out) {
     f.require(2);
     out.complete = f.flag(2).value_or(false);
@@ -289,6 +302,7 @@ constexpr std::array<EventForm, 15> forms{
     form<LeaderChanged>("leader", "leading"),
     form<SeriesStudied>("studied", "series"),
     form<DiscoveryChanged>("discovery", "complete"),
+    form<ForecastWarmed>("forecast_warmed", "num_req", "isl", "osl"),
 };
 
 Result<const EventForm*> form_of(simdjson::dom::object object) {

@@ -123,6 +123,16 @@ void write_body(JsonWriter& w, const LeaderChanged& e) {
     w.member("event", "leader").member("leading", e.leading);
 }
 
+void write_body(JsonWriter& w, const ForecastWarmed& e) {
+    w.member("event", "forecast_warmed");
+    for (const auto& [name, series] :
+         {std::pair{"num_req", &Traffic::num_req}, {"isl", &Traffic::isl}, {"osl", &Traffic::osl}}) {
+        w.key(name).begin_array();
+        for (const Traffic& window : e.windows) w.value(window.*series);
+        w.end_array();
+    }
+}
+
 void write_body(JsonWriter& w, const DiscoveryChanged& e) {
     w.member("event", "discovery").member("complete", e.complete);
 }

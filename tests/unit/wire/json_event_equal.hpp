@@ -46,7 +46,8 @@ inline bool same(const FpmArrived& a, const FpmArrived& b) {
            same(p.queued.var_decode_kv_tokens, q.queued.var_decode_kv_tokens);
 }
 inline bool same(const InventoryRead& a, const InventoryRead& b) {
-    return a.role == b.role && a.ready == b.ready && a.expected == b.expected && a.rolling == b.rolling;
+    return a.role == b.role && a.ready == b.ready && a.expected == b.expected && a.rolling == b.rolling &&
+           a.gpus == b.gpus && a.watts == b.watts;
 }
 inline bool same(const TrafficObserved& a, const TrafficObserved& b) {
     if (!same(a.window.count(), b.window.count()) || a.traffic.knowledge() != b.traffic.knowledge())
@@ -83,6 +84,12 @@ inline bool same(const ConfigChanged& a, const ConfigChanged& b) {
 }
 inline bool same(const BusChanged& a, const BusChanged& b) { return a.connected == b.connected; }
 inline bool same(const LeaderChanged& a, const LeaderChanged& b) { return a.leading == b.leading; }
+inline bool same(const ForecastWarmed& a, const ForecastWarmed& b) {
+    return std::equal(a.windows.begin(), a.windows.end(), b.windows.begin(), b.windows.end(),
+                      [](const Traffic& x, const Traffic& y) {
+                          return same(x.num_req, y.num_req) && same(x.isl, y.isl) && same(x.osl, y.osl);
+                      });
+}
 inline bool same(const DiscoveryChanged& a, const DiscoveryChanged& b) { return a.complete == b.complete; }
 inline bool same(const SeriesStudied& a, const SeriesStudied& b) { return a.series == b.series; }
 

@@ -72,6 +72,9 @@ inline std::vector<Event> sample_events() {
         LeaderChanged{false},
         DiscoveryChanged{true},
         DiscoveryChanged{false},
+        ForecastWarmed{},
+        ForecastWarmed{{traffic, quiet}},
+        InventoryRead{Role::decode, Replicas{1}, Replicas{4}, false, Gpus{4}, 2800},
         SeriesStudied{Series::num_req},
         SeriesStudied{Series::osl},
     };

@@ -35,6 +35,7 @@ public:
     [[nodiscard]] const PerRole<Capabilities>& capabilities() const override { return capabilities_; }
     // Traffic before anything else: feeds the predictors of requests, ISL and OSL.
     void warm(std::span<const Traffic>) override;
+    void reset_forecasts() override { throughput_.reset_forecasts(config_); }
     // Benchmark passes of a role, before anything else.
     void bootstrap(Role, std::span<const ForwardPass>) override;
     // A profile of one engine, before anything else: the models begin with its passes, and throughput scaling

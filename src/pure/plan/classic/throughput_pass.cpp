@@ -44,6 +44,11 @@ void ThroughputPass::reconfigure(const PlannerConfig& c) {
     live_.reconfigure(c);
 }
 
+void ThroughputPass::reset_forecasts(const PlannerConfig& c) {
+    demand_ = DemandForecast{c};
+    kv_hit_rate_ = forecast::make_predictor(for_hit_rate(c));
+}
+
 void ThroughputPass::warm(std::span<const Traffic> observations) {
     for (const Traffic& t : observations) {
         need_.take_lengths(t);

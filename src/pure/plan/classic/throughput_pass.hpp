@@ -39,6 +39,7 @@ public:
     // Observations before the first tick, idle windows as observe() takes them; the idle zeros right after
     // them are skipped again.
     void warm(std::span<const Traffic>);
+    void reset_forecasts(const PlannerConfig&);
     // A reading, on a throughput tick or (load only: hit rate alone) on a load tick.
     void observe(const Reading<Traffic>&, Seconds window, bool throughput_tick);
 

@@ -42,6 +42,27 @@ DemandForecast::Interval DemandForecast::interval(std::int64_t ahead) {
     return {requests.predict(ahead, tail), requests.predict(ahead, 1.0 - tail)};
 }
 
+// Idle windows store no lengths, so the series are aligned from the end.
+std::vector<Traffic> DemandForecast::past_traffic(Seconds interval) const {
+    const std::span<const double> requests = history(Series::num_req);
+    std::vector<Traffic> windows(requests.size());
+    for (const auto& [series, length] :
+         {std::pair{Series::isl, &Traffic::isl}, {Series::osl, &Traffic::osl}}) {
+        std::vector<double> lengths;
+        for (const double value : history(series)) {
+            if (value > 0.0) lengths.push_back(value);
+        }
+        for (std::size_t i = windows.size(); i-- > 0;) {
+            windows[i].duration = interval;
+            windows[i].num_req = requests[i];
+            if (requests[i] <= 0.0 || lengths.empty()) continue;
+            windows[i].*length = lengths.back();
+            if (lengths.size() > 1) lengths.pop_back();
+        }
+    }
+    return windows;
+}
+
 std::vector<Series> DemandForecast::studies_due() const {
     std::vector<Series> due;
     for (const Series s : all_series) {

@@ -54,6 +54,8 @@ public:
 
     // The most recent values of a series, oldest first. Idle windows add no lengths.
     [[nodiscard]] std::span<const double> history(Series s) const { return outlook(s).history(); }
+    // The same as windows of this length.
+    [[nodiscard]] std::vector<Traffic> past_traffic(Seconds interval) const;
 
     [[nodiscard]] std::vector<Series> studies_due() const;
     [[nodiscard]] std::string state_of(Series);

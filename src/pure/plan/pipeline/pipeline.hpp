@@ -24,6 +24,7 @@ public:
     [[nodiscard]] const PerRole<Capabilities>& capabilities() const override { return capabilities_; }
 
     void warm(std::span<const Traffic> windows) override { traffic_.warm(windows); }
+    void reset_forecasts() override { traffic_.reset_forecasts(config_); }
     void bootstrap(Role role, std::span<const ForwardPass> passes) override {
         state(role).meter.model().bootstrap(passes);
     }

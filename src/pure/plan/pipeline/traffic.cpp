@@ -48,6 +48,13 @@ void TrafficAdvisor::feed(double num_req, double isl, double osl) {
     }
 }
 
+void TrafficAdvisor::reset_forecasts(const PlannerConfig& c) {
+    forecast_ = DemandForecast{c};
+    expected_.reset();
+    predictor_error_ = 0.0;
+    naive_error_ = 0.0;
+}
+
 void TrafficAdvisor::warm(std::span<const Traffic> windows) {
     for (const Traffic& t : windows) feed(t.num_req, t.isl, t.osl);
     forecast_.end_warm_up();

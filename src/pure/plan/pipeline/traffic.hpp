@@ -55,6 +55,7 @@ public:
     explicit TrafficAdvisor(const PlannerConfig&);
 
     void warm(std::span<const Traffic>);
+    void reset_forecasts(const PlannerConfig&);
     Result<void> use_profile(const std::optional<profile::PrefillSweep>&,
                              const std::optional<profile::DecodeSweep>&);
     void add(Role, const Arrivals&);
