@@ -192,6 +192,11 @@ std::vector<AppField> bus_rows() {
                                            "NATS credentials file, where none of these is given."),
         row<&C::bus, &B::tls_ca>("bus", "tls_ca", {.environment = "NATS_TLS_CA_CERT_PATH"},
                                  "File with the certificates to trust, for a tls:// server."),
+        row<&C::bus, &B::tls_client_cert>("bus", "tls_client_cert",
+                                          {.environment = "NATS_TLS_CLIENT_CERT_PATH"},
+                                          "Client certificate file for a NATS server that verifies clients."),
+        row<&C::bus, &B::tls_client_key>("bus", "tls_client_key", {.environment = "NATS_TLS_CLIENT_KEY_PATH"},
+                                         "Private key file of that certificate."),
         row<&C::bus, &B::tls_insecure>("bus", "tls_insecure", {.environment = "NATS_TLS_INSECURE"},
                                        "Do not check the certificate of a tls:// server."),
         row<&C::bus, &B::broker>(
@@ -280,6 +285,17 @@ std::vector<AppField> service_rows() {
             "too."),
         row<&C::http, &HttpConfig::token_file>(
             "http", "token_file", {}, "File with the token that calls which change something must bring."),
+        row<&C::http, &HttpConfig::system_port>(
+            "http", "system_port",
+            {.unit = "port", .minimum = -port_max, .maximum = port_max, .environment = "DYN_SYSTEM_PORT"},
+            "Port on all addresses for Dynamo's /live and /health probes. 0 picks a free port; null or a "
+            "negative value turns it off."),
+        row<&C::http, &HttpConfig::enable_runtime_reconfiguration>(
+            "", "enable_runtime_reconfiguration", {},
+            "Serve /engine/planner/config on http.system_port, without authentication."),
+        row<&C::http, &HttpConfig::runtime_warmup_trace_dir>(
+            "", "runtime_warmup_trace_dir", {},
+            "Folder of the warm-up traces that a runtime reconfiguration may name."),
         row<&C::journal, &J::dir>("journal", "dir", {}, "Folder of the journal; null for none."),
         row<&C::journal, &J::segment_mb>("journal", "segment_mb",
                                          {.unit = "MB", .minimum = 1, .maximum = 1e6},
@@ -361,6 +377,9 @@ std::span<const ListField> list_fields() {
          .environment = "ETCD_ENDPOINTS",
          .help = "URLs of the etcd members.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.etcd.endpoints; }},
+        {.path = "http.allowed_hosts",
+         .help = "Names accepted in the Host header, besides loopback names, when the API has no token.",
+         .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.http.allowed_hosts; }},
         {.path = "scale_requests.managed_namespaces",
          .help = "Dynamo namespaces whose planners may ask, each for its own graph; \"*\" for any, empty for "
                  "none.",

@@ -66,6 +66,12 @@ std::vector<AppField> kubernetes_rows() {
             "discovery_mode", {.environment = "DYN_KUBE_DISCOVERY_MODE"},
             "With discovery.backend kubernetes: whether a pod is a worker, or each of its "
             "containers."),
+        row<&K::leader_election>("leader_election", {},
+                                 "Elect one active planner with a Lease. null: do so if the planner has the "
+                                 "right to use Leases, otherwise run alone and warn."),
+        row<&K::lease_name>("lease_name", {}, "Name of that Lease; null: derived from the graph's name."),
+        row<&K::lease_duration>("lease_duration_s", {.unit = "s", .minimum = 1, .maximum = day_s},
+                                "A standby takes over when the Lease has not been renewed for this long."),
     };
 }
 

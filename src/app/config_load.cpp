@@ -121,6 +121,7 @@ private:
         };
         d.graph_name = variable("DYN_PARENT_DGD_K8S_NAME");
         d.pod_namespace = variable("POD_NAMESPACE");
+        d.pod_name = variable("POD_NAME");
     }
 
     [[nodiscard]] bool has_traffic_source() const {
@@ -167,6 +168,7 @@ private:
             request_.environment("DYN_EVENT_PLANE").value_or("") != "")
             out_.config.bus.plane = Plane::event;
         take_control_port();
+        if (out_.config.http.system_port.value_or(0) < 0) out_.config.http.system_port.reset();
         if (out_.share) give_own_places(*out_.share, own_, out_.config);
     }
 

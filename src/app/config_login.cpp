@@ -49,6 +49,8 @@ std::vector<Problem> login_problems(const AppConfig& c) {
     both("etcd.username", c.etcd.username.has_value(), "etcd.password", c.etcd.password.has_value());
     both("etcd.client_cert", c.etcd.client_cert.has_value(), "etcd.client_key",
          c.etcd.client_key.has_value());
+    both("bus.tls_client_cert", c.bus.tls_client_cert.has_value(), "bus.tls_client_key",
+         c.bus.tls_client_key.has_value());
     return problems;
 }
 
