@@ -51,6 +51,7 @@ Result<net::KubeAccess> access_of(const YAML::Node& root, const fs::path& folder
     if (access.server.empty()) return failure("cluster '" + cluster_name + "' has no server");
     access.name_space = text_at(context, "namespace");
     access.tls.insecure = text_at(cluster, "insecure-skip-tls-verify") == "true";
+    access.tls.server_name = text_at(cluster, "tls-server-name");
     auto authority = certificate(cluster, "certificate-authority", folder);
     if (!authority) return tl::unexpected{authority.error()};
     access.tls.certificate_authority = std::move(*authority);

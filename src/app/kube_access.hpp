@@ -15,8 +15,7 @@ namespace dynaplan::app {
 // kubernetes.kubeconfig where it is given; else what a pod has; else ~/.kube/config. Fails with the places
 // that were looked at, or with what is wrong there.
 Result<net::KubeAccess> kube_access(const KubernetesConfig&, const Environment&);
-// Of the current context: a token, a token file, or a client certificate. Plug-ins that fetch credentials are
-// not run; the message says so.
+// Of the current context: a token, a token file, a client certificate, or an exec credential plugin.
 Result<net::KubeAccess> read_kubeconfig(const std::string& path);
 
 // In which the graph and its workers live.

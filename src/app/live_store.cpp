@@ -42,6 +42,7 @@ public:
         return reason_.empty() || store_.hangs() ? store_.trouble() : reason_;
     }
     [[nodiscard]] bool takes_nothing() const override { return !reason().empty(); }
+    [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return another_leads_; }
     void start(StoreCallbacks callbacks) override {
         callbacks_ = std::move(callbacks);

@@ -32,6 +32,8 @@ struct StoreCallbacks {
     std::function<void(DecisionId)> on_carried_out;
     // The last forecast, for whoever shares the GPUs.
     std::function<std::optional<PredictedLoad>()> predicted_load;
+    // The current value of the setting `advisory`, which can change at run time.
+    std::function<bool()> advisory;
 };
 
 class LiveStore {
@@ -45,8 +47,11 @@ public:
     [[nodiscard]] virtual std::string_view kind() const = 0;
     // Why it cannot be used now, or why this process stands by; empty when all is well.
     [[nodiscard]] virtual std::string reason() const = 0;
-    // A write would fail now, as far as is known.
+    // The store is unreachable or refuses writes, as far as is known. False for a healthy standby.
     [[nodiscard]] virtual bool takes_nothing() const = 0;
+    // Whether this process may change the fleet at this instant. After a pause of the process it can be false
+    // before `on_lead` reports the loss.
+    [[nodiscard]] virtual bool may_act() const { return true; }
     // As far as is known; just after the start that may be nothing yet.
     [[nodiscard]] virtual bool another_leads() const { return false; }
     // What is known of it may be old: what others wrote is not heard of now.

@@ -25,6 +25,11 @@ struct RestoredPlanner {
 // remarks say what happened.
 RestoredPlanner restore_planner(const AppConfig&);
 
+// Opens `options.folder`. Replicas on Kubernetes can share a volume: if another process writes to the folder,
+// this one uses the first free subfolder `replica-N`.
+Result<std::unique_ptr<observe::JournalFolder>> open_journal_folder(const AppConfig&,
+                                                                    observe::JournalFolderOptions options);
+
 // Null where the configuration wants none. `service` must live as long as the journal; `post` runs a task on
 // the loop.
 Result<std::unique_ptr<observe::JournalFolder>> open_journal(const LoadedConfig&, runtime::Service& service,

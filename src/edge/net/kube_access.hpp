@@ -1,6 +1,7 @@
 // Where the Kubernetes API server is, and as whom we speak to it.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -9,12 +10,15 @@
 
 namespace dynaplan::net {
 
+struct ExecPlugin;  // net/kube_exec_credential.hpp
+
 struct KubeAccess {
     std::string server;  // "https://10.0.0.1:443"
     TlsOptions tls{};
     std::string token{};
     std::string token_file{};  // comes before `token`; read for each request, since such tokens are renewed
     std::string name_space{};  // the one that these credentials belong to; empty where they name none
+    std::shared_ptr<const ExecPlugin> exec{};  // if set, it supplies the token or client certificate
 };
 
 // Where every pod finds the credentials of its service account.

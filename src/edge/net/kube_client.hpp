@@ -40,6 +40,9 @@ struct KubeClientOptions {
     BackoffOptions backoff{
         .first = std::chrono::milliseconds{200}, .max = std::chrono::milliseconds{5'000}, .attempts_max = 4};
     std::function<double()> random;  // a number in [0, 1), for the spread of the delays
+    // Checked before every attempt of a request other than GET. On false the request fails unsent, so a
+    // former leader does not retry its writes. Empty: always true.
+    std::function<bool()> may_write{};
 };
 
 struct KubeCounts {

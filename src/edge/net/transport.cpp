@@ -52,11 +52,13 @@ bool is_end(const error_code& error) {
 struct TlsContext {
     ssl::context context{ssl::context::tls_client};
     bool insecure = false;
+    std::string server_name;
 };
 
 Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) {
     const auto made = std::make_shared<TlsContext>();
     made->insecure = options.insecure;
+    made->server_name = options.server_name;
     ssl::context& context = made->context;
     error_code error;
     const auto fail = [&](const std::string& what, const std::string& given) {
@@ -137,12 +139,13 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
 
     void handshake(Done done) {
         tls.emplace(socket, tls_context->context);
+        const std::string& name = tls_context->server_name.empty() ? to.host : tls_context->server_name;
         error_code ignored;
         tls->set_verify_mode(tls_context->insecure ? ssl::verify_none : ssl::verify_peer, ignored);
-        if (!tls_context->insecure) tls->set_verify_callback(ssl::host_name_verification{to.host}, ignored);
+        if (!tls_context->insecure) tls->set_verify_callback(ssl::host_name_verification{name}, ignored);
         // The name of the server is told in the hello; an address is not a name (RFC 6066, 3).
-        asio::ip::make_address(to.host, ignored);
-        if (ignored) ::SSL_set_tlsext_host_name(tls->native_handle(), to.host.c_str());
+        asio::ip::make_address(name, ignored);
+        if (ignored) ::SSL_set_tlsext_host_name(tls->native_handle(), name.c_str());
         tls->async_handshake(ssl::stream_base::client,
                              [self = shared_from_this(), done = std::move(done)](const error_code& failed) {
                                  if (self->closed) return;

@@ -22,6 +22,8 @@ struct TlsOptions {
     std::string client_certificate;
     std::string client_key;
     bool insecure = false;  // the server's certificate is not looked at
+    // The name to send and to verify in the server's certificate. Empty: the host of the URL.
+    std::string server_name{};
 };
 
 // What all connections of one client share. Fails, with the setting at fault, when a certificate cannot be
