@@ -11,7 +11,7 @@ namespace {
 using observe::Exposition;
 
 // In Dynamo's order, August's after April's.
-constexpr std::array<std::string_view, 16> load_states{"unset",
+constexpr std::array<std::string_view, 18> load_states{"unset",
                                                        "disabled",
                                                        "no_fpm_data",
                                                        "scaling_in_progress",
@@ -26,7 +26,9 @@ constexpr std::array<std::string_view, 16> load_states{"unset",
                                                        "reconcile_clamped_to_floor",
                                                        "reconcile_clamped_to_ceiling",
                                                        "held_over",
-                                                       "rejected_by_plugin"};
+                                                       "rejected_by_plugin",
+                                                       "gpu_budget_guard_hold",
+                                                       "gpu_budget_reconcile"};
 constexpr std::array<std::string_view, 11> throughput_states{"unset",
                                                              "disabled",
                                                              "no_traffic_data",
@@ -110,6 +112,28 @@ void add_found(Exposition& out, const runtime::TickValues& found, const PlannerC
     gauge(out, "dynamo_planner_sla_target_itl_ms", "Target for ITL.", config.itl.count());
 }
 
+void add_power(Exposition& out, const plan::Planner& planner) {
+    const PlannerConfig& config = planner.config();
+    std::optional<double> limit;
+    std::optional<double> projected;
+    if (config.enable_power_awareness && config.total_gpu_power_limit) {
+        limit = static_cast<double>(*config.total_gpu_power_limit);
+        projected = 0.0;
+    }
+    for (const Role role : all_roles) {
+        if (!projected || !has_role(config.mode, role)) continue;
+        const plan::RoleFleet& fleet = planner.fleet(role);
+        const auto replicas = static_cast<double>(fleet.desired().value_or(fleet.ready()).count());
+        projected = fleet.watts() ? std::optional{*projected + replicas * static_cast<double>(*fleet.watts())}
+                                  : std::nullopt;
+    }
+    gauge(out, "dynamo_planner_power_budget_total_watts", "The power budget.", limit);
+    gauge(out, "dynamo_planner_power_projected_watts", "Sum of the power caps of all desired replicas.",
+          projected);
+    gauge(out, "dynamo_planner_power_budget_utilization", "Projected power over the budget.",
+          divided(projected, limit.value_or(1.0)));
+}
+
 }  // namespace
 
 std::string_view nearest_load_state(Reason reason) {
@@ -125,6 +149,9 @@ std::string_view nearest_load_state(Reason reason) {
         case Reason::minimum_applied:
         case Reason::floor_applied: return "reconcile_clamped_to_floor";
         case Reason::step_capped:
+        case Reason::power_budget_clamped:
+        case Reason::power_budget_scale_up_suppressed:
+        case Reason::power_rebalance_staged:
         case Reason::budget_capped: return "reconcile_clamped_to_ceiling";
         case Reason::scale_from_zero: return "scale_up";
         default: break;
@@ -158,6 +185,7 @@ void add_dynamo_metrics(Exposition& out, const runtime::Service& service) {
     gauge(out, "dynamo_planner_num_prefill_replicas", "Ready prefill replicas.", ready(Role::prefill));
     gauge(out, "dynamo_planner_num_decode_replicas", "Ready decode replicas.", ready(Role::decode));
     add_observed(out, service);
+    add_power(out, planner);
     add_found(out, found, planner.config());
     states(out, "dynamo_planner_load_scaling_decision", "What load scaling concluded last.", load_states,
            found.load_reason ? nearest_load_state(*found.load_reason) : "unset");

@@ -200,6 +200,15 @@ void add_roles(Exposition& out, const runtime::Service& service) {
         if (const auto expected = planner.expected(role))
             out.sample(number(expected->count()), {{"role", to_string(role)}, {"state", "expected"}});
     }
+    out.gauge("dynaplan_unready_replicas", "Desired replicas that are not ready, by cause.");
+    for (const Role role : all_roles) {
+        if (!has_role(planner.config().mode, role)) continue;
+        const plan::RoleFleet& fleet = planner.fleet(role);
+        for (const auto& [state, n] : {std::pair{"starting", fleet.starting(service.now())},
+                                       {"overdue", fleet.overdue(service.now())},
+                                       {"lost", fleet.lost()}})
+            out.sample(number(n.count()), {{"role", to_string(role)}, {"state", state}});
+    }
     out.gauge("dynaplan_engines", "Engines that report, by role.");
     for (const Role role : all_roles) {
         if (has_role(planner.config().mode, role))

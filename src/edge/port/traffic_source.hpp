@@ -32,9 +32,11 @@ struct TrafficAnswer {
     Reading<Traffic> traffic = Reading<Traffic>::unknown();
     std::string reason;                // of an unknown reading: one line
     std::vector<std::string> remarks;  // what an operator should know of a reading that counts all the same
+    double unmeasured_requests = 0.0;  // counted, while the reading is unknown for lack of lengths
 
-    static TrafficAnswer unknown(std::string why) {
+    static TrafficAnswer unknown(std::string why, double requests = 0.0) {
         TrafficAnswer answer;
+        answer.unmeasured_requests = requests;
         answer.reason = std::move(why);
         return answer;
     }

@@ -283,7 +283,7 @@ void Service::ask_traffic(Seconds window) {
     traffic_source_->ask({window, planner_.config().traffic_wait * share_of_wait},
                          [this, window](const port::TrafficAnswer& answer) {
                              traffic_.note(now(), window, answer);
-                             take(TrafficObserved{window, answer.traffic});
+                             take(TrafficObserved{window, answer.traffic, answer.unmeasured_requests});
                          });
 }
 

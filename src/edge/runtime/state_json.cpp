@@ -35,6 +35,27 @@ ordered_json inventory(const Service& service) {
     return out;
 }
 
+ordered_json replicas(const Service& service) {
+    const plan::Planner& planner = service.planner();
+    ordered_json out = ordered_json::object();
+    for (const Role role : all_roles) {
+        if (!has_role(planner.config().mode, role)) continue;
+        ordered_json& one = out[std::string{to_string(role)}];
+        const plan::RoleFleet& fleet = planner.fleet(role);
+        one["desired"] = fleet.desired().value_or(fleet.ready()).count();
+        one["ready"] = fleet.ready().count();
+        one["starting"] = fleet.starting(service.now()).count();
+        one["starting_since"] =
+            fleet.starting_since() ? time(*fleet.starting_since()) : ordered_json(nullptr);
+        one["overdue"] = fleet.overdue(service.now()).count();
+        one["lost"] = fleet.lost().count();
+        const std::optional<Gpus> gpus = planner.policy().capabilities()[role].num_gpu;
+        one["gpus_per_replica"] = gpus ? ordered_json(gpus->count()) : ordered_json(nullptr);
+        one["watts_per_replica"] = fleet.watts() ? ordered_json(*fleet.watts()) : ordered_json(nullptr);
+    }
+    return out;
+}
+
 ordered_json engines(const Service& service) {
     const plan::Tracker& tracker = service.planner().engines();
     ordered_json out = ordered_json::array();
@@ -140,6 +161,7 @@ std::string state_json(const Service& service, const Surroundings& around, const
     out["listen"] = around.listen;
     out["token_needed"] = around.token_needed;
     out["inventory"] = inventory(service);
+    out["replicas"] = replicas(service);
     out["engines"] = engines(service);
     out["holds"] = holds(service);
     const decision::DecisionRecord* current = service.coordinator().current();

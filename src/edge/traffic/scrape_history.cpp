@@ -186,7 +186,7 @@ TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
     traffic.duration = window;
     traffic.num_req = all.requests;
     if (std::string problem = lengths_.fill(all.isl.value(), all.osl.value(), traffic); !problem.empty())
-        return TrafficAnswer::unknown(std::move(problem));
+        return TrafficAnswer::unknown(std::move(problem), traffic.num_req);
     const auto in_ms = [](const Mean& seconds) {
         const auto mean = seconds.value();
         return mean ? std::optional{Millis{*mean * ms_per_second}} : std::nullopt;

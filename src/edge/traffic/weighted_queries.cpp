@@ -121,7 +121,7 @@ public:
         traffic.duration = window;
         traffic.num_req = total * (window / std::max(window, settings_.range_min));
         if (std::string problem = read_lengths(answers, traffic); !problem.empty())
-            return TrafficAnswer::unknown(std::move(problem));
+            return TrafficAnswer::unknown(std::move(problem), traffic.num_req);
         read_rest(answers, traffic);
         out.traffic = Reading<Traffic>::known(traffic);
         return out;

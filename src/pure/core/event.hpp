@@ -50,6 +50,7 @@ struct InventoryRead {  // what the fleet's operator says about a role
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};
     Reading<Traffic> traffic;
+    double unmeasured_requests = 0.0;  // counted, while the reading is unknown for lack of lengths
 };
 // What the planner forecasts, each by a predictor of its own.
 enum class Series : std::uint8_t { num_req, isl, osl };

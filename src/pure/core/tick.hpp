@@ -98,6 +98,7 @@ struct Restraint {
 struct TickInput {
     TimePoint now{};
     std::optional<Reading<Traffic>> traffic;  // empty: nothing was asked for
+    bool unmeasured_arrivals = false;         // requests arrive, and their lengths are unknown
     std::optional<WorkerCounts> worker_counts;
     std::optional<FpmSnapshot> fpm;
     PerRole<Restraint> restraint;

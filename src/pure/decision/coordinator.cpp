@@ -48,6 +48,7 @@ Events Coordinator::propose(const ScaleTo& proposal, TimePoint now, std::int64_t
     work.proposal = proposal.proposal;
     work.prefill = proposal.prefill;
     work.decode = proposal.decode;
+    work.observed = proposal.observed;
     work.reason = proposal.reason;
     work.cancels = proposal.cancels;
     work.why_json = std::move(why_json);

@@ -148,6 +148,7 @@ private:
         ProposalId proposal{};
         std::optional<Replicas> prefill;
         std::optional<Replicas> decode;
+        PerRole<std::optional<Replicas>> observed;
         Reason reason{};
         bool cancels = false;
         std::string why_json;

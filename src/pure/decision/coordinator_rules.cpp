@@ -72,6 +72,13 @@ bool Coordinator::differs(const Work& work) const {
     if (newest && (newest->state == DecisionState::failed || newest->state == DecisionState::timed_out)) {
         return true;
     }
+    // The fleet may have been changed since the last decision was applied.
+    const auto changes = [](const std::optional<Replicas>& target, const std::optional<Replicas>& observed) {
+        return target && observed && target != observed;
+    };
+    if (!open() &&
+        (changes(work.prefill, work.observed.prefill) || changes(work.decode, work.observed.decode)))
+        return true;
     return (work.prefill && work.prefill != known_.prefill) || (work.decode && work.decode != known_.decode);
 }
 
@@ -98,8 +105,12 @@ void Coordinator::consider_publish(Work& work) {
         t.put.back().state = DecisionState::superseded;
     }
     t.current = next_id();
-    t.prefill = work.prefill ? work.prefill : known_.prefill;
-    t.decode = work.decode ? work.decode : known_.decode;
+    // A role that the proposal leaves alone stays as it is, which may not be as it was last decided.
+    const auto unchanged = [&work](Role role, const std::optional<Replicas>& decided) {
+        return decided && work.observed[role] ? work.observed[role] : decided;
+    };
+    t.prefill = work.prefill ? work.prefill : unchanged(Role::prefill, known_.prefill);
+    t.decode = work.decode ? work.decode : unchanged(Role::decode, known_.decode);
     t.put.push_back(DecisionRecord{.decision_id = *t.current,
                                    .proposal = work.proposal,
                                    .prefill = t.prefill,

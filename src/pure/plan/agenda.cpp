@@ -41,9 +41,11 @@ TimePoint Agenda::next() const {
 }
 
 void Agenda::take_load(TimePoint now) {
-    if (pulled_ && *pulled_ <= now + merge_tolerance) pulled_.reset();
+    if (pulled_ && *pulled_ <= now + merge_tolerance) {
+        pulled_.reset();
+        last_load_ = now;
+    }
     while (load_due() <= now + merge_tolerance) ++load_count_;
-    last_load_ = now;
 }
 
 bool Agenda::open_if_due(TimePoint now) {

@@ -44,7 +44,7 @@ public:
     // The throughput tick that is due at `now` but not open yet, if any: it is opened.
     bool open_if_due(TimePoint now);
 
-    // Pulls the next load tick nearer, at most one per reaction_min_interval after the last one.
+    // Pulls the next load tick nearer, at most one per reaction_min_interval after the last pulled one.
     void pull_load(TimePoint now);
 
     template <class Archive>
@@ -72,7 +72,7 @@ private:
     std::optional<TimePoint> open_since_;
     bool merged_load_ = false;
     std::optional<TimePoint> pulled_;
-    TimePoint last_load_{};
+    TimePoint last_load_{};  // that was pulled
 };
 
 }  // namespace dynaplan::plan

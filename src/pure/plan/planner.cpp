@@ -7,6 +7,7 @@
 #include "core/config_field.hpp"
 #include "plan/classic/rules.hpp"
 #include "plan/fleet/dialect.hpp"
+#include "plan/fleet/roster.hpp"
 #include "plan/pipeline/pipeline.hpp"
 
 namespace dynaplan::plan {
@@ -50,6 +51,7 @@ void Planner::start(TimePoint at) {
 
 void Planner::resume(TimePoint now) {
     if (!started_) return;
+    count_before_outage();
     now_ = std::max(now_, now);
     agenda_.resume(now_);
     guard_.resume(now_);
@@ -118,14 +120,21 @@ void Planner::take(const FpmArrived& e) {
 // itself is judged, and the others when it falls.
 void Planner::note_breach(Role role, const EngineObservation& engine) {
     Breach& breach = breach_[role];
-    if (breach.witness && *breach.witness != engine.engine) return;
+    const auto left_out = [this](const EngineObservation* e) {
+        return e == nullptr || now_ - e->heard_at >= config().policy.engine_silent ||
+               (now_ - e->advanced_at >= config().policy.engine_stuck && has_queued_work(e->pass));
+    };
+    if (left_out(&engine)) return;
+    if (breach.witness && *breach.witness != engine.engine &&
+        !left_out(tracker_.report_of(role, *breach.witness)))
+        return;
     if (!policy_->in_breach(role, engine, now_)) {
         breach = Breach{engine.engine, false};
         return;
     }
     if (breach.everywhere) return;
     for (const EngineObservation& other : tracker_.reported(role)) {
-        if (policy_->in_breach(role, other, now_)) continue;
+        if (left_out(&other) || policy_->in_breach(role, other, now_)) continue;
         breach.witness = other.engine;
         return;
     }
@@ -141,10 +150,13 @@ void Planner::forget(Role role, EngineIndex engine) {
 
 void Planner::take(const InventoryRead& e) {
     if (!has_role(config().mode, e.role)) return;
-    inventory_[e.role] = Inventory{e.ready, e.expected, e.rolling};
+    const std::optional<Gpus> before = fleet(e.role).gpus();
+    guard_.fleet(e.role).take(e, now_);
+    if (fleet(e.role).gpus() != before) refresh_capabilities();
 }
 
 void Planner::take(const TrafficObserved& e) {
+    unmeasured_arrivals_ = e.unmeasured_requests > 0.0;
     if (agenda_.open_if_due(now_)) emit(now_, TrafficWanted{config().throughput_adjustment_interval});
     if (const auto due = agenda_.traffic_came(now_)) {
         run(*due, now_, e.traffic);
@@ -156,7 +168,7 @@ void Planner::take(const TrafficObserved& e) {
     }
     // Nobody asked: it still tells the hit rate, and a fleet at zero that requests are coming.
     policy_->observe_traffic(e.traffic, e.window);
-    if (at_zero() && policy_->arrivals()) {
+    if (at_zero() && (policy_->arrivals() || unmeasured_arrivals_)) {
         agenda_.pull_load(now_);
         announce_wake(now_);
     }
@@ -164,27 +176,15 @@ void Planner::take(const TrafficObserved& e) {
 
 void Planner::take(const TickDue&) { run_due(now_, true); }
 
-void Planner::take(const DecisionOutcome& e) {
-    if (!guard_.outcome(e, now_)) return;
-    for (const Role role : all_roles) inventory_[role].overtaken = inventory_[role].asked.has_value();
-}
+void Planner::take(const DecisionOutcome& e) { guard_.outcome(e, now_); }
 void Planner::take(const DecisionPublished& e) { guard_.published(e, now_); }
 void Planner::take(const DecisionRefused& e) { guard_.refused(e, now_); }
-void Planner::take(const DecisionRestored& e) {
-    guard_.restored(e, now_);
-    const ScalingTarget target{e.prefill, e.decode};
-    for (const Role role : all_roles) {
-        Inventory& inventory = inventory_[role];
-        if (!target[role] || !inventory.stood_by) continue;
-        inventory.asked = target[role];
-        inventory.overtaken = e.state == DecisionState::acknowledged;
-    }
+void Planner::take(const DecisionRestored& e) { guard_.restored(e, now_); }
+void Planner::take(const BusChanged& e) {
+    if (!e.connected) count_before_outage();
+    guard_.bus(e.connected, now_);
 }
-void Planner::take(const BusChanged& e) { guard_.bus(e.connected, now_); }
-void Planner::take(const LeaderChanged& e) {
-    guard_.leader(e.leading, now_);
-    for (const Role role : all_roles) inventory_[role].stood_by |= !e.leading;
-}
+void Planner::take(const LeaderChanged& e) { guard_.leader(e.leading, now_); }
 
 void Planner::take(const DiscoveryChanged& e) {
     if (e.complete) {
@@ -243,6 +243,7 @@ void Planner::refresh_capabilities() {
         c.speculative_nextn = config().speculative_nextn;
         const Capabilities card = tracker_.lowest_card(role);
         if (card.num_gpu) c.num_gpu = card.num_gpu;
+        if (fleet(role).gpus()) c.num_gpu = fleet(role).gpus();
         if (card.max_num_batched_tokens) c.max_num_batched_tokens = card.max_num_batched_tokens;
         if (card.max_num_seqs) c.max_num_seqs = card.max_num_seqs;
         if (card.context_length) c.context_length = card.context_length;

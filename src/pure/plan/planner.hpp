@@ -82,7 +82,8 @@ public:
     [[nodiscard]] std::int64_t observed(Role role) const { return observed_[role]; }
     // What the fleet's operator said last, unless reports show that he has changed it since without a new
     // word.
-    [[nodiscard]] const Inventory& inventory(Role role) const { return inventory_[role]; }
+    [[nodiscard]] const Inventory& inventory(Role role) const { return fleet(role).inventory(); }
+    [[nodiscard]] const RoleFleet& fleet(Role role) const { return guard_.fleet(role); }
 
     // Benchmark passes and traffic before the first event.
     void bootstrap(Role role, std::span<const ForwardPass> passes) { policy_->bootstrap(role, passes); }
@@ -133,25 +134,31 @@ private:
     void refresh_capabilities();
     [[nodiscard]] Replicas running(Role, TimePoint now) const;
     [[nodiscard]] Replicas ready(Role role) const { return ready_at(role, now_); }
-    [[nodiscard]] WorkerCounts counts();
+    WorkerCounts counts();
+    void count_before_outage();
     void want_studies(TimePoint now);
     void want_last_traffic(TimePoint now);
     void propose(const TickResult&, DiagnosticsReport&);
-    void forget_overtaken_count(Role);
+    void apply_limits(const TickInput&, TickResult&);
     void report(const TickResult&, const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
 
     template <class Archive>
     void archive(Archive& a) {
-        a(tracker_, guard_, agenda_, inventory_, early_, started_, now_, announced_, next_proposal_, breach_,
-          observed_, repeated_, outliers_, ignored_, traffic_wanted_);
+        a(tracker_, guard_, agenda_, unmeasured_arrivals_);
+        archive_progress(a);
+    }
+    template <class Archive>
+    void archive_progress(Archive& a) {
+        a(early_, started_, now_, announced_, next_proposal_, breach_, observed_, repeated_, outliers_,
+          ignored_, traffic_wanted_);
     }
 
     std::unique_ptr<ScalingPolicy> policy_;
     Tracker tracker_;
     Guard guard_;
     Agenda agenda_;
-    PerRole<Inventory> inventory_;
+    bool unmeasured_arrivals_ = false;  // in the last traffic reading
     std::optional<EarlyTraffic> early_;
     bool started_ = false;
     TimePoint now_{};

@@ -22,7 +22,8 @@ struct SectionId {
     std::uint32_t version = 0;
 };
 constexpr SectionId configuration_section{"configuration", 1};
-constexpr SectionId fleet_section{"fleet", 1};
+constexpr SectionId fleet_section{"fleet", 2};
+constexpr SectionId fleet_section_1{"fleet", 1};
 constexpr SectionId models_section{"models", 1};
 constexpr SectionId forecasts_section{"forecasts", 1};
 constexpr SectionId policy_section{"policy", 1};
@@ -174,6 +175,14 @@ Result<LoadedState> StoredState::read(std::string_view state) {
                    " is not supported; this program reads versions 9 and 10");
 }
 
+void StoredState::read_fleet_version_1(Planner& planner, StateReader& in) {
+    in(planner.tracker_);
+    planner.guard_.read_version_1(in);
+    in(planner.agenda_);
+    planner.guard_.read_inventory_version_1(in);
+    planner.archive_progress(in);
+}
+
 Result<LoadedState> StoredState::read_version_9(std::string_view body) {
     StateReader in{body};
     std::vector<std::string> differences;
@@ -181,7 +190,7 @@ Result<LoadedState> StoredState::read_version_9(std::string_view body) {
     if (!config) return tl::unexpected{config.error()};
     LoadedState loaded{Planner{*config}, std::move(differences)};
     for (const auto& part : policy_sections) loaded.planner.policy_->load(part.first, in);
-    loaded.planner.archive(in);
+    read_fleet_version_1(loaded.planner, in);
     if (!in.at_end()) return failure("checkpoint: the state is damaged, or of another configuration");
     compare_revision(loaded, "classic", 1);
     return loaded;
@@ -191,7 +200,8 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     const Result<Container> stored = split(body);
     if (!stored) return tl::unexpected{stored.error()};
     const auto settings = stored->find(configuration_section);
-    const auto fleet = stored->find(fleet_section);
+    const auto old_fleet = stored->find(fleet_section_1);
+    const auto fleet = old_fleet ? old_fleet : stored->find(fleet_section);
     if (!settings) return bad_section(configuration_section, "has an unsupported version");
     if (!fleet) return bad_section(fleet_section, "has an unsupported version");
 
@@ -205,7 +215,11 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     compare_revision(loaded, stored->policy, stored->revision);
 
     in = StateReader{*fleet};
-    planner.archive(in);
+    if (old_fleet) {
+        read_fleet_version_1(planner, in);
+    } else {
+        planner.archive(in);
+    }
     if (!in.at_end()) return bad_section(fleet_section, "is damaged");
     planner.refresh_capabilities();
     for (const auto& [part, id] : policy_sections) {
@@ -233,9 +247,6 @@ void StoredState::adopt(Planner& planner, const ScaleTo& scale) {
     const ScalingTarget target{scale.prefill, scale.decode};
     if (scale.proposal < INT64_MAX) planner.next_proposal_ = scale.proposal + 1;
     planner.guard_.proposed(scale.proposal, target, planner.now_);
-    for (const Role role : all_roles) {
-        if (target[role]) planner.inventory_[role].asked = target[role];
-    }
 }
 
 std::string Planner::save() { return StoredState::write(*this); }

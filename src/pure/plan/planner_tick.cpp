@@ -13,32 +13,23 @@ Replicas Planner::running(Role role, TimePoint now) const {
 }
 
 Replicas Planner::ready_at(Role role, TimePoint now) const {
-    return inventory_[role].ready ? *inventory_[role].ready : running(role, now);
+    return inventory(role).ready ? *inventory(role).ready : running(role, now);
 }
 
-// Who told a count once, and has carried out another one since without a word, does not mean it any more:
-// reports count again, as soon as they show the change. Under `scaling_guard: reference` no decision is open
-// to be carried out, and what was told stays.
-void Planner::forget_overtaken_count(Role role) {
-    Inventory& inventory = inventory_[role];
-    const auto told = inventory.ready ? inventory.ready : inventory.expected;
-    if (!inventory.overtaken || !told) return;
-    const Replicas seen = running(role, now_);
-    const bool grown = *told < std::min(seen, *inventory.asked);
-    const bool shrunk = *inventory.asked <= seen && seen < *told;
-    if (grown || shrunk) inventory = Inventory{};
+// Growth after an outage starts from the workers that ran when it began.
+void Planner::count_before_outage() {
+    const bool heard = tracker_.workers(Role::prefill) + tracker_.workers(Role::decode) > 0;
+    if (heard && config().policy.reconcile == Reconcile::tolerant) counts();
 }
 
 WorkerCounts Planner::counts() {
     WorkerCounts counts;
     for (const Role role : all_roles) {
         if (!has_role(config().mode, role)) continue;
-        forget_overtaken_count(role);
-        const Replicas n = ready(role);
         // Lists that never change say who may run, discovery who does.
         const std::int64_t joined = guard_.listed() ? tracker_.workers_joined(role, TimePoint::max()) : 0;
-        guard_.look(role, n, {tracker_.workers(role), joined}, inventory_[role], now_);
-        counts.ready[role] = n;
+        guard_.look(role, {running(role, now_), Replicas{tracker_.workers(role)}, Replicas{joined}}, now_);
+        counts.ready[role] = ready(role);
         counts.expected[role] = guard_.expected(role);
     }
     return counts;
@@ -86,6 +77,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     TickInput input;
     input.now = now;
     if (due.throughput) input.traffic = traffic;
+    input.unmeasured_arrivals = unmeasured_arrivals_;
     input.worker_counts = counts();
     if (due.load || pipeline_)
         input.fpm = FpmSnapshot{tracker_.reported(Role::prefill), tracker_.reported(Role::decode)};
@@ -108,6 +100,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (const auto& at = result.slow_engine[role])
             result.why.role[role]->stages->slow_engine = tracker_.key_of(role, *at);
     }
+    apply_limits(input, result);
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
     guard_.asked(result, due.throughput, config().enable_throughput_scaling, now);
@@ -162,16 +155,13 @@ void Planner::propose(const TickResult& result, DiagnosticsReport& diagnostics) 
     scale.cancels = result.cancels;
     scale.why = result.why;
     scale.proposal = next_proposal_++;
-    const ScalingTarget target{scale.prefill, scale.decode};
-    guard_.proposed(scale.proposal, target, now_);
-    for (const Role role : all_roles) {
-        if (target[role]) inventory_[role].asked = target[role];
-    }
+    for (const Role role : all_roles) scale.observed[role] = guard_.observed(role, now_);
+    guard_.proposed(scale.proposal, {scale.prefill, scale.decode}, now_);
     emit(now_, std::move(scale));
 }
 
 std::vector<Hold> Planner::holds(TimePoint now) const {
-    std::vector<Hold> all = guard_.holds(now);
+    std::vector<Hold> all = guard_.holds(now, next_wake());
     all.insert(all.end(), policy_holds_.begin(), policy_holds_.end());
     return all;
 }

@@ -93,6 +93,8 @@ JournalPlayer::Status JournalPlayer::take_event(std::size_t offset) {
     event_offset_ = offset;
     if (other_revision_) {
         shadow_.take_event(*planner_, event_);
+        if (std::exchange(next_effect_, 0) < effects_.size()) verifier_.reset();
+        effects_ = verifier_ ? verifier_->step(event_) : Effects{};
         return Status::more;
     }
     effects_ = planner_->step(event_);
@@ -115,6 +117,12 @@ std::string JournalPlayer::render(const Effect& effect) {
 JournalPlayer::Status JournalPlayer::take_effect(const wire::JournalItem& item) {
     if (other_revision_ && planner_) {
         shadow_.take_effect(*planner_, item.text);
+        if (verifier_ && next_effect_ < effects_.size() &&
+            wire::effect_matches(item.text, render(effects_[next_effect_++]))) {
+            ++effects_verified_;
+        } else {
+            verifier_.reset();
+        }
         return Status::more;
     }
     if (!comparing_) {
@@ -149,6 +157,10 @@ JournalPlayer::Status JournalPlayer::take_checkpoint(const wire::JournalItem& it
         remarks_.insert(remarks_.end(), loaded->differences.begin(), loaded->differences.end());
     other_revision_ = !loaded->differences.empty();
     saw_other_revision_ |= other_revision_;
+    verifier_.reset();
+    if (other_revision_) {
+        if (auto copy = plan::Planner::load(item.planner_state)) verifier_.emplace(std::move(*copy));
+    }
     shadow_.restart();
     take_state_ = false;
     comparing_ = true;

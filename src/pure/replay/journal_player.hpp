@@ -2,8 +2,9 @@
 // compares what it answers with the recorded effects, byte for byte. The first difference ends the run and is
 // told with both sides.
 //
-// A field that was added to an effect is no difference. A segment of another policy revision is not verified:
-// changed_decisions() lists where this program decides differently.
+// A field that was added to an effect is no difference. A segment of another policy revision is verified up
+// to its first difference, which is no error: changed_decisions() lists where this program decides
+// differently.
 //
 // Segments are opened in their order. The state goes on from one to the next, and each later checkpoint has
 // to equal it; after a gap in the numbering, damage, events that were dropped, or a restart with another
@@ -76,7 +77,9 @@ private:
     Status damaged(std::string what);
     Status diverge(std::size_t offset, std::string recorded, std::string replayed);
     // What the planner said and the journal has not told yet.
-    [[nodiscard]] bool pending() const { return comparing_ && next_effect_ < effects_.size(); }
+    [[nodiscard]] bool pending() const {
+        return comparing_ && !other_revision_ && next_effect_ < effects_.size();
+    }
     std::string render(const Effect&);
 
     RunReport& report_;
@@ -85,6 +88,7 @@ private:
     bool saw_other_revision_ = false;
     std::optional<wire::JournalReader> reader_;
     std::optional<plan::Planner> planner_;
+    std::optional<plan::Planner> verifier_;  // replays another revision until the first difference
     Event event_;
     std::size_t event_offset_ = 0;
     bool has_event_ = false;

@@ -28,6 +28,7 @@ std::string replicas(Replicas n) { return std::to_string(n.count()); }
 std::string counts(const RoleWhy& y) {
     std::string out = replicas(y.ready) + " ready";
     if (y.expected && *y.expected != y.ready) out += ", " + replicas(*y.expected) + " expected";
+    if (y.unavailable > Replicas{0}) out += ", " + replicas(y.unavailable) + " lost or overdue";
     return out + ".";
 }
 
@@ -143,6 +144,11 @@ std::string_view cause_of(Reason reason) {
         case Reason::scale_down_stabilizing: return "a lower count has not held long enough";
         case Reason::scale_down_disabled: return "scale-down is disabled";
         case Reason::engines_stuck: return "engines have work but run no passes";
+        case Reason::gpu_budget_guard_hold: return "the fleet must stay within its GPU bounds";
+        case Reason::gpu_budget_reconcile: return "the fleet is outside its GPU bounds";
+        case Reason::power_budget_clamped: return "the power budget allows no more";
+        case Reason::power_budget_scale_up_suppressed: return "a scale-up could exceed the power budget";
+        case Reason::power_rebalance_staged: return "the other role must scale down first";
         default: return {};
     }
 }

@@ -62,6 +62,7 @@ void write_role_why(JsonWriter& w, const RoleWhy& y) {
         w.end_array();
     }
     w.member_if("held", name_of(y.held)).member_if("needed", count_of(y.needed));
+    if (y.unavailable > Replicas{0}) w.member("unavailable", y.unavailable.count());
     if (y.stages) write_stages(w, *y.stages);
     w.end_object();
 }

@@ -139,6 +139,7 @@ void read_body(Fields& f, TrafficObserved& out) {
     const auto accept_length = f.amount(11);
     out.window = Seconds{window.value_or(0.0)};
     out.traffic = Reading<Traffic>::unknown();
+    out.unmeasured_requests = isl && osl ? 0.0 : num_req.value_or(0.0);
     if (idle) {
         if (num_req.value_or(0.0) > 0.0) f.fail_at(9, "true, though num_req is above 0");
         out.traffic = Reading<Traffic>::idle();
@@ -284,7 +285,7 @@ constexpr EventForm form(std::string_view name, Names... fields) {
             }};
 }
 
-constexpr std::array<EventForm, 15> forms{
+constexpr std::array<EventForm, 16> forms{
     form<FpmArrived>("fpm", "role", "fpm"),
     form<EngineJoined>("engine_joined", "role", "worker_id", "dp_rank", "capabilities"),
     form<EngineLeft>("engine_left", "role", "worker_id", "dp_rank", "all_ranks"),

@@ -57,7 +57,8 @@ void write_body(JsonWriter& w, const TrafficObserved& e) {
     if (e.traffic.is_idle()) {
         w.member("idle", true);
     } else if (e.traffic.is_unknown()) {
-        w.key("num_req").null();
+        w.member_or_null("num_req",
+                         e.unmeasured_requests > 0.0 ? std::optional{e.unmeasured_requests} : std::nullopt);
     } else {
         const Traffic& t = e.traffic.value();
         w.member("num_req", t.num_req).member("isl", t.isl).member("osl", t.osl);

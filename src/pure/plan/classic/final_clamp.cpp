@@ -116,6 +116,15 @@ void FinalClamp::guard(const ClampInput& in, Role role, Course& c) const {
         }
         if (c.target != before || c.target == c.standing) c.held = r.closed;
     }
+    // Overdue replicas are taken back once the ready ones are known to be enough.
+    const auto vote = in.load->reason_of[role] ? in.load->reason_of[role] : in.load->reason;
+    const bool calm = vote == Reason::no_change || vote == Reason::scale_down ||
+                      vote == Reason::scale_down_refused_consolidation;
+    if (r.overdue > Replicas{0} && !r.closed && !r.shrink_blocked && calm && c.target <= c.standing) {
+        c.target = c.standing - r.overdue;
+        c.source = Reason::scale_down;
+        c.cancels = true;
+    }
     const std::optional<Reason>& blind = r.shrink_blocked ? r.shrink_blocked : in.unknown;
     if (blind && c.target < c.standing && !c.cancels) {
         c.target = c.standing;

@@ -196,6 +196,13 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     if (follows_arrivals_) throughput_.live_need().read(reading, window, in.now);
     ThroughputProposal p =
         throughput_.run(reading, {in.now, window, in.startup}, facts(), result.diagnostics);
+    for (const Role role : all_roles) {
+        if (!config_.max_throughput_scaling_replicas || !p.replicas[role]) continue;
+        const Replicas standing = expected_[role].value_or(ready_[role]);
+        const Replicas step{*config_.max_throughput_scaling_replicas};
+        p.replicas[role] =
+            std::max(config_.minimum(role), std::clamp(*p.replicas[role], standing - step, standing + step));
+    }
     result.diagnostics.throughput_decision_reason = p.reason;
     result.diagnostics.throughput_decision_reason_of = p.reason_of;
     if (p.decided && config_.enable_load_scaling) {
@@ -306,7 +313,7 @@ void Rules::finish_always(const TickInput& in, const ScheduledTick& tick, LoadPr
     ClampInput clamp;
     clamp.now = in.now;
     clamp.throughput_tick = tick.run_throughput;
-    clamp.arrivals = throughput_.arrivals();
+    clamp.arrivals = throughput_.arrivals() || in.unmeasured_arrivals;
     clamp.idle = idle();
     clamp.window_idle = tick.run_throughput && throughput_.idle_time() > Seconds{0.0};
     if (throughput_.unknown()) clamp.unknown = Reason::traffic_unknown;

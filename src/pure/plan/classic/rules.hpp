@@ -71,7 +71,7 @@ public:
     // The process has not run for a while.
     void resume() override { throughput_.live_need().resume(); }
 
-    [[nodiscard]] std::uint32_t revision() const override { return 1; }
+    [[nodiscard]] std::uint32_t revision() const override { return 2; }
     [[nodiscard]] ModelSummary model_summary(Role) const override;
     [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override;
     [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;

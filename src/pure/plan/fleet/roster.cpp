@@ -4,14 +4,10 @@
 
 namespace dynaplan::plan {
 
-namespace {
-
 bool has_queued_work(const ForwardPass& pass) {
     return pass.queued.num_prefill_requests > 0 || pass.queued.sum_prefill_tokens > 0 ||
            pass.queued.num_decode_requests > 0 || pass.queued.sum_decode_kv_tokens > 0;
 }
-
-}  // namespace
 
 RosterRule::RosterRule(const Policy& policy)
     : rule_{policy.reconcile == Reconcile::strict ? &RosterRule::take_strict : &RosterRule::take_tolerant},

@@ -17,6 +17,8 @@
 
 namespace dynaplan::plan {
 
+[[nodiscard]] bool has_queued_work(const ForwardPass&);
+
 struct Roster {
     std::vector<const EngineObservation*> engines;  // that take part, in order of first appearance
     std::int64_t workers = 0;                       // distinct workers among them

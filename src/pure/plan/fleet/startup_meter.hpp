@@ -32,6 +32,7 @@ public:
         }
     }
     void forget_orders() { open_.clear(); }
+    [[nodiscard]] Replicas highest_order() const { return open_.empty() ? Replicas{0} : open_.back().first; }
 
     // Of the latest replicas that started; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> measured() const { return measured_; }

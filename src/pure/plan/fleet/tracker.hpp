@@ -53,6 +53,14 @@ public:
     [[nodiscard]] std::span<const EngineObservation> reported(Role role) const {
         return roles_[role].reported;
     }
+    // Null if the engine has not reported.
+    [[nodiscard]] const EngineObservation* report_of(Role role, EngineIndex engine) const {
+        const RoleEngines& r = roles_[role];
+        const std::size_t i = number_of(engine);
+        return i < r.entries.size() && r.entries[i].position < r.reported.size()
+                   ? &r.reported[r.entries[i].position]
+                   : nullptr;
+    }
     [[nodiscard]] EngineKey key_of(Role, std::size_t position) const;
     // Distinct workers that have reported and not been forgotten.
     [[nodiscard]] std::int64_t workers(Role role) const { return roles_[role].workers; }

@@ -23,8 +23,8 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
 
 }  // namespace
 
-Held hold(StageResult in, const Demand& demand, const RoleTick& tick, const PlannerConfig& config,
-          std::vector<Hold>& holds) {
+Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTick& tick,
+          const PlannerConfig& config, std::vector<Hold>& holds) {
     const Restraint& restraint = tick.restraint;
     std::optional<Reason> blind = restraint.shrink_blocked;
     if (const std::optional<Hold> missing = missing_data(demand, tick, config)) {
@@ -37,21 +37,27 @@ Held hold(StageResult in, const Demand& demand, const RoleTick& tick, const Plan
         demand.basis != DemandBasis::idle)
         blind = Reason::insufficient_data;  // the cost of prefill is unknown
 
+    // A scale-down removes the replicas that are not ready first. Any other count comes on top of them.
+    const Replicas desired = tick.desired();
+    if (in.replicas > tick.ready || in.replicas >= tick.standing)
+        in.replicas = in.replicas + tick.unavailable;
+    if (restraint.overdue > Replicas{0} && ready_suffice && config.load_scaling_down_sensitivity > 0)
+        in = {std::min(in.replicas, tick.ready + restraint.lost), Reason::scale_down};
+
     if (restraint.closed) {
-        const Held held{{tick.standing, *restraint.closed}, restraint.frozen};
+        const Held held{{desired, *restraint.closed}, restraint.frozen};
         if (restraint.closed == Reason::paused || restraint.closed == Reason::standby) return held;
         // Replicas that have not started may be taken back, and so may a scale to zero.
         const Replicas least = std::max({in.replicas, tick.ready, config.minimum(tick.role)});
-        if (least < tick.standing && !blind) return {{least, in.reason}, false, true};
-        if (restraint.frozen && tick.standing == Replicas{0} && in.replicas > tick.standing)
-            return {in, false, true};
-        if (restraint.frozen || in.replicas <= tick.standing) return held;
+        if (least < desired && !blind) return {{least, in.reason}, false, true};
+        if (restraint.frozen && desired == Replicas{0} && in.replicas > desired) return {in, false, true};
+        if (restraint.frozen || in.replicas <= desired) return held;
     }
-    if (blind && in.replicas < tick.standing) return {{tick.standing, *blind}};
+    if (blind && in.replicas < desired) return {{desired, *blind}};
     // While engines are still being discovered, a scale-up must not end below the fleet that is known to
     // exist.
-    if (restraint.growth_at_least && in.replicas > tick.standing)
-        in.replicas = std::max(in.replicas, *restraint.growth_at_least + (in.replicas - tick.standing));
+    if (restraint.growth_at_least && in.replicas > desired)
+        in.replicas = std::max(in.replicas, *restraint.growth_at_least + (in.replicas - desired));
     return {in};
 }
 

@@ -14,7 +14,8 @@ struct Held {
 };
 
 // Appends the holds that the planner's guard does not know of.
-[[nodiscard]] Held hold(StageResult, const Demand&, const RoleTick&, const PlannerConfig&,
+// The input counts working replicas. The result is a desired count, which includes unavailable ones.
+[[nodiscard]] Held hold(StageResult, bool ready_suffice, const Demand&, const RoleTick&, const PlannerConfig&,
                         std::vector<Hold>&);
 
 }  // namespace dynaplan::plan::pipeline

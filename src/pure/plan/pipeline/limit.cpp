@@ -16,7 +16,7 @@ void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
 Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
     const bool may_sleep = config.policy.scale_to_zero == ScaleToZero::with_minimum_zero &&
-                           (in.idle || tick.standing == Replicas{0});
+                           (in.idle || tick.desired() == Replicas{0});
     return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
                      Replicas{may_sleep ? 0 : 1}});
 }
@@ -27,12 +27,12 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     if (in.held.frozen) return out;
     if (const Replicas step{config.policy.decision_step_max}; step > Replicas{0}) {
         const Replicas known =
-            std::max(tick.standing, tick.restraint.growth_at_least.value_or(tick.standing));
-        clamp_to(out, std::clamp(out.result.replicas, tick.standing - step, known + step), ClampStage::step,
+            std::max(tick.desired(), tick.restraint.growth_at_least.value_or(tick.desired()));
+        clamp_to(out, std::clamp(out.result.replicas, tick.desired() - step, known + step), ClampStage::step,
                  Reason::step_capped);
     }
     if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
-        if (tick.restraint.ready_unknown && out.result.replicas == tick.standing) {
+        if (tick.restraint.ready_unknown && out.result.replicas == tick.desired()) {
             out.result.reason = Reason::engines_missing;  // the real fleet may be larger than the minimum
         } else {
             clamp_to(out, minimum, ClampStage::minimum, Reason::minimum_applied);
@@ -45,7 +45,7 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
 // The replicas that the other role's growth may not take: all that stand, unless that role is clearly below
 // its share of the budget.
 PerRole<Replicas> protected_counts(const PerRole<LimitInput>& in, const Budget& budget) {
-    PerRole<Replicas> kept{in.prefill.tick->standing, in.decode.tick->standing};
+    PerRole<Replicas> kept{in.prefill.tick->desired(), in.decode.tick->desired()};
     if (budget_pair_shrink_only(budget, kept, kept) != kept)
         kept = {in.prefill.tick->ready, in.decode.tick->ready};
     if (!in.prefill.needed || !in.decode.needed) return kept;
@@ -55,7 +55,7 @@ PerRole<Replicas> protected_counts(const PerRole<LimitInput>& in, const Budget& 
         const Role other = role == Role::prefill ? Role::decode : Role::prefill;
         const bool short_of_share =
             static_cast<double>(fair[other].count()) >
-            tuning::short_factor * static_cast<double>(in[other].tick->standing.count());
+            tuning::short_factor * static_cast<double>(in[other].tick->desired().count());
         const Restraint& restraint = in[role].tick->restraint;
         if (short_of_share && !restraint.closed && !restraint.shrink_blocked)
             kept[role] = std::min(kept[role], fair[role]);
@@ -82,7 +82,7 @@ PerRole<Limited> limit(const PerRole<LimitInput>& in, const PlannerConfig& confi
         if (in[other].tick == nullptr) {
             allowed = budget_single_shrink_only(budget, role, wanted[role], in[role].tick->ready);
         } else if (in[other].held.frozen) {
-            allowed = budget_beside(budget, role, wanted[role], in[role].tick->standing, wanted[other]);
+            allowed = budget_beside(budget, role, wanted[role], in[role].tick->desired(), wanted[other]);
         } else {
             allowed = budget_pair_shrink_only(budget, wanted, protected_counts(in, budget))[role];
         }

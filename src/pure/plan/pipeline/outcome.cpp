@@ -7,9 +7,9 @@ namespace {
 // The reason of a role in the terms that decisions and Dynamo's gauges use. The stages hold the details.
 Reason summary_of(const Course& c) {
     const auto [count, reason] = c.limited.result;
-    if (c.recommended.result.reason == Reason::scale_from_zero && count > c.tick.standing)
+    if (c.recommended.result.reason == Reason::scale_from_zero && count > c.tick.desired())
         return Reason::scale_from_zero;
-    if (count == c.tick.standing) {
+    if (count == c.tick.desired()) {
         const bool content = reason == Reason::no_change || reason == Reason::minimum_applied ||
                              reason == Reason::floor_applied || reason == Reason::scale;
         if (c.capacity.unreachable && c.demand.basis != DemandBasis::idle &&
@@ -18,7 +18,7 @@ Reason summary_of(const Course& c) {
             return Reason::sla_unreachable;
         return content ? Reason::no_change : reason;
     }
-    if (count < c.tick.standing)
+    if (count < c.tick.desired())
         return reason == Reason::budget_capped || reason == Reason::scale ? reason : Reason::scale_down;
     return reason == Reason::latency_breach || reason == Reason::backlog ? Reason::scale_up : reason;
 }
@@ -26,7 +26,7 @@ Reason summary_of(const Course& c) {
 // Where only the minimum or a traffic reading moved the role, the load reason still says what is missing.
 Reason load_reason_of(const Course& c, const PlannerConfig& config) {
     if (!config.enable_load_scaling && !c.tick.restraint.closed) return Reason::disabled;
-    if (c.demand.measured || c.tick.survey.breach || c.limited.result.replicas == c.tick.standing)
+    if (c.demand.measured || c.tick.survey.breach || c.limited.result.replicas == c.tick.desired())
         return summary_of(c);
     return c.tick.survey.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data;
 }
@@ -34,8 +34,8 @@ Reason load_reason_of(const Course& c, const PlannerConfig& config) {
 // Which role speaks for the deployment.
 int urgency_of(const Course& c) {
     const Replicas count = c.limited.result.replicas;
-    if (count != c.tick.standing) return count > c.tick.standing ? 4 : 3;
-    if (c.recommended.result.replicas > count || c.recommended.hold) return 2;
+    if (count != c.tick.desired()) return count > c.tick.desired() ? 4 : 3;
+    if (c.recommended.result.replicas > c.tick.standing || c.recommended.hold) return 2;
     return summary_of(c) == Reason::no_change ? 0 : 1;
 }
 
@@ -106,17 +106,17 @@ void write_role(const Course& c, const Meter& meter, double tokens_per_pass, con
     why.clamps = c.limited.clamps;
     if (c.recommended.from_traffic && config.enable_load_scaling)
         why.clamps.insert(why.clamps.begin(), ClampStage::floor);
-    if (c.held.result.replicas != c.recommended.result.replicas)
+    if (c.held.result.replicas != c.recommended.result.replicas + tick.unavailable)
         why.clamps.insert(why.clamps.begin(), ClampStage::guard);
     if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
     const bool wanted_change =
         c.recommended.result.replicas != tick.standing || c.recommended.hold || tick.restraint.closed;
-    if (c.limited.result.replicas == tick.standing && wanted_change) why.held = c.limited.result.reason;
+    if (c.limited.result.replicas == tick.desired() && wanted_change) why.held = c.limited.result.reason;
 
     out.diagnostics.engine_rps[role] = why.engine_rps;
     if (config.mode == Mode::agg) out.diagnostics.engine_rps.prefill = why.engine_rps;
     out.diagnostics.throughput_lower_bound[role] = why.floor.value_or(Replicas{1});
-    out.asked[role] = c.recommended.result.replicas;
+    out.asked[role] = c.recommended.result.replicas + tick.unavailable;
     out.without_budget[role] = c.limited.without_budget;
     out.engines_silent += tick.survey.silent;
     out.engines_stuck += tick.survey.stuck;
@@ -134,7 +134,7 @@ void write_decision(const PerRole<Course>& courses, const ScheduledTick& tick, c
     for (const Role role : all_roles) {
         if (!has_role(config.mode, role)) continue;
         const Course& c = courses[role];
-        const bool moves = c.limited.result.replicas != c.tick.standing;
+        const bool moves = c.limited.result.replicas != c.tick.desired();
         if (moves || config.policy.equal_decision == EqualDecision::reference)
             target[role] = c.limited.result.replicas;
         changed = changed || moves;

@@ -13,6 +13,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         RoleState& s = state(role);
         Course& c = courses[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
+        if (in.unmeasured_arrivals && c.tick.standing == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), config_);
         s.recommend.observe(c.demand, c.tick);
         c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
@@ -24,7 +25,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         Course& c = courses[role];
         if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
-        c.held = hold(c.stabilized, c.demand, c.tick, config_, result.holds);
+        c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
         wanted[role] = {&c.tick, c.held, c.recommended.needed, c.demand.traffic.idle,
                         capabilities_[role].num_gpu};
     }
@@ -74,7 +75,10 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.now = in.now;
     tick.ready = counts.ready[role].value_or(Replicas{0});
     tick.expected = counts.expected[role];
-    tick.standing = tick.expected.value_or(tick.ready);
+    tick.unavailable =
+        in.restraint[role].lost +
+        std::min(in.restraint[role].overdue, std::max(tick.ready, Replicas{tuning::replaced_overdue}));
+    tick.standing = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::window_most_s});
@@ -97,7 +101,7 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     PerRole<TrafficAdvisor::RoleInput> inputs;
     for (const Role role : all_roles)
         inputs[role] = {has_role(config_.mode, role) ? &courses[role].tick : nullptr, &state(role).meter,
-                        capabilities_[role].num_gpu.value_or(Gpus{1})};
+                        std::max(Gpus{1}, capabilities_[role].num_gpu.value_or(Gpus{1}))};
     traffic_.close(reading, inputs, config_, result);
     apply_targets();
     result.ttft_over_estimate = ttft_audit_.close(reading.is_known() ? reading.value().ttft : std::nullopt);
@@ -116,7 +120,7 @@ void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& sched
         if (survey.ttft.count > 0.0) ttft_audit_.estimated(Seconds{survey.ttft.sum / survey.ttft.count});
         if (survey.pass.count > 0.0)
             itl_audit_.estimated(Seconds{survey.pass.sum / survey.pass.count / traffic_.tokens_per_pass()});
-        if (c.limited.result.replicas > c.tick.standing) ordered_at_ = c.tick.now;
+        if (c.limited.result.replicas > c.tick.desired()) ordered_at_ = c.tick.now;
         if (scheduled.run_throughput && config_.policy.decision_step_max > 0)
             traffic_.cap_floor(role, c.tick.standing + Replicas{config_.policy.decision_step_max});
     }

@@ -112,6 +112,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);
     if (tick.standing == Replicas{0} && demand.traffic.arrivals)
         result = {std::max(result.replicas, Replicas{1}), Reason::scale_from_zero};
+    r.ready_suffice = r.needed && !tick.survey.breach && result.replicas <= tick.ready;
     return r;
 }
 

@@ -8,6 +8,7 @@ namespace dynaplan::plan::pipeline {
 struct Recommendation {
     StageResult result;
     std::optional<Replicas> needed;  // for the demand alone; empty if it is unknown
+    bool ready_suffice = false;      // the ready replicas carry the present load within the targets
     bool from_traffic = false;       // a traffic reading set the count
     std::optional<Hold> hold;        // growth is held because it did not help
 };

@@ -17,15 +17,17 @@ struct RoleTick {
     TimePoint now{};
     Replicas ready{};
     std::optional<Replicas> expected;
-    Replicas standing{};   // ready and starting
-    double ranks = 1.0;    // engines per replica
-    double caution = 1.0;  // factor on reserves
+    Replicas standing{};     // ready and starting
+    Replicas unavailable{};  // lost or overdue, and to be replaced if needed
+    double ranks = 1.0;      // engines per replica
+    double caution = 1.0;    // factor on reserves
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     Survey survey;
 
+    [[nodiscard]] Replicas desired() const { return standing + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
     [[nodiscard]] double standing_engines() const { return static_cast<double>(standing.count()) * ranks; }
     [[nodiscard]] Replicas replicas_for(double engines) const {

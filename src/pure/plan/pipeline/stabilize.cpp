@@ -33,13 +33,13 @@ void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick) {
     const auto expired = [&](TimePoint at) { return tick.now - at > Seconds{tuning::reversal_memory_s}; };
     std::erase_if(reversals_, expired);
     std::erase_if(regrets_, expired);
-    const std::optional<Replicas> before = std::exchange(standing_, tick.standing);
+    const std::optional<Replicas> before = std::exchange(standing_, tick.desired());
     if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.standing);
-    if (*before == tick.standing) return;
-    const bool grew = tick.standing > *before;
+    if (*before == tick.desired()) return;
+    const bool grew = tick.desired() > *before;
     const std::optional<TimePoint> opposite = std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt);
     (grew ? grew_at_ : shrank_at_) = tick.now;
-    (grew ? enough_ : shrank_from_).add(tick.now, std::max(*before, tick.standing));
+    (grew ? enough_ : shrank_from_).add(tick.now, grew ? tick.standing : *before);
     if (!grew) shrank_at_load_ = demand.mean;
     const bool constant = std::abs(demand.mean - shrank_at_load_) < tuning::same_load_share * demand.mean &&
                           demand.load < demand.mean + tuning::level_deviations * demand.noise &&

@@ -168,6 +168,14 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
             advice.predicted_load =
                 advice.window_load + more_rps * roles[role].meter->cost().per_request / advice.request_scale;
         }
+        if (const auto& most = c.max_throughput_scaling_replicas) {
+            const RoleTick& own = *roles[role].tick;
+            if (advice.floor && read)
+                advice.floor =
+                    std::clamp(*advice.floor, own.standing - Replicas{*most}, own.standing + Replicas{*most});
+            advice.predicted_load =
+                std::min(advice.predicted_load, advice.window_load + own.ranks * static_cast<double>(*most));
+        }
         if (uses_profile(role, c)) out.correction[role] = profile_.correction(role).factor();
         state.window = {};
     }

@@ -135,4 +135,8 @@ constexpr double most_replicas = 1e6;  // keeps absurd inputs far from integer o
 constexpr double short_factor = 1.15;  // a role this far below its share of the budget takes GPUs over
 // clang-format on
 
+// At most this many overdue replicas are replaced, or as many as are ready. More point to a full cluster,
+// where further orders only pile up.
+inline constexpr int replaced_overdue = 8;
+
 }  // namespace dynaplan::plan::pipeline::tuning

@@ -90,7 +90,7 @@ Need ReplicaNeed::operator()(Role role, const EngineLoad& load, const RoleFacts&
 Need ReplicaNeed::interpolated(Role role, const EngineLoad& load, const RoleFacts& facts) const {
     const profile::Demand demand{load.traffic.num_req, load.traffic.isl, load.traffic.osl, load.duration};
     profile::Terms terms{
-        .gpus = facts.capabilities.num_gpu.value_or(Gpus{1}),
+        .gpus = std::max(Gpus{1}, facts.capabilities.num_gpu.value_or(Gpus{1})),
         .minimum = facts.minimum,
         .target = role == Role::prefill ? ttft_ : itl_,
         .accept_length = model::tokens_per_pass(load.accept_length, facts.capabilities.speculative_nextn)};

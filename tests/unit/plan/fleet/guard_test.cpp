@@ -17,11 +17,16 @@ Inventory at_rest(std::int64_t n) { return {Replicas{n}, Replicas{n}, false}; }
 
 ScalingTarget decode(std::int64_t n) { return {std::nullopt, Replicas{n}}; }
 
+void look(Guard& g, Replicas running, std::int64_t reported, const Inventory& inventory, TimePoint now) {
+    g.fleet(Role::decode).take({Role::decode, inventory.ready, inventory.expected, inventory.rolling}, now);
+    g.look(Role::decode, {running, Replicas{reported}, Replicas{0}}, now);
+}
+
 // A guard that has seen the fleet at rest and is past settling.
 Guard settled(std::int64_t ready, PlannerConfig c = config()) {
     Guard g{c};
     g.settle(at_seconds(0.0));
-    g.look(Role::decode, Replicas{ready}, ready, at_rest(ready), at_seconds(50.0));
+    look(g, Replicas{ready}, ready, at_rest(ready), at_seconds(50.0));
     return g;
 }
 
@@ -54,7 +59,7 @@ TEST_SUITE("unit") {
         CHECK(g.restraint(Role::decode, at_seconds(62.0)).closed == Reason::scaling_in_progress);
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(62.0)).frozen);
         CHECK(g.expected(Role::decode) == Replicas{4});
-        g.look(Role::decode, Replicas{4}, 4, at_rest(4), at_seconds(160.0));
+        look(g, Replicas{4}, 4, at_rest(4), at_seconds(160.0));
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(160.0)).closed.has_value());
     }
 
@@ -63,11 +68,11 @@ TEST_SUITE("unit") {
         publish(g, 0, 2, 60.0);
         acknowledge(g, 0, 60.0);
         CHECK(g.restraint(Role::decode, at_seconds(61.0)).deadline == at_seconds(60.0 + 1800.0));
-        g.look(Role::decode, Replicas{2}, 2, at_rest(2), at_seconds(360.0));  // took 300 s
+        look(g, Replicas{2}, 2, at_rest(2), at_seconds(360.0));  // took 300 s
         publish(g, 1, 3, 400.0);
         acknowledge(g, 1, 400.0);
         CHECK(g.restraint(Role::decode, at_seconds(401.0)).deadline == at_seconds(400.0 + 900.0));
-        g.look(Role::decode, Replicas{3}, 3, at_rest(3), at_seconds(450.0));  // took 50 s
+        look(g, Replicas{3}, 3, at_rest(3), at_seconds(450.0));  // took 50 s
         publish(g, 2, 4, 500.0);
         acknowledge(g, 2, 500.0);
         CHECK(g.restraint(Role::decode, at_seconds(501.0)).deadline == at_seconds(500.0 + 600.0));
@@ -190,13 +195,13 @@ TEST_SUITE("unit") {
     TEST_CASE("guard: engines that are heard again after an outage are no growth") {
         Guard g = settled(3);
         g.bus(false, at_seconds(60.0));
-        g.look(Role::decode, Replicas{0}, 3, Inventory{}, at_seconds(80.0));
+        look(g, Replicas{0}, 3, Inventory{}, at_seconds(80.0));
         CHECK(g.restraint(Role::decode, at_seconds(80.0)).ready_unknown);
         g.bus(true, at_seconds(90.0));
-        g.look(Role::decode, Replicas{3}, 3, Inventory{}, at_seconds(91.0));
+        look(g, Replicas{3}, 3, Inventory{}, at_seconds(91.0));
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(91.0)).load_growth_blocked.has_value());
         CHECK_FALSE(g.startup(Role::decode).has_value());
-        g.look(Role::decode, Replicas{4}, 4, Inventory{}, at_seconds(120.0));
+        look(g, Replicas{4}, 4, Inventory{}, at_seconds(120.0));
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(120.0)).ready_unknown);
         CHECK(g.restraint(Role::decode, at_seconds(120.0)).load_growth_blocked.has_value());
     }
@@ -205,7 +210,7 @@ TEST_SUITE("unit") {
         PlannerConfig c = config();
         c.policy.averages_window = Seconds{45.0};
         Guard g = settled(3, c);
-        g.look(Role::decode, Replicas{4}, 4, at_rest(4), at_seconds(100.0));
+        look(g, Replicas{4}, 4, at_rest(4), at_seconds(100.0));
         CHECK(g.holds(at_seconds(144.0)).empty());  // nobody asks for more
         TickResult wants;
         wants.asked.decode = Replicas{5};
@@ -220,8 +225,8 @@ TEST_SUITE("unit") {
 
     TEST_CASE("guard: an inventory that is not at rest holds growth, with a deadline from when it began") {
         Guard g = settled(3);
-        g.look(Role::decode, Replicas{3}, 3, {Replicas{3}, Replicas{5}, true}, at_seconds(60.0));
-        g.look(Role::decode, Replicas{3}, 3, {Replicas{3}, Replicas{5}, true}, at_seconds(90.0));
+        look(g, Replicas{3}, 3, {Replicas{3}, Replicas{5}, true}, at_seconds(60.0));
+        look(g, Replicas{3}, 3, {Replicas{3}, Replicas{5}, true}, at_seconds(90.0));
         const Restraint r = g.restraint(Role::decode, at_seconds(90.0));
         CHECK(r.closed == Reason::scaling_in_progress);
         CHECK(r.since == at_seconds(60.0));
@@ -230,7 +235,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("guard: a ready worker that never reported blocks shrinking for engine_silent") {
         Guard g = settled(3);
-        g.look(Role::decode, Replicas{4}, 3, at_rest(4), at_seconds(60.0));
+        look(g, Replicas{4}, 3, at_rest(4), at_seconds(60.0));
         CHECK(g.restraint(Role::decode, at_seconds(69.0)).shrink_blocked);
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(70.0)).shrink_blocked);
     }
@@ -270,10 +275,10 @@ TEST_SUITE("unit") {
         tick(Room::enough, 700.0);
         CHECK(held(719.0));
         CHECK_FALSE(held(720.0));  // room since ten minutes
-        g.look(Role::decode, Replicas{2}, 2, at_rest(2), at_seconds(2000.0));
+        look(g, Replicas{2}, 2, at_rest(2), at_seconds(2000.0));
         CHECK(held(2059.0));
         CHECK_FALSE(held(2060.0));
-        g.look(Role::decode, Replicas{3}, 3, at_rest(3), at_seconds(3000.0));
+        look(g, Replicas{3}, 3, at_rest(3), at_seconds(3000.0));
         CHECK(held(3599.0));
         CHECK_FALSE(held(3600.0));
     }
@@ -311,7 +316,7 @@ TEST_SUITE("unit") {
         Guard g{config()};
         g.restored({7, std::nullopt, Replicas{5}, DecisionState::published, Seconds{300.0}},
                    at_seconds(1000.0));
-        g.look(Role::decode, Replicas{3}, 3, at_rest(3), at_seconds(1005.0));
+        look(g, Replicas{3}, 3, at_rest(3), at_seconds(1005.0));
         const Restraint r = g.restraint(Role::decode, at_seconds(1005.0));
         CHECK(r.closed == Reason::decision_pending);
         CHECK(r.since == at_seconds(700.0));
@@ -326,7 +331,7 @@ TEST_SUITE("unit") {
         c.policy.reconcile = Reconcile::strict;
         Guard g = settled(3, c);
         publish(g, 0, 4, 60.0);
-        g.look(Role::decode, Replicas{3}, 3, at_rest(3), at_seconds(61.0));
+        look(g, Replicas{3}, 3, at_rest(3), at_seconds(61.0));
         CHECK_FALSE(g.restraint(Role::decode, at_seconds(61.0)).closed.has_value());
         CHECK(g.expected(Role::decode) == Replicas{3});
     }
@@ -336,7 +341,7 @@ TEST_SUITE("unit") {
         c.policy.scaling_guard = ScalingGuard::reference;
         Guard g = settled(3, c);
         publish(g, 0, 4, 60.0);
-        g.look(Role::decode, Replicas{3}, 3, {Replicas{3}, std::nullopt, false}, at_seconds(61.0));
+        look(g, Replicas{3}, 3, {Replicas{3}, std::nullopt, false}, at_seconds(61.0));
         CHECK_FALSE(g.expected(Role::decode).has_value());
     }
 }

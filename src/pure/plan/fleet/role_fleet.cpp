@@ -1,0 +1,179 @@
+#include "plan/fleet/role_fleet.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::plan {
+
+namespace {
+
+constexpr Seconds deadline_unmeasured{1800.0};
+constexpr Seconds deadline_least{600.0};
+constexpr double deadline_startups = 3.0;
+constexpr Seconds memory{3600.0};
+// Workers that fall silent together drop out of the count over several ticks.
+constexpr Seconds fading{15.0};
+constexpr Replicas none{0};
+
+// Subtracts as much as possible of `count` from `pool`, and leaves the rest in `count`.
+void deduct(Replicas& pool, Replicas& count) {
+    const Replicas taken = std::min(pool, count);
+    pool = pool - taken;
+    count = count - taken;
+}
+
+}  // namespace
+
+void RoleFleet::take(const InventoryRead& read, TimePoint now) {
+    inventory_ = {read.ready, read.expected, read.rolling, now};
+    const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
+    if (read.gpus || withdrawn) gpus_ = read.gpus;
+    if (read.watts || withdrawn) watts_ = read.watts;
+    if (open_ && open_ == read.expected) open_confirmed_ = true;
+    if (accepted_ == read.expected) accepted_.reset();
+}
+
+void RoleFleet::set_open(std::optional<Replicas> target, TimePoint at) {
+    if (std::exchange(open_, target) == target) return;
+    open_confirmed_ = false;
+    // Beside unavailable replicas, the ready count does not show which one started.
+    if (target && ready_ && lost() + overdue(at) == none) {
+        startup_.ordered(*target, *ready_, at);
+    } else if (target) {
+        startup_.forget_orders();
+    }
+    follow_goal(at);
+}
+
+void RoleFleet::accept(Replicas target, TimePoint at) {
+    const bool confirmed = inventory_.expected == target || (open_ == target && open_confirmed_);
+    accepted_ = confirmed ? std::nullopt : std::optional{target};
+    accepted_at_ = at;
+    const bool foreign = open_ != target;
+    if (ready() > target && !draining_since_) draining_since_ = at;
+    follow_goal(at);
+    // The target of another leader may have been reached before the takeover.
+    if (foreign && ready_peak_.largest(at) >= target && !starting_.empty() && !inventory_.expected) {
+        starting_.clear();
+        lost_ = lost_ + unaccounted();
+        lost_at_ = served_at_;
+    }
+}
+
+void RoleFleet::reject(TimePoint now) {
+    accepted_.reset();
+    startup_.forget_orders();
+    follow_goal(now);
+}
+
+void RoleFleet::drop_stale_inventory(Replicas running) {
+    const auto told = inventory_.ready ? inventory_.ready : inventory_.expected;
+    if (!accepted_ || !told || inventory_.at > accepted_at_) return;
+    const bool grown = *told < std::min(running, *accepted_);
+    const bool shrunk = *accepted_ <= running && running < *told;
+    if (grown || shrunk) inventory_ = {};
+}
+
+bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
+    if (inventory_.expected && inventory_.at > accepted_at_ &&
+        now >= accepted_at_ + std::min(inventory_lag, deadline()))
+        accepted_.reset();
+    if (!ready_) ready_ = ready;
+    follow_goal(now);
+    const bool grew = follow_ready(complete ? ready : std::max(ready, this->ready()), now);
+
+    rolling_since_ = inventory_.rolling ? std::optional{rolling_since_.value_or(now)} : std::nullopt;
+    if (!goal_ || ready_ <= goal_ || (draining_since_ && now >= *draining_since_ + deadline()))
+        draining_since_.reset();
+    if (complete && lost_ > none && now >= lost_at_ + deadline()) write_off_unavailable(now);
+
+    ready_peak_.forget_before(now - memory);
+    ready_peak_.add(now, this->ready());
+    if (ready > none) {
+        served_ = ready_peak_.largest(now - fading).value_or(ready);
+        served_at_ = now;
+    }
+    return grew && complete;
+}
+
+void RoleFleet::write_off_unavailable(TimePoint now) {
+    if (!accepted_ || open_) return;
+    goal_ = accepted_ = *accepted_ - lost() - overdue(now);
+    lost_ = none;
+    std::erase_if(starting_, [&](const auto& order) { return now >= order.second + deadline(); });
+    if (accepted_ == none) goal_ = accepted_ = std::nullopt;
+}
+
+std::optional<Replicas> RoleFleet::settled() const {
+    if (!accepted_) return inventory_.expected;
+    return draining_since_ ? *accepted_ : std::max(*accepted_, ready());
+}
+
+Replicas RoleFleet::missing() const { return std::max(none, desired().value_or(none) - ready()); }
+
+// Replicas of the goal that are not ready, starting or lost. Negative if too many are listed.
+Replicas RoleFleet::unaccounted() const {
+    Replicas count = std::max(none, goal_.value_or(none) - ready()) - lost_;
+    for (const auto& order : starting_) count = count - order.first;
+    return count;
+}
+
+// A higher goal starts replicas. A lower one removes those that are not ready first, newest first.
+void RoleFleet::follow_goal(TimePoint at) {
+    const std::optional<Replicas> goal = std::max(open_, accepted_ ? accepted_ : inventory_.expected);
+    if (goal < goal_) startup_.ordered(std::min(goal.value_or(none), startup_.highest_order()), ready(), at);
+    if (goal && goal < goal_ && ready_ > goal) draining_since_ = at;
+    if (std::exchange(goal_, goal) != goal) goal_at_ = at;
+    if (!ready_) return;
+    if (unaccounted() > none) starting_.emplace_back(unaccounted(), goal_at_);
+    Replicas surplus = none - unaccounted();
+    while (!starting_.empty() && surplus > none) {
+        deduct(starting_.back().first, surplus);
+        if (starting_.back().first == none) starting_.pop_back();
+    }
+    deduct(lost_, surplus);
+}
+
+// Counts do not show which replica became ready. It is taken to be one that was still expected.
+bool RoleFleet::follow_ready(Replicas ready, TimePoint now) {
+    const bool rose = std::exchange(ready_, ready) < ready;
+    if (unaccounted() > none) {
+        lost_ = lost_ + unaccounted();
+        lost_at_ = now;
+        startup_.forget_orders();
+    }
+    const bool grew = rose && (!starting_.empty() || !goal_);
+    Replicas started = none - unaccounted();
+    for (auto& [count, since] : starting_) {
+        if (now < since + deadline()) deduct(count, started);
+    }
+    for (auto& order : starting_) deduct(order.first, started);
+    deduct(lost_, started);
+    std::erase_if(starting_, [](const auto& order) { return order.first == none; });
+    return grew;
+}
+
+Replicas RoleFleet::overdue(TimePoint now) const {
+    Replicas late{0};
+    for (const auto& [count, since] : starting_) {
+        if (now >= since + deadline()) late = late + count;
+    }
+    return std::min(late, missing() - lost());
+}
+
+std::optional<TimePoint> RoleFleet::starting_since() const {
+    return starting_.empty() ? std::nullopt : std::optional{starting_.front().second};
+}
+
+std::optional<TimePoint> RoleFleet::changing_since() const {
+    return starting_.empty() ? draining_since_ : std::optional{starting_.back().second};
+}
+
+Replicas RoleFleet::last_size(TimePoint now) const { return now < served_at_ + memory ? served_ : none; }
+
+Seconds RoleFleet::deadline() const {
+    if (configured_deadline_ > Seconds{0.0}) return configured_deadline_;
+    const std::optional<Seconds> measured = startup_.measured();
+    return measured ? std::max(deadline_startups * *measured, deadline_least) : deadline_unmeasured;
+}
+
+}  // namespace dynaplan::plan

@@ -1,0 +1,123 @@
+// The replicas of one role: desired, ready, starting and lost, reconciled from observations at each tick.
+//
+// The desired count is, in this order: the target of an unacknowledged decision, an acknowledged target that
+// the inventory has not caught up with, and the inventory's expected count. Without an inventory, the
+// acknowledged target stands until the running workers contradict it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/event.hpp"
+#include "plan/fleet/recent_peak.hpp"
+#include "plan/fleet/startup_meter.hpp"
+
+namespace dynaplan::plan {
+
+// What the scheduler or the cluster last reported for a role.
+struct Inventory {
+    std::optional<Replicas> ready;
+    std::optional<Replicas> expected;
+    bool rolling = false;
+    TimePoint at{};
+    template <class Archive>
+    void archive(Archive& a) {
+        a(ready, expected, rolling, at);
+    }
+};
+
+// What discovery and FPMs show of a role.
+struct WorkerCensus {
+    Replicas running{};   // registered, or heard recently if there is no discovery
+    Replicas reported{};  // have sent an FPM and have not left
+    Replicas joined{};    // registered, including those that still load
+    template <class Archive>
+    void archive(Archive& a) {
+        a(running, reported, joined);
+    }
+};
+
+class RoleFleet {
+public:
+    // How long an inventory may lag behind an acknowledged decision.
+    static constexpr Seconds inventory_lag{30.0};
+
+    // 0 derives the deadline from the measured start-up time.
+    void set_deadline(Seconds deadline) { configured_deadline_ = deadline; }
+
+    void take(const InventoryRead&, TimePoint now);
+    // Sets or clears the target of the newest unacknowledged decision.
+    void set_open(std::optional<Replicas> target, TimePoint at);
+    void accept(Replicas target, TimePoint at);
+    // After a failed decision, only observations count.
+    void reject(TimePoint now);
+    // Forgets an inventory that the workers show to predate the acknowledged target.
+    void drop_stale_inventory(Replicas running);
+    // `complete` is false while workers may run unheard. Returns true if new capacity became ready.
+    bool reconcile(Replicas ready, bool complete, TimePoint now);
+    // Without an inventory, an unavailable replica may have been removed on purpose. This assumes that it
+    // was, so that it can be ordered again.
+    void write_off_unavailable(TimePoint now);
+
+    [[nodiscard]] std::optional<Replicas> desired() const { return open_ ? open_ : settled(); }
+    // Does not fall while workers may run unheard.
+    [[nodiscard]] Replicas ready() const { return ready_.value_or(Replicas{0}); }
+    [[nodiscard]] Replicas starting(TimePoint now) const { return missing() - lost() - overdue(now); }
+    [[nodiscard]] Replicas overdue(TimePoint now) const;
+    [[nodiscard]] Replicas lost() const { return std::min(lost_, missing()); }
+    // When the oldest replica that has not started was ordered.
+    [[nodiscard]] std::optional<TimePoint> starting_since() const;
+    // When the newest change that is still in progress began.
+    [[nodiscard]] std::optional<TimePoint> changing_since() const;
+    [[nodiscard]] std::optional<TimePoint> rolling_since() const { return rolling_since_; }
+    // The size of the role when it last had a ready replica, if that is recent.
+    [[nodiscard]] Replicas last_size(TimePoint now) const;
+    // How long a replica may take to start or to drain.
+    [[nodiscard]] Seconds deadline() const;
+
+    [[nodiscard]] const Inventory& inventory() const { return inventory_; }
+    [[nodiscard]] std::optional<Gpus> gpus() const { return gpus_; }
+    [[nodiscard]] std::optional<std::int64_t> watts() const { return watts_; }
+    [[nodiscard]] StartupMeter& startup() { return startup_; }
+    [[nodiscard]] const StartupMeter& startup() const { return startup_; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(inventory_, gpus_, watts_, open_, open_confirmed_, accepted_, accepted_at_, goal_, goal_at_, ready_,
+          starting_, lost_, lost_at_, draining_since_, rolling_since_, ready_peak_, served_, served_at_,
+          startup_);
+    }
+
+private:
+    [[nodiscard]] std::optional<Replicas> settled() const;
+    [[nodiscard]] Replicas missing() const;
+    [[nodiscard]] Replicas unaccounted() const;
+    void follow_goal(TimePoint at);
+    bool follow_ready(Replicas ready, TimePoint now);
+
+    Seconds configured_deadline_{0.0};
+    Inventory inventory_;
+    std::optional<Gpus> gpus_;           // per replica
+    std::optional<std::int64_t> watts_;  // per replica
+    std::optional<Replicas> open_;
+    bool open_confirmed_ = false;       // the inventory has shown open_
+    std::optional<Replicas> accepted_;  // empty once the inventory has caught up
+    TimePoint accepted_at_{};
+    // ready_, starting_ and lost_ add up to at least this count. A scale-down lowers it only once accepted.
+    std::optional<Replicas> goal_;
+    TimePoint goal_at_{};
+    std::optional<Replicas> ready_;
+    std::vector<std::pair<Replicas, TimePoint>> starting_;  // count and time of each order, oldest first
+    Replicas lost_{};
+    TimePoint lost_at_{};
+    std::optional<TimePoint> draining_since_;
+    std::optional<TimePoint> rolling_since_;
+    RecentPeak ready_peak_;
+    Replicas served_{};
+    TimePoint served_at_{};
+    StartupMeter startup_;
+};
+
+}  // namespace dynaplan::plan

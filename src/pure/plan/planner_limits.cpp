@@ -1,0 +1,75 @@
+// Applies the limits of the whole deployment to a policy's result, and to its explanation.
+#include <algorithm>
+
+#include "plan/planner.hpp"
+#include "plan/sizing/fleet_limits.hpp"
+
+namespace dynaplan::plan {
+
+namespace {
+
+void explain(Role role, const RolePlan& plan, Reason reason, TickResult& result) {
+    if (auto& own = result.diagnostics.load_decision_reason_of[role]) own = reason;
+    std::optional<RoleWhy>& why = result.why.role[role];
+    if (!why) return;
+    why->load_reason = reason;
+    why->held = plan.target == plan.current ? std::optional{reason} : std::nullopt;
+    if (why->clamps.empty() || why->clamps.back() != ClampStage::budget)
+        why->clamps.push_back(ClampStage::budget);
+    if (why->stages) why->stages->limit = {plan.target, reason};
+}
+
+}  // namespace
+
+void Planner::apply_limits(const TickInput& input, TickResult& result) {
+    ScalingTarget target = result.scale_to.value_or(ScalingTarget{});
+    PerRole<RolePlan> plans;
+    for (const Role role : all_roles) {
+        if (!has_role(config().mode, role)) continue;
+        const RoleFleet& replicas = fleet(role);
+        const Restraint& restraint = input.restraint[role];
+        RolePlan& plan = plans[role];
+        plan.current = guard_.expected(role).value_or(replicas.ready());
+        plan.ready = replicas.ready();
+        plan.overdue = restraint.overdue;
+        plan.minimum = std::max(config().minimum(role), std::min(plan.current, Replicas{1}));
+        plan.target = config().paused[role] ? plan.current : target[role].value_or(plan.current);
+        plan.counted = !restraint.ready_unknown;
+        plan.wish = plan.counted ? result.without_budget[role].value_or(plan.target) : plan.target;
+        plan.frozen = restraint.frozen && plan.target == plan.current;
+        plan.rolling = replicas.inventory().rolling;
+        plan.gpus = policy_->capabilities()[role].num_gpu;
+        plan.watts = replicas.watts();
+        if (auto& why = result.why.role[role]) why->unavailable = restraint.lost + restraint.overdue;
+    }
+    limit_fleet(plans, config());
+
+    bool limited = false;
+    for (const Role role : all_roles) {
+        const RolePlan& plan = plans[role];
+        const bool stays = plan.target == plan.current;
+        const bool refused = stays && plan.wish > plan.current;
+        std::optional<Reason> hold = stays ? plan.limited_by : std::nullopt;
+        if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
+            hold = Reason::budget_capped;
+        guard_.limited(role, hold, now_);
+        if (refused) guard_.fleet(role).write_off_unavailable(now_);
+        if (!plan.limited_by) continue;
+        limited = true;
+        target[role] = stays ? std::nullopt : std::optional{plan.target};
+        explain(role, plan, *plan.limited_by, result);
+    }
+    if (!limited) return;
+
+    // The role that grows speaks for the deployment, else the one that shrinks, else the one that is held.
+    const auto rank = [](const RolePlan& p) {
+        return std::tuple{p.target > p.current, p.target < p.current, p.limited_by.has_value()};
+    };
+    const RolePlan& first = rank(plans.prefill) >= rank(plans.decode) ? plans.prefill : plans.decode;
+    result.reason =
+        first.limited_by.value_or(first.target > first.current ? Reason::scale_up : Reason::scale_down);
+    result.diagnostics.load_decision_reason = result.reason;
+    result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
+}
+
+}  // namespace dynaplan::plan

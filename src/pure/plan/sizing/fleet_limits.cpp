@@ -1,0 +1,163 @@
+#include "plan/sizing/fleet_limits.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+namespace dynaplan::plan {
+
+namespace {
+
+using Plans = PerRole<RolePlan>;
+
+Role other_of(Role role) { return role == Role::prefill ? Role::decode : Role::prefill; }
+
+Replicas replicas(double count) {
+    constexpr double most = 1e15;
+    return Replicas{static_cast<std::int64_t>(std::clamp(count, 0.0, most))};
+}
+
+// GPUs or watts.
+struct Resource {
+    PerRole<double> each;
+    double limit = 0.0;
+
+    [[nodiscard]] double of(Role role, Replicas n) const {
+        return each[role] * static_cast<double>(n.count());
+    }
+    [[nodiscard]] double total(const Plans& plans, Replicas RolePlan::*count) const {
+        return of(Role::prefill, plans.prefill.*count) + of(Role::decode, plans.decode.*count);
+    }
+    // The most replicas of a role that fit beside `other` replicas of the other role.
+    [[nodiscard]] Replicas room(Role role, Replicas other) const {
+        return replicas(each[role] > 0.0 ? (limit - of(other_of(role), other)) / each[role]
+                                         : std::numeric_limits<double>::infinity());
+    }
+};
+
+void set(RolePlan& plan, Replicas target, Reason reason) {
+    if (plan.frozen || target == plan.target) return;
+    plan.target = target;
+    plan.limited_by = reason;
+}
+
+// The part of the target that is no growth.
+Replicas kept(const RolePlan& plan) { return std::min(plan.current, plan.target); }
+
+// Lowers the targets in proportion until they fit, but not below `least`.
+void lower(Plans& plans, const Resource& resource, const PerRole<Replicas>& least, Reason reason) {
+    const double total = resource.total(plans, &RolePlan::target);
+    if (total <= resource.limit) return;
+    Replicas prefill = plans.prefill.target;
+    if (!plans.prefill.frozen)
+        prefill =
+            std::max(least.prefill, replicas(static_cast<double>(prefill.count()) * resource.limit / total));
+    for (const Role role : {Role::decode, Role::prefill}) {
+        const Replicas room = resource.room(role, role == Role::decode ? prefill : plans.decode.target);
+        set(plans[role], std::min(plans[role].target, std::max(least[role], room)), reason);
+    }
+}
+
+void lower_growth(Plans& plans, const Resource& resource, Reason reason) {
+    lower(plans, resource, {kept(plans.prefill), kept(plans.decode)}, reason);
+}
+
+// Raises the targets in proportion until they use `floor` GPUs, but not above `most` or the upper bound.
+void raise(Plans& plans, const Resource& gpus, double floor, const PerRole<Replicas>& most, Reason reason) {
+    const auto add = [&](Role role, double share) {
+        const double missing = floor - gpus.total(plans, &RolePlan::target);
+        if (missing <= 0.0 || gpus.each[role] <= 0.0) return;
+        RolePlan& plan = plans[role];
+        constexpr double rounding = 1e-9;
+        const Replicas wanted =
+            plan.target + replicas(std::ceil(share * missing / gpus.each[role] - rounding));
+        const Replicas room = gpus.room(role, plans[other_of(role)].target);
+        set(plan, std::max(plan.target, std::min({wanted, most[role], room})), reason);
+    };
+    const double total = gpus.total(plans, &RolePlan::target);
+    add(Role::prefill, total > 0.0 ? gpus.of(Role::prefill, plans.prefill.target) / total : 0.5);
+    add(Role::decode, 1.0);
+    add(Role::prefill, 1.0);
+}
+
+// Replicas that do not start give way to a role whose replicas do.
+void release_overdue(Plans& plans, const Resource& resource, Replicas RolePlan::*wanted, Reason reason) {
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        RolePlan& other = plans[other_of(role)];
+        if (plan.frozen || other.frozen || plan.overdue > Replicas{0} || other.overdue == Replicas{0})
+            continue;
+        const Replicas least = std::min(other.target, std::max(other.minimum, other.current - other.overdue));
+        const Replicas grown = std::min(plan.*wanted, resource.room(role, least));
+        if (grown <= plan.current) continue;
+        set(plan, grown, grown == plan.*wanted ? Reason::scale_up : reason);
+        set(other, std::min(other.target, resource.room(other_of(role), grown)), reason);
+    }
+}
+
+void keep_gpu_floor(Plans& plans, const Resource& gpus, double floor) {
+    const double current = gpus.total(plans, &RolePlan::current);
+    if (floor == gpus.limit && current <= gpus.limit) {
+        // With a fixed budget, a role gives up a working replica only by its own wish.
+        Plans wished = plans;
+        for (const Role role : all_roles) {
+            if (!wished[role].frozen) wished[role].target = wished[role].wish;
+        }
+        release_overdue(wished, gpus, &RolePlan::wish, Reason::budget_capped);
+        lower_growth(wished, gpus, Reason::gpu_budget_guard_hold);
+        plans = wished;
+    }
+    raise(plans, gpus, floor, {plans.prefill.current, plans.decode.current}, Reason::gpu_budget_guard_hold);
+    // Between two bounds, whole replicas may not be able to reach the lower one.
+    const double tolerance = std::isfinite(gpus.limit) ? std::max(gpus.each.prefill, gpus.each.decode) : 0.0;
+    if (current < floor - tolerance && plans.prefill.counted && plans.decode.counted)
+        raise(plans, gpus, floor, {replicas(floor), replicas(floor)}, Reason::gpu_budget_reconcile);
+    for (const Role role : all_roles) {
+        if (current > gpus.limit && plans[role].target < plans[role].current)
+            plans[role].limited_by = Reason::gpu_budget_reconcile;
+    }
+}
+
+void keep_power_budget(Plans& plans, double limit) {
+    // During a rolling update, surge pods draw power that the counts do not show.
+    if (!plans.prefill.watts || !plans.decode.watts || plans.prefill.rolling || plans.decode.rolling) {
+        for (const Role role : all_roles)
+            set(plans[role], kept(plans[role]), Reason::power_budget_scale_up_suppressed);
+    }
+    const Resource watts{{static_cast<double>(plans.prefill.watts.value_or(0)),
+                          static_cast<double>(plans.decode.watts.value_or(0))},
+                         limit};
+    release_overdue(plans, watts, &RolePlan::target, Reason::power_budget_clamped);
+    PerRole<Replicas> least;
+    for (const Role role : all_roles) least[role] = std::max(kept(plans[role]), plans[role].minimum);
+    lower(plans, watts, least, Reason::power_budget_clamped);
+    lower(plans, watts, {plans.prefill.minimum, plans.decode.minimum}, Reason::power_budget_clamped);
+    lower_growth(plans, watts, Reason::power_budget_scale_up_suppressed);
+    // A replica draws power until it is gone, so the scale-down comes first.
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        const RolePlan& other = plans[other_of(role)];
+        const Replicas room =
+            watts.room(role, std::max({other.target, other.current - other.overdue, other.ready}));
+        set(plan, std::clamp(room, kept(plan), plan.target), Reason::power_rebalance_staged);
+    }
+}
+
+}  // namespace
+
+void limit_fleet(Plans& plans, const PlannerConfig& config) {
+    const Resource gpus{{static_cast<double>(plans.prefill.gpus.value_or(Gpus{1}).count()),
+                         static_cast<double>(plans.decode.gpus.value_or(Gpus{1}).count())},
+                        config.max_gpu_budget < 0 ? std::numeric_limits<double>::infinity()
+                                                  : static_cast<double>(config.max_gpu_budget)};
+    if (plans.prefill.gpus && plans.decode.gpus && config.policy.scaling_guard == ScalingGuard::always) {
+        release_overdue(plans, gpus, &RolePlan::wish, Reason::budget_capped);
+        // A policy does not count replicas that it cannot hear.
+        lower_growth(plans, gpus, Reason::budget_capped);
+    }
+    if (config.min_gpu_budget >= 0) keep_gpu_floor(plans, gpus, static_cast<double>(config.min_gpu_budget));
+    if (config.enable_power_awareness && config.total_gpu_power_limit)
+        keep_power_budget(plans, static_cast<double>(*config.total_gpu_power_limit));
+}
+
+}  // namespace dynaplan::plan
