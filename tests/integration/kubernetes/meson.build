@@ -13,3 +13,7 @@ test('kubernetes deployed_test', find_program('python3'), suite: 'integration', 
 # Figures are printed, never judged by time; that the decision is carried out is.
 test('kubernetes loop_stall', find_program('python3'), suite: 'integration', timeout: 180, depends: [dynaplan, make_recording],
   args: [files('loop_stall.py'), dynaplan, make_recording, meson.project_source_root(), '1'])
+foreach era : ['april', 'august']
+  test('kubernetes ' + era, find_program('python3'), suite: 'integration', timeout: 1500, priority: 10, depends: [dynaplan],
+    args: [files('run.py'), dynaplan, '--era', era])
+endforeach
