@@ -25,6 +25,9 @@ def read(path) -> dict:
     spec = definition["spec"]
     if spec.pop("conversion", None):  # Without the operator's webhook, only the stored version can be served.
         spec["versions"] = [version for version in spec["versions"] if version["storage"]]
+    if spec["names"]["kind"] == "DynamoGraphDeployment":  # Lets tests add the pool status fields of later Dynamo versions.
+        status = spec["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]
+        status.get("components", status.get("services"))["additionalProperties"]["x-kubernetes-preserve-unknown-fields"] = True
     return definition
 
 

@@ -24,6 +24,7 @@ class Operator:
     def __init__(self, api: Api, changed):
         self.api = api
         self.paused = False
+        self.extra_status: dict[str, dict] = {}  # Further status fields, by pool.
         self.informers = {resource: Informer(api, resource, changed) for resource in (GRAPHS, ADAPTERS, "deployments", "services")}
 
     def close(self) -> None:
@@ -49,6 +50,7 @@ class Operator:
                 status["runtimeNamespace"] = graphs.dynamo_namespace(graph, (current or target) if is_worker else "")
             else:
                 status["componentName"] = status["componentNames"][0]
+            status |= self.extra_status.get(name, {})
             if not wanted == status["replicas"] == status["updatedReplicas"] == status["availableReplicas"]:
                 unsettled.add(kind)
         if current is None or (current != target and unsettled.isdisjoint(graphs.WORKER_TYPES)):
@@ -116,4 +118,4 @@ class Operator:
         if rolling or "rollingUpdate" in graph.get("status", {}):
             status["rollingUpdate"] = {"phase": "InProgress" if rolling else "Completed"}
         if status != graph.get("status"):
-            self.api.patch(GRAPHS, graph["metadata"]["name"] + "/status", {"status": status})
+            self.api.patch(GRAPHS, graph["metadata"]["name"] + "/status", [{"op": "add", "path": "/status", "value": status}])
