@@ -37,7 +37,7 @@ class Poll:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def ask(self, after: int) -> None:
-        self.socket.sendall(f"GET /v1/decisions/next?after={after}&wait=30s HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+        self.socket.sendall(f"GET /v1/decisions/next?after={after}&wait=30s HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
 
     def answer(self) -> tuple[int, dict]:
         """The monotonic time, ns, and the decision."""

@@ -137,7 +137,7 @@ class OneQuestion(LiveCase):
         planner = self.planner(NOWHERE)
         host, port = planner.listen.split(":")
         with socket.create_connection((host, int(port))) as client:
-            client.sendall(b"GET /v1/decisions/next?after=-1&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n")
+            client.sendall(b"GET /v1/decisions/next?after=-1&wait=60s HTTP/1.1\r\nHost: localhost\r\n\r\n")
             until(lambda: planner.metric("dynaplan_waiters") == 1, "the client waits")
         until(lambda: planner.metric("dynaplan_waiters") == 0, "it is forgotten")
         waiting = self.decisions("wait", "--url", planner.url)
