@@ -36,6 +36,7 @@ struct Arguments {
     ConfigFlags flags;
     std::optional<std::string> file;
     bool json = false;
+    bool strict = false;
 };
 
 ConfigRequest request_of(const Arguments& a) {
@@ -51,9 +52,16 @@ void add_file(CLI::App& app, Arguments& a) {
 
 }  // namespace
 
-int run_config_check(const ConfigRequest& request, Printed& printed) {
+int run_config_check(const ConfigRequest& request, Printed& printed, PreflightFunction run_preflight,
+                     PreflightMode mode) {
     const LoadedDeployments loaded = load_deployments(request);
     if (refused(loaded, printed)) return wrong_configuration;
+    const Preflight found =
+        run_preflight != nullptr ? run_preflight(loaded, request.environment, mode) : Preflight{};
+    print_lines(found.warnings, "warning: ", printed.err);
+    print_lines(found.deferred, "warning: serve would not start here: ", printed.err);
+    print_lines(found.problems, "", printed.err);
+    if (!found.problems.empty()) return wrong_configuration;
     const bool is_inline = request.config && request.config->find_first_of("{[") == 0;
     printed.out += (request.config && !is_inline ? *request.config : "configuration") + ": valid\n";
     return done;
@@ -71,7 +79,7 @@ int run_config_schema(Printed& printed) {
     return done;
 }
 
-void add_config_command(CLI::App& app, int& exit_code) {
+void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_preflight) {
     CLI::App* config = app.add_subcommand("config", "Check, show and describe the configuration");
     config->require_subcommand(1);
     config->footer(
@@ -89,9 +97,15 @@ void add_config_command(CLI::App& app, int& exit_code) {
     CLI::App* check = config->add_subcommand("check", "List every problem of a configuration, with its line");
     const auto check_arguments = std::make_shared<Arguments>();
     add_file(*check, *check_arguments);
+    check->add_flag("--strict", check_arguments->strict,
+                    "Also fail if only this host lacks what serve needs: variables, credentials or files");
     check->callback([=] {
         if (!check_arguments->file && !check_arguments->flags.has_config()) throw CLI::RequiredError("FILE");
-        run([&](Printed& p) { return run_config_check(request_of(*check_arguments), p); });
+        run([&](Printed& p) {
+            print_lines(check_arguments->flags.warnings(), "warning: ", p.err);
+            return run_config_check(request_of(*check_arguments), p, run_preflight,
+                                    check_arguments->strict ? PreflightMode::strict : PreflightMode::check);
+        });
     });
 
     CLI::App* show =
@@ -101,6 +115,7 @@ void add_config_command(CLI::App& app, int& exit_code) {
     show->add_flag("--json", show_arguments->json, "As JSON");
     show->callback([=] {
         run([&](Printed& p) {
+            print_lines(show_arguments->flags.warnings(), "warning: ", p.err);
             return run_config_show(request_of(*show_arguments), show_arguments->json, p);
         });
     });

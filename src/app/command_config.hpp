@@ -4,6 +4,7 @@
 #include <string>
 
 #include "app/config_load.hpp"
+#include "app/config_preflight.hpp"
 
 namespace CLI {
 class App;
@@ -17,11 +18,15 @@ struct Printed {
     std::string err;
 };
 
-int run_config_check(const ConfigRequest&, Printed&);
+// Passed in so that the configuration library does not link the network code. Null checks the fields only.
+using PreflightFunction = decltype(&preflight);
+
+int run_config_check(const ConfigRequest&, Printed&, PreflightFunction = nullptr,
+                     PreflightMode = PreflightMode::check);
 int run_config_show(const ConfigRequest&, bool json, Printed&);
 int run_config_schema(Printed&);
 
 // Registers the command; its callback prints and sets the exit code.
-void add_config_command(CLI::App&, int& exit_code);
+void add_config_command(CLI::App&, int& exit_code, PreflightFunction);
 
 }  // namespace dynaplan::app

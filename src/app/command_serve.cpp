@@ -1,5 +1,6 @@
 #include "app/command_serve.hpp"
 
+#include <spdlog/spdlog.h>
 #include <CLI/CLI.hpp>
 
 #include <cstdio>
@@ -7,6 +8,8 @@
 #include <string>
 
 #include "app/config_flags.hpp"
+#include "app/config_preflight.hpp"
+#include "app/live_log.hpp"
 #include "app/serve.hpp"
 
 namespace dynaplan::app {
@@ -26,7 +29,11 @@ int run_serve(const ConfigFlags& flags) {
     for (const std::string& warning : loaded.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
     for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
     if (!loaded.ok()) return wrong_usage;
-    return serve(loaded, request);
+    log_to_stderr(loaded.list.front().config.log);
+    const Preflight found = preflight(loaded, request.environment, PreflightMode::serve);
+    for (const std::string& warning : found.warnings) spdlog::warn("{}", warning);
+    for (const std::string& problem : found.problems) spdlog::error("{}", problem);
+    return found.problems.empty() ? serve(loaded, request) : found.serve_exit_code;
 }
 
 }  // namespace

@@ -105,6 +105,14 @@ std::vector<AppField> metric_rows() {
         row<&C::metrics, &M::pulling_ca_bundle>("", "metric_pulling_prometheus_ca_bundle",
                                                 {.environment = "PROMETHEUS_CA_BUNDLE"},
                                                 "Certificates to check it with; an existing file."),
+        row<&C::metrics, &M::pulling_request_timeout_s>(
+            "", "metric_pulling_prometheus_request_timeout_seconds",
+            {.unit = "s",
+             .minimum = 0,
+             .above_minimum = true,
+             .maximum = 3600,
+             .environment = "DYN_PLANNER_PROMETHEUS_REQUEST_TIMEOUT_SECONDS"},
+            "Sets traffic.query_timeout_s and raises traffic_wait_s to fit, unless those are given."),
         row<&C::metrics, &M::throughput_source>("", "throughput_metrics_source", {},
                                                 "Whose counters give the traffic."),
         row<&C::metrics, &M::profile_results_dir>(
@@ -134,6 +142,11 @@ std::vector<AppField> traffic_rows() {
                                                  "Windows without a single matching series until the field "
                                                  "that selects them is named; also until a "
                                                  "page that cannot be read is left out."),
+        row<&C::traffic, &T::username>("traffic", "username", {.environment = "DYNAPLAN_TRAFFIC_USERNAME"},
+                                       "User for basic authentication at Prometheus or traffic.scrape_urls."),
+        row<&C::traffic, &T::password>("traffic", "password",
+                                       {.secret = true, .environment = "DYNAPLAN_TRAFFIC_PASSWORD"},
+                                       "Password of that user."),
         row<&C::traffic, &T::accept_length>(
             "traffic", "accept_length", {},
             "Also ask Prometheus how many tokens a pass yields with speculative decoding (the engines' own "
@@ -173,8 +186,8 @@ std::vector<AppField> bus_rows() {
         row<&C::bus, &BusConfig::plane>(
             "bus", "plane", {},
             "engine: the raw frames of each engine. event: Dynamo's event plane, with "
-            "endpoints found by discovery or listed; the default where DYN_EVENT_PLANE is set and "
-            "bus.endpoints is empty."),
+            "endpoints found by discovery or listed; the default without bus.endpoints in a Dynamo "
+            "deployment (docs/guides/dynamo.md)."),
         row<&C::bus, &BusConfig::server>(
             "bus", "server", {.environment = "NATS_SERVER"},
             "NATS server, or several with commas between, which are tried in turn."),
@@ -213,7 +226,7 @@ std::vector<AppField> bus_rows() {
             "discovery", "backend", {.environment = "DYN_DISCOVERY_BACKEND"},
             "How engines are found: those that report (engines), those listed at discovery.workers or "
             "with a worker_id at bus.endpoints (static), Dynamo's files, etcd, or the workers' objects on "
-            "Kubernetes."),
+            "Kubernetes. ETCD_ENDPOINTS without a configured bus selects etcd."),
         row<&C::discovery, &DiscoveryConfig::path>(
             "discovery", "path", {.environment = "DYN_FILE_KV"},
             "Root folder of the file backend; null: dynamo_store_kv in the "
@@ -234,7 +247,8 @@ std::vector<AppField> decision_rows() {
         row<&C::decisions, &D::store>(
             "decisions", "store", {},
             "Where decisions are kept: a file (the default), memory (tests), or etcd, "
-            "which brings leader election."),
+            "which brings leader election. environment: virtual with ETCD_ENDPOINTS selects etcd unless a "
+            "file store is in use."),
         row<&C::decisions, &D::path>("decisions", "path", {}, "Folder of the file store."),
         row<&C::decisions, &D::timeout>(
             "decisions", "timeout_s",
@@ -292,7 +306,8 @@ std::vector<AppField> service_rows() {
             "negative value turns it off."),
         row<&C::http, &HttpConfig::enable_runtime_reconfiguration>(
             "", "enable_runtime_reconfiguration", {},
-            "Serve /engine/planner/config on http.system_port, without authentication."),
+            "Serve /engine/planner/config on http.system_port. Changes need no login unless http.token_file "
+            "is set."),
         row<&C::http, &HttpConfig::runtime_warmup_trace_dir>(
             "", "runtime_warmup_trace_dir", {},
             "Folder of the warm-up traces that a runtime reconfiguration may name."),
@@ -378,7 +393,8 @@ std::span<const ListField> list_fields() {
          .help = "URLs of the etcd members.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.etcd.endpoints; }},
         {.path = "http.allowed_hosts",
-         .help = "Names accepted in the Host header, besides loopback names, when the API has no token.",
+         .help = "Names accepted in the Host header, besides loopback names, when the API has no token; "
+                 "\"*\" accepts any.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.http.allowed_hosts; }},
         {.path = "scale_requests.managed_namespaces",
          .help = "Dynamo namespaces whose planners may ask, each for its own graph; \"*\" for any, empty for "
@@ -401,6 +417,11 @@ std::span<const ListField> list_fields() {
              "Metrics pages of the frontends (or routers), one URL each: read directly instead of through "
              "Prometheus. Giving one makes a traffic source.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.traffic.scrape_urls; }},
+        {.path = "traffic.headers",
+         .environment = "DYNAPLAN_TRAFFIC_HEADERS",
+         .help = "Headers for each request to Prometheus or traffic.scrape_urls, such as X-Scope-OrgID. "
+                 "Values are never shown. As text: NAME=VALUE&NAME=VALUE, or a JSON object.",
+         .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& { return c.traffic.headers; }},
         {.path = "metric_pulling_prometheus_extra_query_params",
          .environment = "PROMETHEUS_EXTRA_QUERY_PARAMS",
          .help = "Parameters added to each query; in the environment as a query string.",

@@ -72,8 +72,8 @@ DeploymentEntry entry_of(Node node, const std::string& place, std::vector<Placed
 
 // Of the process, not of a deployment.
 bool of_process(std::string_view path) {
-    constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port",
-                                "live_dashboard_port"};
+    constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port", "live_dashboard_port",
+                                "enable_runtime_reconfiguration", "runtime_warmup_trace_dir"};
     return path.starts_with("http.") || path.starts_with("log.") ||
            std::ranges::find(fields, path) != fields.end();
 }

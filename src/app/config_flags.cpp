@@ -55,6 +55,7 @@ struct OlderSwitch {
 };
 constexpr std::array switches{
     OlderSwitch{"--no-operation", "advisory", "true"},
+    OlderSwitch{"--no-correction", "no_correction", "true"},
     OlderSwitch{"--load-predictor-log1p", "load_predictor_log1p", "true"},
     OlderSwitch{"--enable-throughput-scaling", "enable_throughput_scaling", "true"},
     OlderSwitch{"--disable-throughput-scaling", "enable_throughput_scaling", "false"},
@@ -98,11 +99,6 @@ void ConfigFlags::add_older_flags(CLI::App& app) {
                std::string{"Sets "} + s.field + " to " + s.value)
             ->group(group);
     }
-    app.add_flag_callback(
-           "--no-correction",
-           [this] { ignored_.emplace_back("--no-correction: there are no correction factors"); },
-           "Without effect: there are no correction factors")
-        ->group(group);
     app.add_option_function<std::string>(
            "--loadbased-router-metrics-url",
            [this](const std::string&) {

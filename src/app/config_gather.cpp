@@ -26,7 +26,15 @@ void check_later(const LaterField& f, const Node& node, const Origin& at, Gather
         report(out, at, at.name, std::string{f.missing} + "; " + standard);
     };
     if (f.structured) {
-        if (!asks_for_nothing(node)) refuse();
+        if (asks_for_nothing(node)) {
+            out.settings.erase(f.path());
+        } else if (!f.harmless) {
+            refuse();
+        } else if (node.kind == Kind::scalar) {
+            report(out, at, at.name, "must be a map, a list or null");
+        } else {
+            out.settings[f.path()] = Setting{find_row(f.path()), at, true, {}};  // only its presence is kept
+        }
         return;
     }
     if (node.kind != Kind::scalar) {
@@ -94,6 +102,10 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
         return;
     }
     auto value = coerce(*row.info(), node.scalar);
+    if (!value && row.info()->secret) {  // the usual message quotes the value
+        report(out, at, at.name, "must be text; put it in quotes");
+        return;
+    }
     if (!value) {
         const std::string remedy = is_mem_discovery(row, node.scalar)
                                        ? "; no other process can read that one: let the workers register in "

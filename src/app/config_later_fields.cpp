@@ -1,5 +1,5 @@
-// Dynamo's fields that Dynaplan knows and does not have yet. They are accepted as long as they ask for
-// nothing; a configuration that asks for more than the planner does must not be taken in silence.
+// Dynamo's fields for features that Dynaplan does not have. A value other than the default is refused if
+// ignoring it could break a limit or a policy. Otherwise it gets a warning.
 #include "app/config_table.hpp"
 
 namespace dynaplan::app {
@@ -14,7 +14,7 @@ LaterField later(std::string_view section, std::string_view name, FieldType type
     f.info.nullable = std::holds_alternative<std::monostate>(standard);
     f.standard = std::move(standard);
     f.missing = missing;
-    f.info.help = "Not in Dynaplan yet: accepted at its default only.";
+    f.info.help = "Not supported: accepted at its default only.";
     return f;
 }
 
@@ -24,22 +24,44 @@ LaterField structure(std::string_view section, std::string_view name, std::strin
     return f;
 }
 
-constexpr std::string_view no_profile = "profiles are read from files only";
-constexpr std::string_view no_plugins = "plug-ins do not exist yet";
+LaterField ignored(LaterField f) {
+    f.harmless = true;
+    f.info.help = "Not supported: ignored with a warning.";
+    return f;
+}
+
+LaterField positive(LaterField f) {
+    f.info.minimum = 0;
+    f.info.above_minimum = true;
+    return f;
+}
+
+constexpr std::string_view no_estimator =
+    "NVIDIA's estimator is not supported; performance models are learnt from the fleet";
+constexpr std::string_view no_plugins = "gRPC plug-ins are not supported";
+constexpr std::string_view no_batches = "batch scheduling is not supported";
 
 std::vector<LaterField> top_level() {
     using enum FieldType;
     std::vector<LaterField> rows;
     // The sweep runs before the deployment, outside the planner.
-    LaterField sweeping =
-        later("", "pre_deployment_sweeping_mode", enumeration, std::string{"rapid"}, no_profile);
+    LaterField sweeping = later("", "pre_deployment_sweeping_mode", enumeration, std::string{"rapid"}, "");
     sweeping.info.values = {"none", "rapid", "thorough"};
     sweeping.info.nullable = true;
     sweeping.info.help = "How the deployment was profiled before it started; changes nothing in the planner.";
     sweeping.harmless = true;
     rows.push_back(sweeping);
-    rows.push_back(structure("", "aic_interpolation", no_profile));
-    rows.push_back(structure("", "aic_perf_model", no_profile));
+    for (const char* name : {"aic_interpolation", "aic_perf_model", "ais_perf_model"})
+        rows.push_back(ignored(structure("", name, no_estimator)));
+    rows.push_back(structure("", "retune", "retuning is not supported"));
+    rows.push_back(later("", "global_planner_managed_allocation", boolean, false,
+                         "allocation managed by the global planner is not supported"));
+    rows.push_back(later("batch_scheduling", "enabled", boolean, false, no_batches));
+    for (const char* name : {"gateway", "metrics", "redis", "pool"})
+        rows.push_back(ignored(structure("batch_scheduling", name, no_batches)));
+    LaterField interval = ignored(positive(later("scheduling", "scale_interval_seconds", number, {}, "")));
+    interval.info.help = "Must divide the adjustment intervals, which alone decide when scaling runs.";
+    rows.push_back(interval);
     return rows;
 }
 
@@ -50,24 +72,24 @@ std::vector<LaterField> plugins() {
     constexpr std::string_view r = "plugin_registration";
     constexpr std::string_view t = "plugin_registration.transport";
     return {
-        later(s, "tick_max_duration_seconds", number, 30.0, no_plugins),
-        later(s, "scale_interval_seconds", number, {}, "a separate scale interval does not exist yet"),
+        ignored(positive(later(s, "tick_max_duration_seconds", number, 30.0, no_plugins))),
         structure(s, "external_plugins", no_plugins),
         later(g, "enabled", boolean, false, no_plugins),
-        later(g, "listen", text, std::string{"unix:///var/run/dynamo/planner/registry.sock"}, no_plugins),
-        later(g, "allow_insecure", boolean, false, no_plugins),
-        structure("plugin_registration.auth", "trusted_sources", no_plugins),
-        structure("plugin_registration.auth", "static_secrets", no_plugins),
-        later(t, "allow_insecure_grpc", boolean, false, no_plugins),
-        later(t, "request_timeout_seconds", number, 5.0, no_plugins),
-        later(t, "keepalive_time_ms", integer, std::int64_t{30000}, no_plugins),
-        later(t, "max_message_size_bytes", integer, std::int64_t{10485760}, no_plugins),
-        later(r, "protocol_version_min", text, std::string{"1.0"}, no_plugins),
-        later(r, "protocol_version_max", text, std::string{"1.0"}, no_plugins),
-        later(r, "heartbeat_timeout_seconds", number, 15.0, no_plugins),
-        later(r, "heartbeat_missed_threshold", integer, std::int64_t{2}, no_plugins),
+        ignored(later(g, "listen", text, std::string{"unix:///var/run/dynamo/planner/registry.sock"},
+                      no_plugins)),
+        ignored(later(g, "allow_insecure", boolean, false, no_plugins)),
+        ignored(structure("plugin_registration.auth", "trusted_sources", no_plugins)),
+        ignored(structure("plugin_registration.auth", "static_secrets", no_plugins)),
+        ignored(later(t, "allow_insecure_grpc", boolean, false, no_plugins)),
+        ignored(later(t, "request_timeout_seconds", number, 5.0, no_plugins)),
+        ignored(later(t, "keepalive_time_ms", integer, std::int64_t{30000}, no_plugins)),
+        ignored(later(t, "max_message_size_bytes", integer, std::int64_t{10485760}, no_plugins)),
+        ignored(later(r, "protocol_version_min", text, std::string{"1.0"}, no_plugins)),
+        ignored(later(r, "protocol_version_max", text, std::string{"1.0"}, no_plugins)),
+        ignored(later(r, "heartbeat_timeout_seconds", number, 15.0, no_plugins)),
+        ignored(later(r, "heartbeat_missed_threshold", integer, std::int64_t{2}, no_plugins)),
         structure(r, "in_process_plugins", no_plugins),
-        later("plugin_registration.admin", "mode", text, std::string{"allow_all"}, no_plugins),
+        ignored(later("plugin_registration.admin", "mode", text, std::string{"allow_all"}, no_plugins)),
     };
 }
 

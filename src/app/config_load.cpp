@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "app/config_deployments.hpp"
+#include "app/config_dynamo.hpp"
 #include "app/config_gather.hpp"
 #include "app/config_lists.hpp"
 #include "app/config_login.hpp"
@@ -42,10 +43,12 @@ public:
         }
         gather_overrides(request_.overrides, gathered_);
         take_shared_budget();
+        take_shared_limits();
 
         take_environment();
         take_planner();
         take_rest();
+        apply_dynamo_rules(request_.environment, gathered_, out_);
         check_rest();
         warn();
         finish();
@@ -112,6 +115,26 @@ private:
         }
     }
 
+    // With `deployments`, the lower bound belongs to all of them and a power limit to one.
+    void take_shared_limits() {
+        if (!out_.share) return;
+        if (const Setting* least = find("min_gpu_budget")) {
+            const auto gpus = std::get<std::int64_t>(least->value);
+            if (least->origin.kind == Kind::flag) {
+                out_.share->least_gpus = gpus;
+            } else if (gpus >= 0) {
+                problem(
+                    "min_gpu_budget",
+                    "applies to all deployments together: set it once at the top level, or use min_endpoint");
+            }
+            gathered_.settings.erase("min_gpu_budget");
+        }
+        const Setting* watts = find("total_gpu_power_limit");
+        if (watts != nullptr && watts->value != FieldValue{} &&
+            !own_.settings.contains("total_gpu_power_limit"))
+            problem("total_gpu_power_limit", "deployments cannot share a power budget: set it in each entry");
+    }
+
     void take_environment() {
         auto& d = out_.config.deployment;
         const auto variable = [this](std::string_view name) {
@@ -163,10 +186,6 @@ private:
             if (s.row.app != nullptr) s.row.app->set(out_.config, s.value);
             if (s.row.list != nullptr) take_list(*s.row.list, s, out_.config, gathered_.problems);
         }
-        // Who sets Dynamo's variable means Dynamo's event plane.
-        if (find("bus.plane") == nullptr && !listed &&
-            request_.environment("DYN_EVENT_PLANE").value_or("") != "")
-            out_.config.bus.plane = Plane::event;
         take_control_port();
         if (out_.config.http.system_port.value_or(0) < 0) out_.config.http.system_port.reset();
         if (out_.share) give_own_places(*out_.share, own_, out_.config);
@@ -280,6 +299,12 @@ private:
                                                    : "has no effect while enable_throughput_scaling is off");
         }
         for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);
+        const HttpConfig& http = out_.config.http;
+        if (http.enable_runtime_reconfiguration && !http.system_port)
+            say("enable_runtime_reconfiguration",
+                "has no effect without http.system_port or DYN_SYSTEM_PORT");
+        if (http.runtime_warmup_trace_dir && !http.enable_runtime_reconfiguration)
+            say("runtime_warmup_trace_dir", "has no effect without enable_runtime_reconfiguration: true");
         const DeploymentConfig standard;
         if (out_.config.deployment.log_dir != standard.log_dir) say("log_dir", "has no effect");
         if (out_.config.deployment.load_metric_samples != standard.load_metric_samples) {

@@ -115,9 +115,10 @@ std::string later_table() {
     for (const LaterField& f : later_fields()) {
         std::string accepted = default_text(f.info, f.standard);
         if (f.structured) accepted = "left out, null or empty";
-        if (f.harmless) accepted = values_text(f.info);
+        if (f.harmless) accepted = f.structured ? "any map or list, or null" : values_text(f.info);
+        if (f.harmless && !f.missing.empty()) accepted += "; ignored with a warning";
         out += "| " + code(f.path()) + " | " + accepted + " | " +
-               (f.harmless ? std::string{f.info.help} : std::string{f.missing}) + " |\n";
+               (f.missing.empty() ? std::string{f.info.help} : std::string{f.missing}) + " |\n";
     }
     return out;
 }
@@ -149,7 +150,7 @@ std::string config_reference() {
         "| `weight` | number, above 0 | `1` | What its requests count that miss their targets. |\n"
         "| any other | | | As at the top, but no `http`, `log` or ports; `max_gpu_budget` is its own "
         "maximum. |\n");
-    chapter("Fields of Dynamo that are not there yet", later_table());
+    chapter("Unsupported Dynamo fields", later_table());
     out.pop_back();
     return out;
 }

@@ -89,6 +89,7 @@ Json list_type(const ListField& f) {
 
 // A field that is not there yet may only stand at its default.
 Json later_type(const LaterField& f) {
+    if (f.structured && f.harmless) return {{"type", {"object", "array", "null"}}};
     if (f.structured) {
         return {{"anyOf",
                  {{{"type", "null"}},

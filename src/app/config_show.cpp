@@ -26,6 +26,17 @@ FieldValue value_of(const Row& row, const AppConfig& config) {
     return written_form(info, v);
 }
 
+// Any header can carry a credential.
+bool has_secret_values(const ListField& field) { return field.path == "traffic.headers"; }
+
+Json list_json(const ListField& field, const AppConfig& config) {
+    Json list = Json::parse(list_text(field, config));
+    if (has_secret_values(field)) {
+        for (Json& value : list) value = hidden;
+    }
+    return list;
+}
+
 std::string section_of(const Row& row) {
     const std::string path = row.path();
     const auto dot = path.rfind('.');
@@ -46,8 +57,8 @@ std::string yaml_text(const Row& row, const AppConfig& config) {
 
 // A hidden value would load as text: it stands in a comment only.
 bool is_hidden(const Row& row, const AppConfig& config) {
-    return row.list == nullptr && row.info()->secret &&
-           value_of(row, config) == FieldValue{std::string{hidden}};
+    if (row.list != nullptr) return has_secret_values(*row.list) && !list_json(*row.list, config).empty();
+    return row.info()->secret && value_of(row, config) == FieldValue{std::string{hidden}};
 }
 
 std::string origin_of(const LoadedConfig& loaded, const std::string& path) {
@@ -127,7 +138,7 @@ std::string show_config_json(const LoadedConfig& loaded) {
         }
         for (const Row& row : rows) {
             const std::string path = row.path();
-            (*at)[name_of(row)] = row.list != nullptr ? Json::parse(list_text(*row.list, loaded.config))
+            (*at)[name_of(row)] = row.list != nullptr ? list_json(*row.list, loaded.config)
                                                       : json_of(value_of(row, loaded.config));
             const auto found = loaded.origins.find(path);
             const Origin origin = found == loaded.origins.end() ? Origin{} : found->second;

@@ -4,10 +4,12 @@
 #include <set>
 #include <utility>
 
+#include <openssl/evp.h>
 #include <spdlog/spdlog.h>
 
 #include "app/live_etcd.hpp"
 #include "app/source_parts.hpp"
+#include "net/http_client.hpp"
 #include "net/url.hpp"
 #include "traffic/prometheus_source.hpp"
 #include "traffic/reference_queries.hpp"
@@ -74,6 +76,24 @@ net::TlsOptions tls_of(const MetricsConfig& c) {
     return tls;
 }
 
+net::Headers headers_of(const TrafficConfig& c) {
+    net::Headers headers;
+    for (const auto& [name, value] : c.headers) headers.push_back({name, value});
+    if (!c.username) return headers;
+    const std::string login = *c.username + ':' + c.password.value_or("");
+    const std::vector<unsigned char> bytes(login.begin(), login.end());
+    std::vector<unsigned char> base64((bytes.size() + 2) / 3 * 4 + 1);
+    const int size = ::EVP_EncodeBlock(base64.data(), bytes.data(), static_cast<int>(bytes.size()));
+    headers.push_back({"Authorization", "Basic " + std::string(base64.begin(), base64.begin() + size)});
+    return headers;
+}
+
+bool reads_traffic(const LoadedConfig& loaded) {
+    return !loaded.config.traffic.scrape_urls.empty() ||
+           loaded.origins.contains("metric_pulling_prometheus_endpoint") ||
+           loaded.config.planner.enable_throughput_scaling;
+}
+
 std::optional<traffic::EngineMetrics> engines_of(const AppConfig& c) {
     using Engine = traffic::EngineMetrics::Engine;
     const auto scope = discovery_scope(c);
@@ -116,6 +136,7 @@ Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, c
         options.series.namespace_written = false;  // the pages have no such label, and their address says it
         options.patience = c.traffic.self_check_windows;
         options.tls = tls_of(c.metrics);
+        options.headers = headers_of(c.traffic);
         options.request_timeout = in_ms(c.traffic.query_timeout);
         options.random = random_part;
         return traffic::open_scrape(io, clock, std::move(options));
@@ -124,6 +145,7 @@ Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, c
     options.endpoint = c.metrics.pulling_endpoint;
     options.of = of;
     options.tls = tls_of(c.metrics);
+    options.headers = headers_of(c.traffic);
     options.token = c.metrics.pulling_token.value_or("");
     options.token_file = c.metrics.pulling_token_file.value_or("");
     options.query_parameters = c.metrics.pulling_query_params;
@@ -158,13 +180,24 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
     return problems;
 }
 
+Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
+    const AppConfig& c = loaded.config;
+    if (!reads_traffic(loaded) || !c.metrics.pulling_ca_bundle) return {};
+    std::vector<std::string> urls = c.traffic.scrape_urls;
+    if (urls.empty()) urls.push_back(c.metrics.pulling_endpoint);
+    boost::asio::io_context never_run;
+    for (const std::string& url : urls) {
+        if (!net::parse_url(url)) continue;  // traffic_problems() reports it
+        const auto client = net::HttpClient::create(never_run, {.base_url = url, .tls = tls_of(c.metrics)});
+        if (!client) return failure("traffic: " + client.error().message);
+    }
+    return {};
+}
+
 Result<std::unique_ptr<port::TrafficSource>> open_traffic(boost::asio::io_context& io,
                                                           const LoadedConfig& loaded,
                                                           const port::Clock& clock) {
-    const AppConfig& c = loaded.config;
-    const bool given =
-        !c.traffic.scrape_urls.empty() || loaded.origins.contains("metric_pulling_prometheus_endpoint");
-    if (!given && !c.planner.enable_throughput_scaling) return std::unique_ptr<port::TrafficSource>{};
+    if (!reads_traffic(loaded)) return std::unique_ptr<port::TrafficSource>{};
     auto source = open(io, loaded, clock);
     if (!source) return failure("traffic: " + source.error().message);
     return std::unique_ptr<port::TrafficSource>{std::make_unique<LoggedTraffic>(std::move(*source))};

@@ -19,6 +19,8 @@ namespace dynaplan::app {
 
 // What the configuration asks for and no source of traffic can tell, one line each.
 std::vector<std::string> traffic_problems(const AppConfig&);
+// Loads the CA bundle as open_traffic() would, without connecting.
+Result<void> check_traffic_certificates(const LoadedConfig&);
 
 // Null where the configuration names no source and nothing needs one. The clock must outlive it.
 Result<std::unique_ptr<port::TrafficSource>> open_traffic(boost::asio::io_context&, const LoadedConfig&,

@@ -1,9 +1,11 @@
 // The program: commands, version, help. Everything else stands in the commands.
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <exception>
 #include <string>
+#include <vector>
 
 #include "app/command_config.hpp"
 #include "app/command_control.hpp"
@@ -18,6 +20,27 @@
 #include "app/command_simulate.hpp"
 #include "app/command_step.hpp"
 #include "app/version.hpp"
+
+namespace {
+
+// Accepts the arguments of Dynamo's planner, which has no commands: options alone mean `serve`. A manifest
+// may also have Python's "-m dynamo.planner" in `args`.
+std::vector<std::string> with_default_command(std::vector<std::string> words) {
+    auto rest = words.begin();
+    if (rest != words.end() && *rest == "serve") ++rest;
+    if (rest != words.end() && *rest == "-m") ++rest;
+    if (rest != words.end() &&
+        (*rest == "dynamo.planner" || *rest == "dynamo.planner.planner_sla" || *rest == "planner_sla")) {
+        *rest = "serve";
+        words.erase(words.begin(), rest);
+    } else if (!words.empty() && words[0].starts_with("--") && words[0] != "--help" &&
+               words[0] != "--version") {
+        words.insert(words.begin(), "serve");
+    }
+    return words;
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
     using namespace dynaplan::app;
@@ -39,8 +62,8 @@ int main(int argc, char** argv) {
         "  dynaplan simulate requests.csv              compare policies on a simulated fleet\n"
         "  dynaplan step --config planner.yaml         drive the core from any program\n"
         "  dynaplan config check planner.yaml          every problem of a configuration\n"
-        "Each command has its own --help.");
-    add_config_command(app, exit_code);
+        "Each command has its own --help. Options without a command are passed to serve.");
+    add_config_command(app, exit_code, preflight);
     add_serve_command(app, exit_code);
     add_replay_command(app, exit_code);
     add_report_command(app, exit_code);
@@ -53,7 +76,9 @@ int main(int argc, char** argv) {
     add_forecast_command(app, exit_code);
     add_simulate_command(app, exit_code);
     try {
-        app.parse(argc, argv);
+        std::vector<std::string> words = with_default_command({argv + std::min(argc, 1), argv + argc});
+        std::reverse(words.begin(), words.end());  // CLI11 takes them from the back
+        app.parse(words);
     } catch (const CLI::ParseError& e) {
         return app.exit(e) == 0 ? 0 : wrong_usage;
     } catch (const std::exception& e) {

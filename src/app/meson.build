@@ -1,4 +1,4 @@
-app_config_src = files('command_config.cpp', 'config_app_fields.cpp', 'config_deployments.cpp', 'config_document.cpp', 'config_flags.cpp',
+app_config_src = files('command_config.cpp', 'config_app_fields.cpp', 'config_deployments.cpp', 'config_document.cpp', 'config_dynamo.cpp', 'config_flags.cpp',
   'config_gather.cpp', 'config_json.cpp', 'config_kubernetes_fields.cpp', 'config_later_fields.cpp', 'config_lists.cpp', 'config_load.cpp', 'config_login.cpp',
   'config_reference.cpp', 'config_schema.cpp', 'config_show.cpp', 'config_table.cpp', 'config_words.cpp',
   'config_yaml.cpp')
@@ -17,7 +17,7 @@ app_replay_lib = static_library('app_replay',
   dependencies: [app_config_dep, observe_dep, replay_dep, report_dep, json_dep, cli_dep, fmt_dep])
 app_replay_dep = declare_dependency(link_with: app_replay_lib, include_directories: include_directories('..'),
   dependencies: [app_config_dep, replay_dep])
-app_serve_lib = static_library('app_serve',
+app_serve_lib = static_library('app_serve', files('config_preflight.cpp'),
   files('command_publish.cpp', 'command_record.cpp', 'command_serve.cpp', 'deployment_routes.cpp', 'dynamo_metrics.cpp', 'engine_metrics.cpp', 'kube_access.cpp', 'kube_start.cpp', 'live_etcd.cpp', 'live_global_store.cpp', 'live_http.cpp', 'live_kubernetes.cpp', 'live_log.cpp', 'live_scale_requests.cpp', 'live_sources.cpp', 'live_store.cpp', 'live_traffic.cpp', 'publish_outlet.cpp', 'run_pictures.cpp', 'run_watch.cpp', 'serve.cpp', 'serve_budget.cpp', 'serve_journal.cpp', 'serve_metrics.cpp', 'serve_parts.cpp', 'served_deployment.cpp', 'source_parts.cpp'),
   include_directories: include_directories('..'), implicit_include_directories: false,
   cpp_args: '-DDYNAPLAN_VERSION="' + meson.project_version() + '"', link_with: app_replay_lib,

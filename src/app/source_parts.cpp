@@ -6,6 +6,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/config_dynamo.hpp"
 #include "app/etcd_access.hpp"
 #include "app/live_global_store.hpp"
 #include "app/live_scale_requests.hpp"
@@ -40,10 +41,7 @@ bool knows_workers(const AppConfig& c) {
 }
 
 // Does discovery find workers, with their roles and addresses? A list only says what stands in it.
-bool finds_workers(const AppConfig& c) {
-    return c.discovery.backend == DiscoveryBackend::file || c.discovery.backend == DiscoveryBackend::etcd ||
-           c.discovery.backend == DiscoveryBackend::kubernetes;
-}
+bool finds_workers(const AppConfig& c) { return is_dynamo_discovery(c.discovery.backend); }
 
 std::vector<bus::WantedEndpoint> wanted(const discovery::Scope& scope) {
     std::vector<bus::WantedEndpoint> endpoints;

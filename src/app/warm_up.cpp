@@ -7,6 +7,7 @@
 
 #include "app/profile_files.hpp"
 #include "app/traffic_history.hpp"
+#include "wire/pre_swept.hpp"
 
 namespace dynaplan::app {
 
@@ -17,12 +18,20 @@ constexpr std::string_view usual_profile = "profiling_results";
 
 Result<void> add_profile(const AppConfig& config, WarmUp& warm_up) {
     const std::string name = config.metrics.profile_results_dir.value_or("");
-    std::error_code ignored;
-    const bool absent = name == usual_profile && !std::filesystem::exists(name, ignored);
+    std::error_code error;
+    // Generated configurations name a folder that is mounted only after a thorough sweep.
+    const bool absent = !name.empty() && !wire::parse_pre_swept(name) &&
+                        !std::filesystem::exists(name, error) && (!error || name == usual_profile);
     if (name.empty() || absent) {
-        if (config.planner.throughput_method != ThroughputMethod::interpolation) return {};
-        return failure(
-            "throughput_method: interpolation needs a profile: name its folder in profile_results_dir");
+        if (config.planner.throughput_method == ThroughputMethod::interpolation) {
+            return failure(
+                "throughput_method: interpolation needs a profile: name its folder in profile_results_dir" +
+                (absent ? " (" + name + " does not exist)" : ""));
+        }
+        if (absent && name != usual_profile)
+            warm_up.warnings.push_back("profile_results_dir: " + name +
+                                       " does not exist; starting without a profile");
+        return {};
     }
     LoadedProfile profile = load_profile(name);
     if (!profile.problems.empty()) {

@@ -170,6 +170,7 @@ Result<std::unique_ptr<port::TrafficSource>> open_prometheus(boost::asio::io_con
     net::HttpClientOptions http;
     http.base_url = options.endpoint;
     http.tls = options.tls;
+    http.headers = options.headers;
     http.connections_max = connections_max;
     http.response_max = answer_bytes_max;
     auto client = net::HttpClient::create(io, std::move(http));

@@ -13,6 +13,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "core/result.hpp"
+#include "net/http_message.hpp"
 #include "net/transport.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
@@ -25,6 +26,7 @@ struct PrometheusOptions {
     std::string endpoint;  // "http://prometheus:9090"; what a path is appended to
     MetricsOf of{};        // for people; the plan knows what it asks
     net::TlsOptions tls;
+    net::Headers headers;                                 // sent with every request
     std::string token;                                    // sent as a bearer token
     std::string token_file;                               // read again for each request; comes before `token`
     std::map<std::string, std::string> query_parameters;  // added to each query

@@ -112,6 +112,7 @@ Result<std::unique_ptr<port::TrafficSource>> open_scrape(boost::asio::io_context
         net::HttpClientOptions http;
         http.base_url = url->text();
         http.tls = options.tls;
+        http.headers = options.headers;
         http.response_max = page_bytes_max;
         auto client = net::HttpClient::create(io, std::move(http));
         if (!client) return tl::unexpected{client.error()};

@@ -14,6 +14,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "core/result.hpp"
+#include "net/http_message.hpp"
 #include "net/transport.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
@@ -28,6 +29,7 @@ struct ScrapeOptions {
     SeriesSelector::Wanted series;
     std::int64_t patience = 3;  // ScrapeSettings::patience
     net::TlsOptions tls;
+    net::Headers headers;  // sent with every request
     std::chrono::milliseconds request_timeout{1000};
     std::function<double()> random;  // a number in [0, 1)
 };

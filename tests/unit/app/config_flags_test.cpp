@@ -90,9 +90,9 @@ TEST_CASE("flags: seconds of an old manifest are suspected") {
 }
 
 TEST_CASE("flags: those without a successor are taken and said to do nothing") {
-    const auto p = parse({"--no-correction", "--loadbased-router-metrics-url", "http://r"});
+    const auto p = parse({"--loadbased-router-metrics-url", "http://r"});
     CHECK(p.loaded.problems == Lines{});
-    CHECK(p.flag_warnings.size() == 2);
+    CHECK(p.flag_warnings.size() == 1);
 }
 
 TEST_CASE("flags: --set reaches every field, lists too, and comes after the older flags") {
@@ -123,7 +123,7 @@ TEST_CASE("flags: an unknown flag is wrong usage") {
 TEST_CASE("flags: `config check` needs something to check") {
     CLI::App app;
     int exit_code = 0;
-    add_config_command(app, exit_code);
+    add_config_command(app, exit_code, nullptr);
     std::vector<std::string> arguments{"check", "config"};
     CHECK_THROWS_AS(app.parse(arguments), CLI::RequiredError);
 }
@@ -142,6 +142,7 @@ TEST_CASE("flags: every flag of an older planner reaches the field that it becam
         Flag{"--mode", "agg", "mode"},
         Flag{"--optimization-target", "latency", "optimization_target"},
         Flag{"--no-operation", nullptr, "advisory"},
+        Flag{"--no-correction", nullptr, "no_correction"},
         Flag{"--log-dir", "/tmp/x", "log_dir"},
         Flag{"--adjustment-interval", "60", "throughput_adjustment_interval"},
         Flag{"--max-gpu-budget", "4", "max_gpu_budget"},
@@ -182,5 +183,10 @@ TEST_CASE("flags: every flag of an older planner reaches the field that it becam
         const auto origin = loaded.origins.find(f.field);
         REQUIRE(origin != loaded.origins.end());
         CHECK(origin->second.place == f.flag);
+        const Row row = find_row(f.field);
+        const FieldValue value =
+            row.planner != nullptr ? row.planner->get(loaded.config.planner) : row.app->get(loaded.config);
+        const char* switched = std::string_view{f.flag}.starts_with("--disable") ? "false" : "true";
+        CHECK(text_of(value) == std::string{f.value != nullptr ? f.value : switched});
     }
 }

@@ -61,7 +61,7 @@ policy:
   triger: event
   warmup_outlier: of
 fpm_sample_bucket_size: 15
-aic_interpolation: {hf_id: x}
+retune: {enabled: true}
 )"));
     CHECK(bare(loaded.problems, folder) ==
           Lines{
@@ -73,7 +73,7 @@ aic_interpolation: {hf_id: x}
               "planner.yaml:6: policy.triger: no such field; did you mean policy.trigger?",
               "planner.yaml:7: policy.warmup_outlier: must be a number or off, not \"of\"",
               "planner.yaml:8: fpm_sample_bucket_size: must be a perfect square (1, 4, 9, 16, ...), not 15",
-              "planner.yaml:9: aic_interpolation: profiles are read from files only; leave it out",
+              "planner.yaml:9: retune: retuning is not supported; leave it out",
           });
 }
 
@@ -257,11 +257,9 @@ TEST_CASE("configuration: fields of Dynamo that are not there yet are accepted a
         "total_gpu_power_limit": 7000,
         "scheduling": {"external_plugins": [{"plugin_id": "a"}], "scale_interval_seconds": 5},
         "pre_deployment_sweeping_mode": "quick"})");
-    CHECK(loaded.problems.size() == 7);
-    CHECK(any_has(
-        loaded.problems,
-        "min_gpu_budget: a lower bound of GPUs is kept among several `deployments` only; leave it at -1"));
-    CHECK(any_has(loaded.problems, "scheduling.external_plugins: plug-ins do not exist yet; leave it out"));
+    CHECK(loaded.problems.size() == 2);
+    CHECK(any_has(loaded.problems,
+                  "scheduling.external_plugins: gRPC plug-ins are not supported; leave it out"));
     CHECK(any_has(loaded.problems, "pre_deployment_sweeping_mode: must be none, rapid or thorough"));
     CHECK(any_has(load(R"({"scheduling": {"tick_max": 3}})").problems, "scheduling.tick_max: no such field"));
 }
@@ -295,13 +293,19 @@ TEST_CASE("configuration: every field that is known and not there yet says so wh
         const bool bare = f.info.type != FieldType::text && f.info.type != FieldType::enumeration;
         const bool null = std::holds_alternative<std::monostate>(f.standard);
         CHECK(told(f.path(), bare || null ? standard : '"' + standard + '"') == Lines{});
-        if (f.harmless) continue;
+        if (f.missing.empty()) continue;
+        if (f.harmless) {
+            const auto loaded = load("{\"" + f.path() + "\": " + off_default(f) + "}");
+            CHECK(loaded.problems == Lines{});
+            CHECK(any_has(loaded.warnings, f.path() + ": ignored: " + std::string{f.missing}));
+            continue;
+        }
         CHECK(told(f.path(), off_default(f)) ==
               Lines{"--config:1: " + f.path() + ": " + std::string{f.missing} +
                     (f.structured ? "; leave it out" : "; leave it at " + standard)});
         ++refused;
     }
-    CHECK(refused + 1 == later_fields().size());  // how the deployment was swept changes nothing
+    CHECK(refused == 6);  // three ways to load plug-ins, batches, retuning, managed allocation
 }
 
 TEST_CASE("configuration: one HTTP server, with Dynamo's name for its port") {

@@ -17,7 +17,9 @@ double number(const FieldValue& v) {
 }
 
 void check_equal(const PlannerConfig& config, const Json& expected) {
-    for (const auto& [name, value] : expected.items()) {
+    for (const auto& item : expected.items()) {
+        const std::string& name = item.key();
+        const Json& value = item.value();
         CAPTURE(name);
         const Field* field = find_field(name);
         REQUIRE(field != nullptr);

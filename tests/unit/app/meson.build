@@ -1,5 +1,5 @@
 test('app', executable('app_test',
-  files('config_deployments_test.cpp', 'config_document_test.cpp', 'config_flags_test.cpp', 'config_lists_test.cpp', 'config_login_test.cpp', 'config_load_test.cpp', 'config_pages_test.cpp',
+  files('config_deployments_test.cpp', 'config_document_test.cpp', 'config_dynamo_test.cpp', 'config_flags_test.cpp', 'config_lists_test.cpp', 'config_login_test.cpp', 'config_load_test.cpp', 'config_pages_test.cpp',
     'config_vectors_test.cpp', 'traffic_history_test.cpp'),
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [app_replay_dep, json_dep, cli_dep, test_dep]), suite: 'unit')
