@@ -19,8 +19,8 @@ info:
     Every refusal is `{"error": "..."}`, one line that says what was expected. GET also answers HEAD. A path that does not
     exist is 404, another method on one that does is 405 with `Allow`.
 
-    Bounds: 500 requests/s that read, over all clients, and as many that change something (429 with Retry-After; `/healthz` and
-    `/readyz` are always answered), 256 connections, 128 clients that wait, 1 MiB of body, 16 KiB of header, 8 KiB of path and query,
+    Bounds: 500 requests/s that read, over all clients, and as many that change something (429 with Retry-After; `/healthz`, `/live`,
+    `/health` and `/readyz` are always answered), 256 connections, 128 clients that wait, 1 MiB of body, 16 KiB of header, 8 KiB of path and query,
     10 s to send a header.
 servers:
   - url: http://127.0.0.1:9086
@@ -280,6 +280,20 @@ paths:
             text/plain:
               schema: {type: string, enum: ["ok\n"]}
         default: {$ref: '#/components/responses/Refusal'}
+  /live:
+    get:
+      summary: Start-up and liveness probe, on every listener
+      responses: &started
+        "200":
+          description: The planner has started. It may be a standby, and may not have heard any engine.
+          content:
+            application/json:
+              schema: {type: object, required: [status], properties: {status: {type: string, enum: [ready]}}}
+        default: {$ref: '#/components/responses/Refusal'}
+  /health:
+    get:
+      summary: Readiness probe of the pod, on every listener
+      responses: *started
   /readyz:
     get:
       summary: Can decisions be expected

@@ -13,10 +13,15 @@ std::string host_of(const AppConfig& config) {
     return address ? address->host : "127.0.0.1";
 }
 
-Result<void> listen(boost::asio::io_context& loop, std::optional<net::HttpServer>& server,
-                    net::HttpServerOptions options, LiveHttp::Handle handle) {
-    server.emplace(loop, std::move(options), std::move(handle));
-    return server->start();
+// The loop only runs once the planner has started, so any answer means that it has.
+net::Router probe_routes() {
+    const auto started = [](const net::HttpRequest&, const net::RouteParameters&, net::Reply reply) {
+        reply.answer({200, "application/json", R"({"status":"ready"})"});
+    };
+    net::Router router;
+    router.add("GET", "/live", started);
+    router.add("GET", "/health", started);
+    return router;
 }
 
 }  // namespace
@@ -26,21 +31,71 @@ Result<net::Access> open_access(const AppConfig& config) {
                                host_port(config.http.listen).has_value());
 }
 
-Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, const AppConfig& config,
+Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, const LoadedConfig& loaded,
                                                  Handles handles, std::size_t deployments) {
+    const AppConfig& config = loaded.config;
     auto live = std::make_unique<LiveHttp>();
+    live->probes_ = probe_routes();
     if (const auto address = host_port(config.http.listen)) {
         net::HttpServerOptions options;
         options.host = address->host;
         options.port = static_cast<std::uint16_t>(address->port);
         options.connections_max *= deployments;
-        options.unbounded_paths = {"/healthz", "/readyz"};
-        if (auto started = listen(loop, live->http_, options, std::move(handles.all)); !started)
+        if (auto started = live->listen(loop, live->http_, options, std::move(handles.all)); !started)
             return tl::unexpected{started.error()};
     }
     if (auto opened = live->open_others(loop, config, host_of(config), handles); !opened)
         return tl::unexpected{opened.error()};
+    if (auto opened = live->open_system(loop, loaded); !opened) return tl::unexpected{opened.error()};
     return live;
+}
+
+Result<void> LiveHttp::listen(boost::asio::io_context& loop, std::optional<net::HttpServer>& server,
+                              net::HttpServerOptions options, Handle handle) {
+    options.unbounded_paths = {"/healthz", "/readyz", "/live", "/health"};
+    server.emplace(loop, std::move(options),
+                   [this, own = std::move(handle)](net::HttpRequest request, net::Reply reply) {
+                       if (!own || request.path == "/live" || request.path == "/health")
+                           return probes_.route(std::move(request), std::move(reply));
+                       own(std::move(request), std::move(reply));
+                   });
+    return server->start();
+}
+
+Result<void> LiveHttp::open_system(boost::asio::io_context& loop, const LoadedConfig& loaded) {
+    const HttpConfig& config = loaded.config.http;
+    if (!config.system_port) return {};
+    const auto port = static_cast<std::uint16_t>(*config.system_port);
+    // A listener that already has this port keeps its address: widening it would expose the API.
+    for (const auto* other : {&metrics_, &http_, &dashboard_}) {
+        if (!*other || (*other)->port() != port) continue;
+        const std::string address = (*other)->address();
+        if (address.starts_with("0.0.0.0:") || address.starts_with("[::]:")) {
+            spdlog::info("system port {} shares the listener at {}", port, address);
+        } else {
+            spdlog::warn(
+                "system port {} shares the listener at {} and is not reachable at other addresses; "
+                "give http.system_port (DYN_SYSTEM_PORT) a port of its own",
+                port, address);
+        }
+        return {};
+    }
+    const auto origin = loaded.origins.find("http.system_port");
+    const bool inherited = origin != loaded.origins.end() && origin->second.kind == Origin::Kind::environment;
+    net::HttpServerOptions options;
+    options.host = "";
+    options.port = port;
+    options.setting = inherited ? "DYN_SYSTEM_PORT" : "http.system_port";
+    auto started = listen(loop, system_, options, {});
+    if (started) {
+        spdlog::info("system port {} is open on all addresses", system_->port());
+        return {};
+    }
+    // The variable may be meant for a worker that runs in the same environment.
+    if (!inherited || config.enable_runtime_reconfiguration) return started;
+    spdlog::warn("{}; continuing without a system port", started.error().message);
+    system_.reset();
+    return {};
 }
 
 // Dynamo's port for Prometheus is open to all, so that it shows nothing but health. The dashboard's is where
@@ -74,6 +129,7 @@ std::uint64_t LiveHttp::too_slow() const {
 }
 
 void LiveHttp::stop(std::chrono::milliseconds bound, std::function<void()> stopped) {
+    if (system_) system_->stop(bound, [] {});
     if (metrics_) metrics_->stop(bound, [] {});
     if (dashboard_) dashboard_->stop(bound, [] {});
     if (!http_) return stopped();

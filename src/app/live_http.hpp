@@ -1,5 +1,6 @@
 // The addresses at which `serve` answers over HTTP: everything at http.listen, health and metrics alone at
-// Dynamo's port for Prometheus, the dashboard alone at a port of its own.
+// Dynamo's port for Prometheus, the dashboard alone at a port of its own. Every listener answers the probes
+// /live and /health, and http.system_port opens one for them on all addresses.
 //
 // The loop's thread only.
 #pragma once
@@ -14,10 +15,12 @@
 #include <boost/asio/io_context.hpp>
 
 #include "app/config_app.hpp"
+#include "app/config_load.hpp"
 #include "app/live_scale_requests.hpp"
 #include "core/result.hpp"
 #include "net/access.hpp"
 #include "net/http_server.hpp"
+#include "net/router.hpp"
 
 namespace dynaplan::app {
 
@@ -34,7 +37,7 @@ public:
     };
     // Fails where an address cannot be used; the message names the setting.
     // `deployments`: as many as have clients of their own.
-    static Result<std::unique_ptr<LiveHttp>> open(boost::asio::io_context&, const AppConfig&, Handles,
+    static Result<std::unique_ptr<LiveHttp>> open(boost::asio::io_context&, const LoadedConfig&, Handles,
                                                   std::size_t deployments);
 
     // Of http.listen, as it is really served; "off" without one.
@@ -46,10 +49,15 @@ public:
 
 private:
     Result<void> open_others(boost::asio::io_context&, const AppConfig&, const std::string& host, Handles&);
+    Result<void> open_system(boost::asio::io_context&, const LoadedConfig&);
+    Result<void> listen(boost::asio::io_context&, std::optional<net::HttpServer>&, net::HttpServerOptions,
+                        Handle);
 
+    net::Router probes_;
     std::optional<net::HttpServer> http_;
     std::optional<net::HttpServer> metrics_;
     std::optional<net::HttpServer> dashboard_;
+    std::optional<net::HttpServer> system_;  // empty if another listener has the same port
 };
 
 }  // namespace dynaplan::app

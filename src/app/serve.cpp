@@ -141,7 +141,7 @@ private:
             handles = {handle(&runtime::Api::handle), handle(&runtime::Api::handle_health),
                        handle(&runtime::Api::handle_dashboard)};
         }
-        auto opened = LiveHttp::open(io_, first().config, std::move(handles), deployments_.size());
+        auto opened = LiveHttp::open(io_, first(), std::move(handles), deployments_.size());
         if (!opened) return tl::unexpected{opened.error()};
         http_ = std::move(*opened);
         return {};

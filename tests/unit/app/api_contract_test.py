@@ -71,7 +71,8 @@ class Contract(LiveCase):
         until(lambda: self.ask(planner, "GET", "/readyz")[0] == 200, "the planner is ready")
         state = self.expect(200, planner, "GET", "/v1/state")
         self.assertEqual((state["ready"], len(state["engines"])), (True, 2))
-        self.expect(200, planner, "GET", "/healthz")
+        for probe in ("/healthz", "/live", "/health"):
+            self.expect(200, planner, "GET", probe)
         self.expect(200, planner, "GET", "/metrics")
         self.expect(200, planner, "GET", "/v1/config")
         self.expect(200, planner, "PATCH", "/v1/config", {"itl": 41})
@@ -191,7 +192,7 @@ class Contract(LiveCase):
             waiting = []
             for _ in range(128):
                 client = sockets.enter_context(socket.create_connection((host, int(port))))
-                client.sendall(b"GET /v1/decisions/next?after=-1&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n")
+                client.sendall(b"GET /v1/decisions/next?after=-1&wait=60s HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 waiting.append(client)
             until(lambda: planner.metric("dynaplan_waiters") == 128, "all wait")
             answer = self.expect(503, planner, "GET", "/v1/decisions/next?after=-1&wait=60s")
@@ -209,7 +210,7 @@ class Contract(LiveCase):
         with contextlib.ExitStack() as sockets:
             for _ in range(64):
                 client = sockets.enter_context(socket.create_connection(planner.listen.split(":")))
-                client.sendall(b"GET /v1/events HTTP/1.1\r\nHost: x\r\n\r\n")
+                client.sendall(b"GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n")
             until(lambda: planner.metric("dynaplan_listeners") == 64, "all listen")
             self.assertIn("too many clients listen", self.expect(503, planner, "GET", "/v1/events")["error"])
 
@@ -217,8 +218,8 @@ class Contract(LiveCase):
         planner = self.planner(NOWHERE)
         host, port = planner.listen.split(":")
         with socket.create_connection((host, int(port)), timeout=BOUND_S) as client:
-            client.sendall(b"GET /v1/config HTTP/1.1\r\nHost: x\r\n\r\n" * 999 +
-                           b"GET /v1/config HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+            client.sendall(b"GET /v1/config HTTP/1.1\r\nHost: localhost\r\n\r\n" * 999 +
+                           b"GET /v1/config HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
             answers = io.BytesIO(b"".join(iter(lambda: client.recv(1 << 16), b"")))
         statuses = set()
         while line := answers.readline().decode():
