@@ -19,6 +19,8 @@ info:
     Every refusal is `{"error": "..."}`, one line that says what was expected. GET also answers HEAD. A path that does not
     exist is 404, another method on one that does is 405 with `Allow`.
 
+    Without a token file, a `Host` header that is neither loopback nor in `http.allowed_hosts` is answered 403.
+
     Bounds: 500 requests/s that read, over all clients, and as many that change something (429 with Retry-After; `/healthz`, `/live`,
     `/health` and `/readyz` are always answered), 256 connections, 128 clients that wait, 1 MiB of body, 16 KiB of header, 8 KiB of path and query,
     10 s to send a header.
@@ -190,24 +192,75 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/min-endpoints:
     get:
-      summary: The minimums in force, as Dynamo's planner answers
+      summary: The minimums and GPU budgets in force, as Dynamo's planner answers
       responses:
         "200": {$ref: '#/components/responses/Minimums'}
         default: {$ref: '#/components/responses/Refusal'}
     patch:
       summary: Change them, as Dynamo's clients do
+      description: |
+        All fields change, or none. -1 turns a budget off. With several deployments, this path at the root takes and returns only the
+        two bounds of the shared budget, and below `/deployments/NAME` it takes only minimums.
       security: [{}, {token: []}]
       requestBody:
         required: true
         content:
           application/json:
             schema: {type: object, minProperties: 1}
-            example: {decode_min_endpoint: 2}
+            example: {decode_min_endpoint: 2, max_gpu_budget: 64}
       responses:
         "200": {$ref: '#/components/responses/Minimums'}
         "400": {$ref: '#/components/responses/Refusal'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "422": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /engine/planner/config:
+    get:
+      summary: The settings that Dynamo's reconfiguration API can change
+      servers: &system_port
+        - url: http://127.0.0.1:9090
+          description: "`http.system_port`, with `enable_runtime_reconfiguration`. See docs/reference/system-port.md."
+      responses:
+        "200":
+          description: The settings in force and their revision.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [instance_id, revision, config, supported_fields]
+                properties:
+                  instance_id: {type: string, format: uuid, description: New at each start.}
+                  revision: {$ref: '#/components/schemas/Count'}
+                  config: {type: object, minProperties: 1}
+                  supported_fields: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Refusal'}
+    patch:
+      summary: Change settings if instance and revision still match
+      description: A repeated request returns its operation and changes nothing. The body is limited to 64 KiB.
+      servers: *system_port
+      security: [{}, {token: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ConfigUpdate'}
+      responses:
+        "202": {$ref: '#/components/responses/Operation'}
+        "400": {$ref: '#/components/responses/Refusal'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "409": {$ref: '#/components/responses/Refusal'}
+        "413": {$ref: '#/components/responses/Refusal'}
+        "422": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /engine/planner/operations/{id}:
+    parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: One of the last 32 updates, by its request_id
+      servers: *system_port
+      responses:
+        "200": {$ref: '#/components/responses/Operation'}
+        "404": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/explain:
     get:
@@ -345,15 +398,33 @@ components:
           schema:
             type: object
             additionalProperties: false
-            required: [mode]
+            required: [min_gpu_budget, max_gpu_budget]
             properties:
               mode: {type: string, enum: [disagg, prefill, decode, agg]}
               prefill_min_endpoint: {type: integer, minimum: 0}
               decode_min_endpoint: {type: integer, minimum: 0}
               min_endpoint: {type: integer, minimum: 0}
+              min_gpu_budget: {type: integer}
+              max_gpu_budget: {type: integer}
+    Operation:
+      description: The state of an update.
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            required: [operation_id, instance_id, expected_revision, state]
+            properties:
+              operation_id: {type: string, description: The request_id.}
+              instance_id: {type: string}
+              expected_revision: {$ref: '#/components/schemas/Count'}
+              state: {type: string, enum: [warming, applied, failed]}
+              applied_revision: {$ref: '#/components/schemas/Count'}
+              error: {type: string, minLength: 1}
+              error_type: {type: string, enum: [conflict, ValueError, TimeoutError]}
     Refusal:
       description: |
-        Why not. Without a status of their own: 400 (not HTTP, a broken escape), 404, 405, 408, 413, 414, 429, 431, 500, and
+        Why not. Without a status of their own: 400 (not HTTP, a broken escape), 403, 404, 405, 408, 413, 414, 429, 431, 500, and
         503 (too many connections, too many clients that wait, or the planner is stopping).
       content:
         application/json:
@@ -375,6 +446,17 @@ components:
     Role: {type: string, enum: [prefill, decode]}
     Count: {type: integer, minimum: 0}
     Moment: {type: string, format: date-time, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
+    ConfigUpdate:
+      type: object
+      additionalProperties: false
+      required: [instance_id, expected_revision, request_id, config]
+      properties:
+        instance_id: {type: string}
+        expected_revision: {$ref: '#/components/schemas/Count'}
+        request_id: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$'}
+        config: {type: object, minProperties: 1, description: New values for some of the supported_fields.}
+        warmup_trace: {type: string, minLength: 1, nullable: true, description: A file inside runtime_warmup_trace_dir.}
+        cold_start: {type: boolean, default: false, description: Restart the predictor without history.}
     ScaleRequest:
       type: object
       required: [caller_namespace, graph_deployment_name, k8s_namespace, target_replicas]
@@ -503,6 +585,13 @@ components:
         ready: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         expected: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         rolling: {type: boolean, default: false}
+        gpus_per_replica: &replica_cost
+          description: What one replica takes from the budget. If null or left out, the last value stays.
+          type: integer
+          minimum: 1
+          maximum: 1000000
+          nullable: true
+        watts_per_replica: *replica_cost
     InventoryTold:
       type: object
       description: Roles of the planner's mode only; in mode agg the role is decode.

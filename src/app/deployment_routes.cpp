@@ -30,9 +30,12 @@ void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
 }  // namespace
 
 DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts,
-                                   Deployments& deployments, const runtime::SharedBudget& budget,
-                                   const port::Journal& journal)
-    : io_{io}, texts_{texts}, deployments_{deployments}, budget_{budget}, journal_{journal} {
+                                   Deployments& deployments, ServeBudget& budget, const net::Access& access)
+    : io_{io},
+      texts_{texts},
+      deployments_{deployments},
+      budget_{budget.shared()},
+      journal_{budget.journal()} {
     using net::HttpRequest;
     using net::Reply;
     using net::RouteParameters;
@@ -44,6 +47,30 @@ DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thr
     }
     add_health(all_);
     add_health(health_);
+    add_budgets(budget, access);
+    for (const char* method : {"GET", "PATCH"}) {
+        system_.add(method, "/engine/planner/config", [](HttpRequest, const RouteParameters&, Reply reply) {
+            reply.answer(net::error_response(
+                404, "this process plans several deployments: use /deployments/NAME/engine/planner/config"));
+        });
+    }
+}
+
+void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& access) {
+    using net::HttpRequest;
+    using net::Reply;
+    using net::RouteParameters;
+    all_.add("GET", "/v1/min-endpoints", [&budget](HttpRequest, const RouteParameters&, Reply reply) {
+        reply.answer(runtime::budgets_response(budget.budgets()));
+    });
+    all_.add("PATCH", "/v1/min-endpoints",
+             [&budget, &access](HttpRequest request, const RouteParameters&, Reply reply) {
+                 if (auto refusal = access.refusal(request)) return reply.answer(std::move(*refusal));
+                 const auto change = [&budget](const runtime::GpuBudgets& wanted) {
+                     return budget.change(wanted);
+                 };
+                 reply.answer(runtime::patch_budgets(request.body, budget.budgets(), change));
+             });
 }
 
 void DeploymentRoutes::add_health(net::Router& router) {
@@ -68,7 +95,8 @@ LiveHttp::Handles DeploymentRoutes::handles() {
         };
     };
     return {handle(&all_, &runtime::Api::handle), handle(&health_, &runtime::Api::handle_health),
-            handle(&dashboard_, &runtime::Api::handle_dashboard)};
+            handle(&dashboard_, &runtime::Api::handle_dashboard),
+            handle(&system_, &runtime::Api::handle_system)};
 }
 
 void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {

@@ -3,6 +3,7 @@
 // http://HOST:PORT/deployments/NAME is the address to give to any client. At the root stand:
 //
 //     GET /v1/deployments   the budget, and each deployment's part of it
+//     /v1/min-endpoints     GET and PATCH: the bounds of that budget
 //     GET /metrics          of all of them, each sample with the label `deployment`
 //     GET /healthz /readyz  of the process; ready once every deployment is
 //     GET /                 links to the dashboards
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "app/live_http.hpp"
+#include "app/serve_budget.hpp"
 #include "app/served_deployment.hpp"
 #include "net/router.hpp"
 #include "port/journal.hpp"
@@ -28,8 +30,8 @@ class DeploymentRoutes {
 public:
     using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
     // Everything must outlive this object. `io`: the loop.
-    DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts, Deployments&,
-                     const runtime::SharedBudget&, const port::Journal&);
+    DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts, Deployments&, ServeBudget&,
+                     const net::Access&);
 
     [[nodiscard]] LiveHttp::Handles handles();
 
@@ -38,6 +40,7 @@ private:
     // Hands on what is a deployment's own, else asks the root's routes.
     void route(const net::Router& root, Api, net::HttpRequest, net::Reply);
     void add_health(net::Router&);
+    void add_budgets(ServeBudget&, const net::Access&);
     void list(net::Reply) const;
     void ready(net::Reply) const;
     void metrics(net::Reply);
@@ -51,6 +54,7 @@ private:
     net::Router all_;
     net::Router health_;
     net::Router dashboard_;
+    net::Router system_;
 };
 
 }  // namespace dynaplan::app

@@ -27,15 +27,20 @@ net::Router probe_routes() {
 }  // namespace
 
 Result<net::Access> open_access(const AppConfig& config) {
-    return net::Access::create(host_of(config), config.http.token_file.value_or(""),
-                               host_port(config.http.listen).has_value());
+    auto access = net::Access::create(host_of(config), config.http.token_file.value_or(""),
+                                      host_port(config.http.listen).has_value());
+    if (access) access->allow_hosts(config.http.allowed_hosts);
+    return access;
 }
 
 Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, const LoadedConfig& loaded,
-                                                 Handles handles, std::size_t deployments) {
+                                                 const net::Access& access, Handles handles,
+                                                 std::size_t deployments) {
     const AppConfig& config = loaded.config;
     auto live = std::make_unique<LiveHttp>();
     live->probes_ = probe_routes();
+    live->system_handle_ = std::move(handles.system);
+    live->access_ = &access;
     if (const auto address = host_port(config.http.listen)) {
         net::HttpServerOptions options;
         options.host = address->host;
@@ -53,19 +58,33 @@ Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, 
 Result<void> LiveHttp::listen(boost::asio::io_context& loop, std::optional<net::HttpServer>& server,
                               net::HttpServerOptions options, Handle handle) {
     options.unbounded_paths = {"/healthz", "/readyz", "/live", "/health"};
-    server.emplace(loop, std::move(options),
-                   [this, own = std::move(handle)](net::HttpRequest request, net::Reply reply) {
-                       if (!own || request.path == "/live" || request.path == "/health")
-                           return probes_.route(std::move(request), std::move(reply));
-                       own(std::move(request), std::move(reply));
-                   });
+    const bool loopback = net::is_loopback(options.host);
+    server.emplace(
+        loop, std::move(options),
+        [this, &server, loopback, own = std::move(handle)](net::HttpRequest request, net::Reply reply) {
+            dispatch(*server, loopback, own, std::move(request), std::move(reply));
+        });
     return server->start();
+}
+
+void LiveHttp::dispatch(const net::HttpServer& server, bool loopback, const Handle& own,
+                        net::HttpRequest request, net::Reply reply) const {
+    if (loopback) {
+        if (auto refusal = access_->host_refusal(request)) return reply.answer(std::move(*refusal));
+    }
+    if (request.path == "/live" || request.path == "/health")
+        return probes_.route(std::move(request), std::move(reply));
+    // With several deployments, the path starts with /deployments/NAME.
+    const bool of_system =
+        server.port() == system_port_ && request.path.find("/engine/planner/") != std::string::npos;
+    (of_system ? system_handle_ : own)(std::move(request), std::move(reply));
 }
 
 Result<void> LiveHttp::open_system(boost::asio::io_context& loop, const LoadedConfig& loaded) {
     const HttpConfig& config = loaded.config.http;
     if (!config.system_port) return {};
     const auto port = static_cast<std::uint16_t>(*config.system_port);
+    system_port_ = port;
     // A listener that already has this port keeps its address: widening it would expose the API.
     for (const auto* other : {&metrics_, &http_, &dashboard_}) {
         if (!*other || (*other)->port() != port) continue;
@@ -86,7 +105,7 @@ Result<void> LiveHttp::open_system(boost::asio::io_context& loop, const LoadedCo
     options.host = "";
     options.port = port;
     options.setting = inherited ? "DYN_SYSTEM_PORT" : "http.system_port";
-    auto started = listen(loop, system_, options, {});
+    auto started = listen(loop, system_, options, system_handle_);
     if (started) {
         spdlog::info("system port {} is open on all addresses", system_->port());
         return {};

@@ -34,11 +34,12 @@ public:
         Handle all;
         Handle health;
         Handle dashboard;
+        Handle system;
     };
     // Fails where an address cannot be used; the message names the setting.
     // `deployments`: as many as have clients of their own.
-    static Result<std::unique_ptr<LiveHttp>> open(boost::asio::io_context&, const LoadedConfig&, Handles,
-                                                  std::size_t deployments);
+    static Result<std::unique_ptr<LiveHttp>> open(boost::asio::io_context&, const LoadedConfig&,
+                                                  const net::Access&, Handles, std::size_t deployments);
 
     // Of http.listen, as it is really served; "off" without one.
     [[nodiscard]] std::string address() const { return http_ ? http_->address() : "off"; }
@@ -49,11 +50,15 @@ public:
 
 private:
     Result<void> open_others(boost::asio::io_context&, const AppConfig&, const std::string& host, Handles&);
+    void dispatch(const net::HttpServer&, bool loopback, const Handle&, net::HttpRequest, net::Reply) const;
     Result<void> open_system(boost::asio::io_context&, const LoadedConfig&);
     Result<void> listen(boost::asio::io_context&, std::optional<net::HttpServer>&, net::HttpServerOptions,
                         Handle);
 
     net::Router probes_;
+    Handle system_handle_;
+    const net::Access* access_ = nullptr;
+    std::optional<std::uint16_t> system_port_;
     std::optional<net::HttpServer> http_;
     std::optional<net::HttpServer> metrics_;
     std::optional<net::HttpServer> dashboard_;

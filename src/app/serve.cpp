@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -24,6 +25,7 @@
 #include "app/kube_start.hpp"
 #include "app/live_http.hpp"
 #include "app/live_log.hpp"
+#include "app/runtime_trace.hpp"
 #include "app/serve_budget.hpp"
 #include "app/served_deployment.hpp"
 #include "app/source_parts.hpp"
@@ -83,6 +85,7 @@ public:
             if (auto opened = deployments_.back()->open(std::move(restored[i]), facts[i]); !opened)
                 return named(i, opened.error());
         }
+        for (const auto& deployment : deployments_) open_updates(*deployment);
         if (auto opened = open_http(); !opened) return opened;
         for (std::size_t i = 0; i < deployments_.size(); ++i) {
             deployments_[i]->listen_at(http_->address());
@@ -124,12 +127,28 @@ private:
         return failure((name.empty() ? "" : name + ": ") + error.message);
     }
 
+    void open_updates(ServedDeployment& deployment) {
+        const HttpConfig& http = deployment.config().http;
+        if (!http.enable_runtime_reconfiguration) return;
+        if (!traces_) traces_.emplace(1);
+        using Done = std::function<void(runtime::ConfigUpdates::Windows)>;
+        deployment.api().enable_updates(
+            [this, folder = http.runtime_warmup_trace_dir](const std::string& path,
+                                                           const PlannerConfig& config, const Done& done) {
+                boost::asio::post(*traces_, [this, folder, path, config, done] {
+                    boost::asio::post(io_, [this, done, windows = read_runtime_trace(folder, path, config)] {
+                        if (!stopping_) done(windows);
+                    });
+                });
+            });
+    }
+
     Result<void> open_http() {
         LiveHttp::Handles handles;
         if (loaded_.several()) {
             budget_.emplace(io_, deployments_);
             if (auto opened = budget_->open(loaded_); !opened) return opened;
-            routes_.emplace(io_, texts_, deployments_, budget_->shared(), budget_->journal());
+            routes_.emplace(io_, texts_, deployments_, *budget_, *access_);
             handles = routes_->handles();
         } else {
             runtime::Api* const api = &deployments_.front()->api();
@@ -139,9 +158,9 @@ private:
                 };
             };
             handles = {handle(&runtime::Api::handle), handle(&runtime::Api::handle_health),
-                       handle(&runtime::Api::handle_dashboard)};
+                       handle(&runtime::Api::handle_dashboard), handle(&runtime::Api::handle_system)};
         }
-        auto opened = LiveHttp::open(io_, first(), std::move(handles), deployments_.size());
+        auto opened = LiveHttp::open(io_, first(), *access_, std::move(handles), deployments_.size());
         if (!opened) return tl::unexpected{opened.error()};
         http_ = std::move(*opened);
         return {};
@@ -175,7 +194,11 @@ private:
             PlannerConfig& wanted = loaded.list[i].config.planner;
             // Where a budget is shared, this is what the deployment has of it now.
             if (budget_) wanted.max_gpu_budget = deployments_[i]->service().planner().config().max_gpu_budget;
+            const plan::Planner& planner = deployments_[i]->service().planner();
+            const PlannerConfig before = planner.config();
             deployments_[i]->reconfigure(wanted);
+            if (!changes_between(before, planner.config()).empty())
+                deployments_[i]->api().control().next_revision();
         }
         if (budget_) budget_->reconfigure(*loaded.list.front().share);
     }
@@ -183,6 +206,7 @@ private:
     // Sources first, then the clients, then the stores, which finish what is under way.
     void stop(int signal) {
         spdlog::info("signal {}: stopping", signal);
+        stopping_ = true;
         end_by_ = std::chrono::steady_clock::now() + stop_bound;
         end_at_the_latest(end_by());
         if (budget_) budget_->quiet();
@@ -207,8 +231,10 @@ private:
     std::optional<DeploymentRoutes> routes_;
     std::unique_ptr<LiveHttp> http_;
     std::chrono::steady_clock::time_point end_by_{};
+    bool stopping_ = false;
     boost::asio::thread_pool studies_{1};  // a study takes up to half a second
     boost::asio::thread_pool texts_{1};
+    std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
     boost::asio::signal_set signals_;
 };
 

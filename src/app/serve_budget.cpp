@@ -40,6 +40,7 @@ Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
         config.minimum.emplace_back(minimum_gpus(loaded.list[i].config.planner));
         config.most = Gpus{share.most_gpus};
         config.least = Gpus{share.least_gpus};
+        deployments_[i]->api().control().share_budget();
         const auto own = share.own_most_gpus;
         members.push_back(
             {deployments_[i]->service(), share.weight, own ? std::optional{Gpus{*own}} : std::nullopt});
@@ -92,15 +93,25 @@ void ServeBudget::look(std::size_t deployment) {
 }
 
 void ServeBudget::reconfigure(const DeploymentShare& share) {
-    const budget::ArbiterConfig& now = shared_->arbiter().config();
-    const Gpus most = share.most_gpus < 0 ? budget::unlimited_gpus : Gpus{share.most_gpus};
-    if (most == now.most && Gpus{share.least_gpus} == now.least) return;
-    if (const auto changed = shared_->change(most, Gpus{share.least_gpus}); !changed) {
+    if (const auto changed = change({share.least_gpus, share.most_gpus}); !changed)
         spdlog::error("{}; the budget stays as it was", changed.error().message);
-    } else {
-        spdlog::info("the deployments now share {} GPUs", most.count());
-    }
+}
+
+runtime::GpuBudgets ServeBudget::budgets() const {
+    const budget::ArbiterConfig& now = shared_->arbiter().config();
+    return {now.least.count(), now.most >= budget::unlimited_gpus ? -1 : now.most.count()};
+}
+
+Result<void> ServeBudget::change(const runtime::GpuBudgets& wanted) {
+    const budget::ArbiterConfig& now = shared_->arbiter().config();
+    const Gpus most = wanted.max < 0 ? budget::unlimited_gpus : Gpus{wanted.max};
+    if (most == now.most && Gpus{wanted.min} == now.least) return {};
+    auto changed = shared_->change(most, Gpus{wanted.min});
+    if (changed)
+        spdlog::info("the deployments now share {} GPUs",
+                     wanted.max < 0 ? "unlimited" : std::to_string(wanted.max));
     arm();
+    return changed;
 }
 
 void ServeBudget::arm() {

@@ -30,6 +30,8 @@ public:
     void look(std::size_t deployment);
     // The budget as the configuration has it now; what cannot be is told in the log.
     void reconfigure(const DeploymentShare&);
+    [[nodiscard]] runtime::GpuBudgets budgets() const;
+    Result<void> change(const runtime::GpuBudgets&);
     void quiet();
     void finish();
 

@@ -64,6 +64,17 @@ std::string_view without_port(std::string_view authority) {
     return authority;
 }
 
+// "Planner.Example.:9086" -> "planner.example"
+std::string host_name(std::string_view authority) {
+    const bool bare_ipv6 = !authority.starts_with('[') && std::ranges::count(authority, ':') > 1;
+    std::string name{bare_ipv6 ? authority : without_port(authority)};
+    if (name.ends_with('.')) name.pop_back();
+    for (char& c : name) {
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    }
+    return name;
+}
+
 }  // namespace
 
 bool is_mutating(std::string_view method) {
@@ -97,14 +108,29 @@ Result<Access::Digest> Access::token() const {
     return digest_of(token);
 }
 
+void Access::allow_hosts(const std::vector<std::string>& names) {
+    for (const std::string& name : names) allowed_hosts_.push_back(host_name(name));
+}
+
+bool Access::is_own_host(std::string_view authority) const {
+    const std::string name = host_name(authority);
+    return is_loopback(name) || std::ranges::count(allowed_hosts_, name) > 0;
+}
+
+std::optional<HttpResponse> Access::host_refusal(const HttpRequest& request) const {
+    const std::string* host = find_header(request.headers, "Host");  // browsers always send it
+    if (token_needed() || host == nullptr || is_own_host(*host) || is_own_host("*")) return std::nullopt;
+    return error_response(403, "Host '" + host_name(*host) +
+                                   "' is not allowed: use localhost, or add the name to http.allowed_hosts");
+}
+
 std::optional<HttpResponse> Access::refusal(const HttpRequest& request) const {
     if (!is_mutating(request.method)) return std::nullopt;
     if (!token_needed()) {
         const std::string* origin = find_header(request.headers, "Origin");
         const std::string* host = find_header(request.headers, "Host");
         if (origin == nullptr) return std::nullopt;  // no page in a browser
-        if (host != nullptr && without_scheme(*origin) == *host && is_loopback(without_port(*host)))
-            return std::nullopt;
+        if (host != nullptr && without_scheme(*origin) == *host && is_own_host(*host)) return std::nullopt;
         return error_response(403, "pages of other sites may not change anything here");
     }
     const auto refuse = [](std::string_view message, std::string challenge) {

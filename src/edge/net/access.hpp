@@ -19,6 +19,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/result.hpp"
 #include "net/http_message.hpp"
@@ -39,6 +40,12 @@ public:
     // wherever the tokens differ.
     [[nodiscard]] std::optional<HttpResponse> refusal(const HttpRequest& request) const;
 
+    // Protects a server without a token from DNS rebinding: a 403 for any request, reads included, whose Host
+    // is neither loopback nor allowed.
+    [[nodiscard]] std::optional<HttpResponse> host_refusal(const HttpRequest& request) const;
+    // Ports and case are ignored. "*" turns host_refusal() off, but admits no page to mutating calls.
+    void allow_hosts(const std::vector<std::string>& names);
+
     [[nodiscard]] bool token_needed() const { return !token_file_.empty(); }
 
 private:
@@ -47,8 +54,10 @@ private:
 
     explicit Access(std::string token_file) : token_file_{std::move(token_file)} {}
     [[nodiscard]] Result<Digest> token() const;
+    [[nodiscard]] bool is_own_host(std::string_view authority) const;
 
     std::string token_file_;
+    std::vector<std::string> allowed_hosts_;
 };
 
 }  // namespace dynaplan::net

@@ -163,6 +163,21 @@ void Api::handle(net::HttpRequest request, net::Reply reply) {
     router_.route(std::move(request), std::move(reply));
 }
 
+void Api::enable_updates(ConfigUpdates::ReadTrace read_trace) {
+    updates_.emplace(parts_.service, control_, std::move(read_trace)).add_to(system_router_);
+}
+
+void Api::handle_system(net::HttpRequest request, net::Reply reply) {
+    if (!updates_) {
+        return reply.answer(
+            net::error_response(not_found,
+                                "the system port serves /live and /health; /engine/planner/config needs "
+                                "enable_runtime_reconfiguration"));
+    }
+    if (auto refusal = parts_.access.refusal(request)) return reply.answer(std::move(*refusal));
+    system_router_.route(std::move(request), std::move(reply));
+}
+
 void Api::changed() {
     const decision::DecisionRecord* current = parts_.service.coordinator().current();
     if (current != nullptr && current->decision_id != newest_seen_) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/access.hpp"
@@ -15,6 +16,7 @@
 #include "port/bus_counts.hpp"
 #include "port/journal.hpp"
 #include "runtime/control.hpp"
+#include "runtime/control_updates.hpp"
 #include "runtime/scale_api.hpp"
 #include "runtime/service.hpp"
 #include "runtime/state_feed.hpp"
@@ -53,6 +55,10 @@ public:
     void handle_dashboard(net::HttpRequest request, net::Reply reply) {
         dashboard_router_.route(std::move(request), std::move(reply));
     }
+    // For the system port. It has no routes until enable_updates() is called.
+    void handle_system(net::HttpRequest, net::Reply);
+    void enable_updates(ConfigUpdates::ReadTrace);
+    [[nodiscard]] Control& control() { return control_; }
     // After the service changed: answers who waited for a decision, and tells who listens.
     void changed();
     // Answers who has waited for as long as he wanted.
@@ -83,10 +89,12 @@ private:
 
     Parts parts_;
     Control control_;
+    std::optional<ConfigUpdates> updates_;
     ScaleApi scale_api_;
     net::Router router_;
     net::Router health_router_;
     net::Router dashboard_router_;
+    net::Router system_router_;
     Waiters waiters_;
     StateFeed feed_;
     DecisionId newest_seen_ = -1;

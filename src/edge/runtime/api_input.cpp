@@ -84,13 +84,22 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
                 read.rolling = field.get<bool>();
                 continue;
             }
-            if (key != "ready" && key != "expected")
+            const bool cost = key == "gpus_per_replica" || key == "watts_per_replica";
+            if (key != "ready" && key != "expected" && !cost)
                 return failure("inventory." + name + ": unknown or mistyped " + shown(key) + ": " + shape);
             if (field.is_null()) continue;
             constexpr std::uint64_t most = 1'000'000;
-            if (!field.is_number_unsigned() || field.get<std::uint64_t>() > most)
-                return failure("inventory." + name + "." + key + ": expected a count from 0 to 1000000");
-            (key == "ready" ? read.ready : read.expected) = Replicas{field.get<std::int64_t>()};
+            const std::uint64_t least = cost ? 1 : 0;
+            if (!field.is_number_unsigned() || field.get<std::uint64_t>() > most ||
+                field.get<std::uint64_t>() < least) {
+                return failure("inventory." + name + "." + key + ": expected a count from " +
+                               std::to_string(least) + " to 1000000");
+            }
+            const auto count = field.get<std::int64_t>();
+            if (key == "ready") read.ready = Replicas{count};
+            if (key == "expected") read.expected = Replicas{count};
+            if (key == "gpus_per_replica") read.gpus = Gpus{count};
+            if (key == "watts_per_replica") read.watts = count;
         }
         roles.push_back(read);
     }

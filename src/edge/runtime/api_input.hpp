@@ -25,7 +25,7 @@ Result<NextQuery> next_query(const net::HttpRequest&);
 Result<DecisionId> decision_id(std::string_view text);
 
 // {"decode": {"ready": 3, "expected": 4, "rolling": true}}: roles of the mode, counts of 0 and more or null;
-// what is left out is not known.
+// what is left out is not known. gpus_per_replica and watts_per_replica keep their last values instead.
 Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode);
 
 }  // namespace dynaplan::runtime

@@ -4,15 +4,19 @@
 //
 //     GET   /v1/config          {"ttft": 500, "itl": 50, "max_gpu_budget": 8, "advisory": false, ...}
 //     PATCH /v1/config          {"ttft": 400}              -> the same object, as it is then
-//     GET   /v1/min-endpoints   {"mode": "disagg", "prefill_min_endpoint": 1, "decode_min_endpoint": 1}
-//     PATCH /v1/min-endpoints   as Dynamo's planner of August 2026 has it (specification, configuration 9)
+//     GET   /v1/min-endpoints   {"mode": "disagg", "decode_min_endpoint": 1, "max_gpu_budget": 8, ...}
+//     PATCH /v1/min-endpoints   minimums and GPU budgets, as in Dynamo's planner
 //
 // The loop's thread. The server has judged the token already (net/access).
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "core/config_field.hpp"
 #include "net/router.hpp"
 #include "runtime/service.hpp"
 
@@ -26,14 +30,36 @@ public:
 
     void add_to(net::Router&);
 
+    // The configuration that would result, by the rules of Dynamo's routes: a minimum must belong to the
+    // mode, and under every preset the minimums must fit the budgets at the observed cost of a replica.
+    [[nodiscard]] Result<PlannerConfig> preview(const std::vector<NamedValue>& set) const;
+    // Nothing when the change was taken.
+    [[nodiscard]] std::optional<std::string> change(std::vector<NamedValue> set);
+
+    // Counts the changes since the start.
+    [[nodiscard]] std::int64_t revision() const { return revision_; }
+    // For an operator's change that did not go through change().
+    void next_revision() { ++revision_; }
+    // From now on, the arbiter of several deployments sets this planner's GPU budget.
+    void share_budget() { budget_shared_ = true; }
+
 private:
     [[nodiscard]] net::HttpResponse patch_config(const std::string& body);
     [[nodiscard]] net::HttpResponse patch_minimums(const std::string& body);
-    // Nothing when the change was taken.
-    [[nodiscard]] std::optional<std::string> change(std::vector<std::pair<std::string, FieldValue>> set);
 
     Service& service_;
     std::function<void(const std::string&)> told_;
+    std::int64_t revision_ = 0;
+    bool budget_shared_ = false;
 };
+
+// /v1/min-endpoints for the budget that several deployments share. A negative bound is off.
+struct GpuBudgets {
+    std::int64_t min = -1;
+    std::int64_t max = -1;
+};
+net::HttpResponse budgets_response(const GpuBudgets&);
+net::HttpResponse patch_budgets(const std::string& body, GpuBudgets budgets,
+                                const std::function<Result<void>(const GpuBudgets&)>& change);
 
 }  // namespace dynaplan::runtime

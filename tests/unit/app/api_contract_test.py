@@ -18,12 +18,14 @@ sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)
 
 from api_document import ApiDocument, jsonschema  # noqa: E402
 import case_runner  # noqa: E402
+from listeners import system_client  # noqa: E402
 from live_programs import BOUND_S, LiveCase, Planner, until  # noqa: E402
 
 LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
 sys.argv = sys.argv[:1]
 
 NOWHERE = "tcp://127.0.0.1:9"  # a bus that never connects
+RECONFIGURABLE = ("--set", "http.system_port=0", "--set", "enable_runtime_reconfiguration=true")
 
 
 class Contract(LiveCase):
@@ -96,6 +98,7 @@ class Contract(LiveCase):
         self.assertIsNone(self.listen(planner)["tick_at"])
         for path in ("/v1/config", "/v1/min-endpoints"):
             self.expect(400, planner, "PATCH", path, {})
+            self.expect(400, planner, "PATCH", path, b'{"itl":' + b"[" * 200_000 + b"]" * 200_000 + b',"ttft":1}')
             self.expect(422, planner, "PATCH", path, {"decode_min_endpoint": -5})
         for query in ("after=x", "after=-2", "wait=61s", "more=1"):
             self.expect(400, planner, "GET", "/v1/decisions/next?" + query)
@@ -152,6 +155,20 @@ class Contract(LiveCase):
         for change, status in (({}, "success"), ({"target_replicas": [{"sub_component_type": "decode", "desired_replicas": 5}]}, "rejected"),
                                ({"caller_namespace": "ns-b"}, "error")):
             self.assertEqual(self.expect(200, owner, "POST", path, {**asked, **change}, token)["status"], status)
+
+    def test_0_runtime_reconfiguration(self) -> None:
+        (self.folder / "token").write_text("s3cret")
+        system = system_client(self.planner(f"ipc://{self.folder}/engines", *RECONFIGURABLE, "--set", f"http.token_file={self.folder}/token"))
+        path, token = "/engine/planner/config", {"Authorization": "Bearer s3cret"}
+        update = {"instance_id": self.expect(200, system, "GET", path)["instance_id"], "expected_revision": 0, "request_id": "a",
+                  "config": {"itl_ms": 41}}
+        self.document.validate({"$ref": "#/components/schemas/ConfigUpdate"}, update)
+        self.expect(401, system, "PATCH", path, update)
+        for status, body in ((202, update), (400, b"{"), (409, {**update, "request_id": "b"}), (413, b" " * 65537),
+                             (422, b"[" * 32768 + b"]" * 32768)):
+            self.expect(status, system, "PATCH", path, body, token)
+        self.expect(200, system, "GET", "/engine/planner/operations/a")
+        self.expect(404, system, "GET", "/engine/planner/operations/b")
 
     def test_0_a_stand_by(self) -> None:
         self.planner(NOWHERE)
@@ -234,10 +251,11 @@ class Contract(LiveCase):
         routes = re.findall(r'\brouter_?\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)
         self.assertEqual(set(routes), self.document.operations())
         self.assertEqual(len(re.findall(r"\brouter_?\.add\(", source)), len(routes), "a route that this test cannot read")
-        planner = self.planner(NOWHERE)
+        planner = self.planner(NOWHERE, *RECONFIGURABLE)
         for path in self.document.document["paths"]:
             methods = {method for method, of in self.document.operations() if of == path}
-            connection = http.client.HTTPConnection(planner.listen, timeout=BOUND_S)
+            server = system_client(planner) if path.startswith("/engine/") else planner
+            connection = http.client.HTTPConnection(server.listen, timeout=BOUND_S)
             with contextlib.closing(connection):
                 connection.request("DELETE", path.replace("{id}", "1"))
                 answer = connection.getresponse()

@@ -55,9 +55,10 @@ class Control(LiveCase):
 
     def test_minimums_as_dynamos_clients_set_them(self) -> None:
         planner = self.planner()
-        self.assertEqual(planner.call("GET", "/v1/min-endpoints"), (200, {"mode": "decode", "decode_min_endpoint": 1}))
+        rest = {"mode": "decode", "min_gpu_budget": -1, "max_gpu_budget": 16}
+        self.assertEqual(planner.call("GET", "/v1/min-endpoints"), (200, {**rest, "decode_min_endpoint": 1}))
         self.assertEqual(planner.call("PATCH", "/v1/min-endpoints", {"decode_min_endpoint": 3}),
-                         (200, {"mode": "decode", "decode_min_endpoint": 3}))
+                         (200, {**rest, "decode_min_endpoint": 3}))
         for body, code in (({"replicas": 3}, 400), ({}, 400), ([3], 400), ({"decode_min_endpoint": 0}, 422), ({"decode_min_endpoint": "3"}, 422),
                            ({"decode_min_endpoint": None}, 422), ({"prefill_min_endpoint": 2}, 422), ({"decode_min_endpoint": 17}, 422)):
             self.assertEqual(planner.call("PATCH", "/v1/min-endpoints", body)[0], code, body)

@@ -80,6 +80,37 @@ class Listeners(ListenerCase):
             self.assertEqual(planner.wait(), 1)
             self.assertIn(f"{name} :{port}: cannot listen", planner.err.text)
 
+    def test_a_foreign_host_is_refused_on_loopback_only(self) -> None:
+        for more, prefix in (({}, ""), ({"deployments": self.two_deployments()}, "/deployments/chat")):
+            metrics, dashboard = self.reserve_port(), self.reserve_port()
+            planner, api = self.serve(ANY_PORT, metric_reporting_prometheus_port=metrics, live_dashboard_port=dashboard, **more)
+            for host in ("other.example:9086", "localhost.other.example", "127.0.0.1.other.example", "192.0.2.7:9090"):
+                for client, method, path in ((api, "GET", "/metrics"), (api, "GET", prefix + "/v1/state"),
+                                             (api, "POST", prefix + "/v1/decisions/0/fail"), (Client(dashboard), "GET", "/")):
+                    status, answer = client.call(method, path, headers={"Host": host})
+                    self.assertEqual(status, 403, (host, path))
+                    self.assertIn("http.allowed_hosts", answer["error"])
+                self.assert_probes_pass(system_client(planner), {"Host": host})
+                self.assertEqual(Client(metrics).call("GET", "/metrics", headers={"Host": host})[0], 200)
+            for host in ("localhost", "LocalHost.:8000", "127.0.0.1:1", "[::1]:9086", "[::1]"):
+                self.assertEqual(api.call("GET", prefix + "/v1/state", headers={"Host": host})[0], 200, host)
+            self.assertEqual(planner.stop(), 0)
+
+    def test_allowed_hosts_may_read_and_write(self) -> None:
+        _, api = self.serve(http={"allowed_hosts": ["Planner.example", "proxy.example:443", "2001:db8::7"]})
+        for host, status in (("planner.example:8443", 200), ("proxy.example", 200), ("[2001:db8::7]:80", 200), ("a.planner.example", 403)):
+            self.assertEqual(api.call("GET", "/v1/state", headers={"Host": host})[0], status, host)
+            self.assertEqual(api.call("PATCH", "/v1/config", {"itl": 41}, {"Host": host, "Origin": f"https://{host}"})[0], status, host)
+
+    def test_a_token_or_a_wildcard_lets_any_host_read(self) -> None:
+        (self.folder / "token").write_text("s3cret")
+        page = {"Host": "other.example", "Origin": "http://other.example"}
+        for http, refusal in (({"token_file": f"{self.folder}/token"}, 401), ({"allowed_hosts": ["*"]}, 403)):
+            planner, api = self.serve(http=http)
+            self.assertEqual(api.call("GET", "/v1/state", headers=page)[0], 200)
+            self.assertEqual(api.call("PATCH", "/v1/config", {"itl": 41}, page)[0], refusal)
+            self.assertEqual(planner.stop(), 0)
+
 
 if __name__ == "__main__":
     case_runner.run()
