@@ -524,7 +524,10 @@ components:
         reason: {type: string, nullable: true, description: Null where another coordinator wrote the decision.}
         published_at: {type: string, format: date-time, nullable: true, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
         timeout_s: {type: number, minimum: 0, description: Time for an acknowledgement.}
-        why: {type: object, nullable: true, description: What it was decided on; its members depend on the policy.}
+        why:
+          type: object
+          nullable: true
+          description: What it was decided on; its members depend on the policy. A role's `unavailable` counts lost and overdue replicas.
     Stages:
       type: object
       description: The result of each stage of the pipeline policy. Absent under the classic policy.
@@ -600,6 +603,19 @@ components:
       properties:
         prefill: {$ref: '#/components/schemas/RoleTold'}
         decode: {$ref: '#/components/schemas/RoleTold'}
+    RoleReplicas:
+      type: object
+      additionalProperties: false
+      required: [desired, ready, starting, starting_since, overdue, lost, gpus_per_replica, watts_per_replica]
+      properties:
+        desired: {$ref: '#/components/schemas/Count'}
+        ready: {$ref: '#/components/schemas/Count'}
+        starting: {$ref: '#/components/schemas/Count'}
+        starting_since: {type: string, format: date-time, nullable: true}
+        overdue: {type: integer, minimum: 0, description: Desired replicas that did not start before their deadline.}
+        lost: {type: integer, minimum: 0, description: Desired replicas that were ready before.}
+        gpus_per_replica: {type: integer, minimum: 0, nullable: true}
+        watts_per_replica: {type: integer, minimum: 0, nullable: true}
     RoleSeen:
       type: object
       additionalProperties: false
@@ -701,7 +717,7 @@ components:
     State:
       type: object
       additionalProperties: false
-      required: [ready, missing, leader, listen, token_needed, inventory, engines, holds, decision, bus, traffic, store, journal]
+      required: [ready, missing, leader, listen, token_needed, inventory, replicas, engines, holds, decision, bus, traffic, store, journal]
       properties:
         ready: {type: boolean, description: As readyz.}
         missing:
@@ -718,6 +734,14 @@ components:
           properties:
             prefill: {$ref: '#/components/schemas/RoleSeen'}
             decode: {$ref: '#/components/schemas/RoleSeen'}
+        replicas:
+          type: object
+          description: The planner's account of each role of the mode.
+          additionalProperties: false
+          minProperties: 1
+          properties:
+            prefill: {$ref: '#/components/schemas/RoleReplicas'}
+            decode: {$ref: '#/components/schemas/RoleReplicas'}
         engines:
           type: array
           items: {$ref: '#/components/schemas/Engine'}
