@@ -11,6 +11,7 @@ fuzz_targets = {
   'journal': files('journal_target.cpp'),
   'checkpoint': files('checkpoint_target.cpp'),
   'config': files('config_target.cpp'),
+  'config_update': files('config_update_target.cpp'),
   'envelope': files('envelope_target.cpp', 'envelope_twin.cpp'),
   'event_frames': files('event_frames_target.cpp'),
   'discovery': files('discovery_target.cpp'),
@@ -32,7 +33,7 @@ if get_option('fuzzers')
   fuzz_args = ['-fsanitize=fuzzer,address,undefined']
   # What is tried is compiled again, so that libFuzzer sees which of its branches an input takes.
   fuzz_traced = static_library('fuzz_traced', wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src,
-    wire_metrics_src, plan_sources, app_config_src,
+    wire_metrics_src, wire_planner_src, plan_sources, app_config_src,
     include_directories: [pure, include_directories('../../src')], implicit_include_directories: false,
     cpp_args: ['-fsanitize=fuzzer-no-link,address,undefined'],
     dependencies: [core_dep, model_dep, forecast_dep, profile_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep])

@@ -27,6 +27,8 @@ std::string try_checkpoint(std::string_view bytes);
 // parse_yaml and parse_json: bounds and lines; then the whole way to a configuration, and back by what
 // `config show` says.
 std::string try_config(std::string_view text);
+// parse_config_update: errors are one line, and an accepted update reads back unchanged.
+std::string try_config_update(std::string_view body);
 // decode_envelope, both paths, against msgpack-c; the JSON form; what was read survives writing.
 std::string try_envelope(std::string_view bytes);
 // Frames, each after its length in two bytes: events and the engine hop against the list of checks; what was
@@ -47,7 +49,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 14> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 15> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -55,6 +57,7 @@ inline constexpr std::array<Target, 14> targets{{{"fpm", try_fpm},
                                                  {"journal", try_journal},
                                                  {"checkpoint", try_checkpoint},
                                                  {"config", try_config},
+                                                 {"config_update", try_config_update},
                                                  {"envelope", try_envelope},
                                                  {"event_frames", try_event_frames},
                                                  {"discovery", try_discovery},

@@ -13,7 +13,7 @@ wire_event_plane_src = files('broker_url.cpp', 'command_words.cpp', 'discovery_k
   'kube_entries.cpp', 'kube_metadata.cpp', 'model_card.cpp', 'nats_subject.cpp', 'percent.cpp',
   'worker_cards.cpp', 'worker_info.cpp', 'zmq_frames.cpp')
 # What planners say to each other.
-wire_planner_src = files('scale_request_json.cpp')
+wire_planner_src = files('config_update.cpp', 'scale_request_json.cpp')
 # Profiles: NPZ files and their JSON form.
 wire_profile_src = files('npy.cpp', 'npy_header.cpp', 'npz.cpp', 'pre_swept.cpp', 'profile_columns.cpp')
 # Metrics of others: Prometheus' answers, and pages of metrics.
