@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <spdlog/spdlog.h>
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
@@ -14,6 +15,7 @@
 #include "app/source_parts.hpp"
 #include "connector/kube_graph.hpp"
 #include "core/config_field.hpp"
+#include "wire/graph_names.hpp"
 #include "wire/worker_info.hpp"
 
 namespace dynaplan::app {
@@ -82,12 +84,6 @@ private:
     steady_clock::time_point until_;
 };
 
-std::optional<std::string> configured(const AppConfig& c, Role role) {
-    const auto& n =
-        role == Role::prefill ? c.planner.prefill_engine_num_gpu : c.planner.decode_engine_num_gpu;
-    return n ? std::optional{std::to_string(*n)} : std::nullopt;
-}
-
 DeploymentRead refused(std::string problem, bool wrong) {
     DeploymentRead read;
     read.problems.push_back(std::move(problem));
@@ -102,6 +98,109 @@ std::optional<std::string> graph_name(const AppConfig& c) {
 template <class T>
 void fill(std::optional<T>& value, const std::optional<T>& from) {
     if (!value) value = from;
+}
+
+void add_once(std::vector<std::string>& lines, std::string line) {
+    if (std::ranges::count(lines, line) == 0) lines.push_back(std::move(line));
+}
+
+std::string missing_power_cap(const wire::GraphPool& pool) {
+    return "enable_power_awareness needs the power cap of the pool '" + pool.name + "': set the annotation " +
+           std::string{wire::power_limit_annotation} +
+           " of its pods to the watts per GPU, a whole number above 0" +
+           (pool.power_annotation ? " (it is '" + *pool.power_annotation + "')" : "");
+}
+
+void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, DeploymentFacts& facts,
+               DeploymentRead& read) {
+    const wire::WantedPools wanted = wanted_pools(c, facts.era);
+    const auto found = wire::pool_of(graph, role, wanted.fallback_name[role]);
+    if (!found) return add_once(read.problems, wire::text_of(found.error()));
+    const wire::GraphPool& pool = **found;
+    if (role == Role::decode && wanted.needed.prefill &&
+        &pool == wire::find_pool(graph, Role::prefill, wanted.fallback_name.prefill)) {
+        return add_once(read.problems, "the pool '" + pool.name +
+                                           "' cannot serve both roles: add a decode pool, or set mode: agg");
+    }
+    const wire::CostRules rules = cost_rules(c, role);
+    const wire::PoolCost cost = wire::CostTracker{rules}.update(graph, pool);
+    facts.costs[role] = cost;
+    if (!cost.gpus) {
+        const auto fault = pool.gpus ? wire::GraphFault::gpus_invalid : wire::GraphFault::gpus_not_given;
+        const std::string why = wire::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
+        if (!rules.configured) return add_once(read.problems, why);
+        read.remarks.push_back(why + "; the configuration's " + std::to_string(rules.configured->count()) +
+                               " counts");
+    }
+    if (c.planner.enable_power_awareness && !cost.watts) read.problems.push_back(missing_power_cap(pool));
+    facts.components[role] = pool.runtime_component;
+    if (const auto place = wire::endpoint_of_arguments(pool))
+        facts.components[role] = pool.runtime_component.value_or(place->component) + '/' + place->endpoint;
+}
+
+void read_namespaces(const AppConfig& c, const wire::WorkerGraph& graph, DeploymentFacts& facts) {
+    const std::string& configured = c.deployment.dynamo_namespace;
+    const bool derived = configured.ends_with('-' + graph.name);
+    facts.runtime_name_space = derived ? wire::without_dots(configured) : configured;
+    std::vector<std::string> names = wire::worker_namespaces(graph, facts.runtime_name_space);
+    if (names.empty()) names.push_back(facts.runtime_name_space);
+    if (names.front() != configured) facts.worker_name_space = names.front();
+    facts.other_generations.assign(names.begin() + 1, names.end());
+}
+
+// Model cards take precedence over what the graph says.
+void read_workers(const AppConfig& c, const wire::WorkerGraph& graph, const std::vector<std::string>& objects,
+                  DeploymentFacts& facts, DeploymentRead& read) {
+    std::vector<wire::KubeWorker> workers;
+    for (const std::string& object : objects) {
+        if (auto worker = wire::parse_kube_worker(object)) workers.push_back(std::move(*worker));
+    }
+    std::vector<std::string> names = facts.other_generations;
+    names.insert(names.begin(), facts.worker_name_space.value_or(c.deployment.dynamo_namespace));
+    std::vector<std::string> served;
+    std::vector<std::string> hinted;
+    for (const Role role : {Role::decode, Role::prefill}) {
+        if (!has_role(c.planner.mode, role)) continue;
+        wire::WorkerInfo info;
+        for (const std::string& name : names) {
+            if (!info.card)
+                info = wire::resolve_worker_info({role, backend_word(c.deployment.backend), facts.era, name},
+                                                 graph, workers);
+        }
+        if (info.card) facts.capabilities[role] = wire::capabilities(*info.card, facts.era);
+        if (info.model_name) add_once(info.card ? served : hinted, *info.model_name);
+    }
+    facts.model = c.deployment.model_name;
+    for (const std::string& model : served.empty() ? hinted : served) {
+        if (!facts.model || facts.model->empty()) facts.model = model;
+        if (boost::algorithm::iequals(model, *facts.model)) continue;
+        read.remarks.push_back("the graph serves the model '" + model + "', but traffic is read for '" +
+                               *facts.model + "': check model_name");
+    }
+    if (!facts.model)
+        read.remarks.emplace_back(
+            "no worker names its model yet, so traffic is read for all models of the namespace: set "
+            "model_name to select one");
+}
+
+std::optional<std::string> power_problem(const PlannerConfig& c, const PerRole<wire::PoolCost>& costs) {
+    if (!c.enable_power_awareness || !c.total_gpu_power_limit) return std::nullopt;
+    double total = 0.0;
+    std::string sum;
+    for (const Role role : all_roles) {
+        if (!has_role(c.mode, role) || !costs[role].watts) continue;
+        total += static_cast<double>(c.minimum(role).count()) * static_cast<double>(*costs[role].watts);
+        sum += (sum.empty() ? "" : " + ") + std::to_string(c.minimum(role).count()) + ' ' +
+               std::string{to_string(role)} + " x " + std::to_string(*costs[role].watts) + " W";
+    }
+    if (total <= static_cast<double>(*c.total_gpu_power_limit)) return std::nullopt;
+    return "total_gpu_power_limit: the minimum does not fit: " + sum + " is more than " +
+           std::to_string(*c.total_gpu_power_limit) +
+           " W; raise the limit, or lower min_endpoint or the power caps";
+}
+
+void set_engine_gpus(PlannerConfig& c, Role role, std::optional<Gpus> gpus) {
+    if (gpus) (role == Role::prefill ? c.prefill_engine_num_gpu : c.decode_engine_num_gpu) = gpus->count();
 }
 
 }  // namespace
@@ -122,8 +221,8 @@ wire::GraphAddress graph_address(const AppConfig& c, const net::KubeAccess& acce
             kube_namespace(c, access), graph_name(c).value_or("")};
 }
 
-bool counts_nodes(const AppConfig& c) {
-    return c.kubernetes.count_nodes.value_or(c.planner.preset == Preset::dynaplan);
+wire::CostRules cost_rules(const AppConfig& c, Role role) {
+    return {c.kubernetes.count_nodes.value_or(c.planner.preset == Preset::dynaplan), c.planner.gpus(role)};
 }
 
 DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& graph,
@@ -141,43 +240,20 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
         if (pool.arguments_broken)
             read.remarks.push_back(pool.name + ": its arguments cannot be read, since a quote is not closed");
     }
-    for (const wire::GraphProblem& problem : wire::problems_of(graph, wanted, c.deployment.model_name))
-        read.problems.push_back(wire::text_of(problem));
     for (const Role role : all_roles) {
-        const wire::GraphPool* pool = wire::find_pool(graph, role, wanted.fallback_name[role]);
-        if (!wanted.needed[role] || pool == nullptr) continue;
-        if (const auto gpus = wire::gpus_of(graph, role, wanted.fallback_name[role])) {
-            facts.gpus[role] = counts_nodes(c) ? gpus->per_replica() : gpus->per_pod;
-        } else if (const auto instead = configured(c, role)) {
-            read.remarks.push_back(wire::text_of(gpus.error()) + "; the configuration's " + *instead +
-                                   " counts");
-        } else {
-            read.problems.push_back(wire::text_of(gpus.error()));
+        if (wanted.needed[role]) read_pool(c, graph, role, facts, read);
+    }
+    read_namespaces(c, graph, facts);
+    if (read.problems.empty()) read_workers(c, graph, objects, facts, read);
+    if (c.planner.preset == Preset::dynamo) {
+        for (const wire::GraphProblem& problem : wire::problems_of(graph, wanted, c.deployment.model_name)) {
+            if (problem.fault != wire::GraphFault::model_not_found || !facts.model)
+                add_once(read.problems, wire::text_of(problem));
         }
-        if (const auto place = wire::endpoint_of_arguments(*pool))
-            facts.components[role] = place->component + '/' + place->endpoint;
     }
     if (!read.problems.empty()) {
         read.wrong = true;
         return read;
-    }
-    const std::string base = c.deployment.dynamo_namespace;
-    const std::string workers_in = wire::worker_namespace(graph, base).value_or(base);
-    if (workers_in != base) facts.worker_name_space = workers_in;
-    std::vector<wire::KubeWorker> workers;
-    for (const std::string& object : objects) {
-        if (auto worker = wire::parse_kube_worker(object)) workers.push_back(std::move(*worker));
-    }
-    for (const Role role : {Role::decode, Role::prefill}) {
-        if (!wanted.needed[role]) continue;
-        const auto info = wire::resolve_worker_info(
-            {role, backend_word(c.deployment.backend), era, workers_in}, graph, workers);
-        if (!facts.model) facts.model = info.model_name;
-        if (info.card) facts.capabilities[role] = wire::capabilities(*info.card, era);
-    }
-    if (!facts.model) {
-        if (auto model = wire::model_of(graph, wanted, c.deployment.model_name))
-            facts.model = std::move(*model);
     }
     read.facts = std::move(facts);
     return read;
@@ -185,12 +261,8 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
 
 void DeploymentFacts::give_to(LoadedConfig& loaded) const {
     AppConfig& c = loaded.config;
-    const auto as_number = [](const std::optional<Gpus>& n) {
-        return n ? std::optional{n->count()} : std::nullopt;
-    };
-    if (gpus.prefill) c.planner.prefill_engine_num_gpu = as_number(gpus.prefill);
-    if (gpus.decode) c.planner.decode_engine_num_gpu = as_number(gpus.decode);
     for (const Role role : all_roles) {
+        set_engine_gpus(c.planner, role, costs[role].engine_gpus);
         Capabilities& known = c.planner.capabilities[role];
         const Capabilities& told = capabilities[role];
         fill(known.max_num_batched_tokens, told.max_num_batched_tokens);
@@ -203,7 +275,10 @@ void DeploymentFacts::give_to(LoadedConfig& loaded) const {
     fill(c.deployment.model_name, model);
     if (name_space) c.deployment.dynamo_namespace = *name_space;
     c.deployment.worker_namespace = worker_name_space;
-    for (const Problem& problem : find_problems(c.planner))
+    if (auto problem = power_problem(c.planner, costs)) loaded.problems.push_back(std::move(*problem));
+    PlannerConfig by_replica = c.planner;  // budgets also count the GPUs of sidecars
+    for (const Role role : all_roles) set_engine_gpus(by_replica, role, costs[role].gpus);
+    for (const Problem& problem : find_problems(by_replica))
         loaded.problems.push_back(problem.field + ": " + problem.message);
 }
 
@@ -242,7 +317,10 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     for (std::string& problem : read.problems)
         problem = "DynamoGraphDeployment " + address.name_space + '/' + address.name + ": " + problem;
     if (!reader.remark.empty()) read.remarks.push_back(reader.remark);
-    if (read.facts) read.facts->name_space = name_space;
+    if (!read.facts) return read;
+    read.facts->name_space = name_space;
+    read.facts->runs_in_graph = given.config.deployment.graph_name == address.name &&
+                                environment("DYN_PARENT_DGD_K8S_NAMESPACE") == address.name_space;
     return read;
 }
 

@@ -12,6 +12,7 @@
 #include "core/capabilities.hpp"
 #include "net/kube_access.hpp"
 #include "wire/era.hpp"
+#include "wire/graph_cost.hpp"
 #include "wire/graph_facts.hpp"
 #include "wire/graph_pools.hpp"
 #include "wire/kube_api.hpp"
@@ -21,17 +22,21 @@ namespace dynaplan::app {
 // For whom we look in the graph. The era is that of its workers, which have had other names.
 wire::WantedPools wanted_pools(const AppConfig&, wire::Era);
 wire::GraphAddress graph_address(const AppConfig&, const net::KubeAccess&);
-bool counts_nodes(const AppConfig&);
+wire::CostRules cost_rules(const AppConfig&, Role);
 
 // What the graph and its workers say. They come before the configuration where they say something of GPUs,
 // and after it otherwise.
 struct DeploymentFacts {
     wire::Era era = wire::Era::april;
-    PerRole<std::optional<Gpus>> gpus;  // of a replica
+    PerRole<wire::PoolCost> costs;
     PerRole<Capabilities> capabilities;
     std::optional<std::string> model;
     std::optional<std::string> name_space;         // of Dynamo, by the operator's convention
     std::optional<std::string> worker_name_space;  // where that is another one
+    std::vector<std::string> other_generations;    // further worker namespaces, during a rolling update
+    // The namespace as the graph's pods spell it. The configured spelling names the decision store.
+    std::string runtime_name_space;
+    bool runs_in_graph = false;  // the operator started this process as a component of the graph
     PerRole<std::optional<std::string>> components;
 
     // Adds what does not fit together now to the problems.

@@ -1,10 +1,5 @@
-// Decisions carried out on Kubernetes while `serve` runs: stands between the coordinator and its store, so
-// that no decision is published that the graph cannot take now; carries each published one out and says how
-// it ended; and tells the core what the graph says of its replicas.
-//
-// A decision is acknowledged when the API server has accepted its counts, and failed when it has not.
-// Replicas that then start are the core's to wait for (plan/fleet/guard.hpp). One that was open when the last
-// process died is carried out again: it sets counts, and does not add to them.
+// Connects a running planner to its graph on Kubernetes: runtime::FleetDriver decides what to apply, and
+// connector::KubeFleet reads and writes the graph.
 //
 // The loop's thread.
 #pragma once
@@ -12,11 +7,13 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 
 #include "app/config_load.hpp"
 #include "app/kube_start.hpp"
+#include "app/live_store.hpp"
 #include "connector/kube_fleet.hpp"
 #include "core/result.hpp"
 #include "decision/store.hpp"
@@ -31,16 +28,16 @@ public:
     // The store must outlive it. Fails where there are no credentials.
     static Result<std::unique_ptr<LiveKubernetes>> open(boost::asio::io_context&, const AppConfig&,
                                                         const DeploymentFacts&, const Environment&,
-                                                        decision::DecisionStore&);
+                                                        LiveStore&);
     virtual ~LiveKubernetes() = default;
     LiveKubernetes(const LiveKubernetes&) = delete;
     LiveKubernetes& operator=(const LiveKubernetes&) = delete;
 
     // The store as the coordinator is to see it.
     [[nodiscard]] virtual decision::DecisionStore& store() = 0;
-    // `on_workers_moved`: workers of a new generation register in another namespace of Dynamo's, which is
-    // named.
-    virtual void start(runtime::Service&, std::function<void(std::string name_space)> on_workers_moved) = 0;
+    // Receives the Dynamo namespaces of all worker generations after each read of the graph.
+    using OnNamespaces = std::function<void(const std::vector<std::string>&)>;
+    virtual void start(runtime::Service&, OnNamespaces) = 0;
     // To be called after each change of the service: there may be a decision to carry out.
     virtual void look() = 0;
     // No more decisions are carried out.

@@ -1,10 +1,13 @@
 #include "app/live_sources.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <sys/resource.h>
 
 #include <spdlog/spdlog.h>
+#include <boost/asio/steady_timer.hpp>
 #include <zmq.hpp>
 
 #include "app/etcd_access.hpp"
@@ -25,33 +28,6 @@ namespace dynaplan::app {
 
 namespace {
 
-// Discovery begins before the bus that it feeds: what it finds until then is kept.
-class ChannelRelay final : public port::ChannelSink {
-public:
-    void channel_added(const port::Channel& channel) override {
-        if (to_ != nullptr) {
-            to_->channel_added(channel);
-        } else {
-            early_.push_back(channel);
-        }
-    }
-    void channel_removed(std::string_view key) override {
-        if (to_ != nullptr) {
-            to_->channel_removed(key);
-        } else {
-            std::erase_if(early_, [key](const port::Channel& c) { return c.key == key; });
-        }
-    }
-    void connect(port::ChannelSink& to) {
-        to_ = &to;
-        for (const port::Channel& channel : std::exchange(early_, {})) to.channel_added(channel);
-    }
-
-private:
-    port::ChannelSink* to_ = nullptr;
-    std::vector<port::Channel> early_;
-};
-
 // Each socket takes descriptors, and the usual soft limit of 1,024 is for programs that use select().
 void raise_file_limit() {
     rlimit limit{};
@@ -63,14 +39,25 @@ void raise_file_limit() {
 class Sources final : public LiveSources {
 public:
     Sources(boost::asio::io_context& io, std::shared_ptr<zmq::context_t> zmq, const AppConfig& config,
-            port::EventSink& sink, port::BusCounts& counts)
-        : io_{io}, config_{config}, sink_{sink}, counts_{counts}, zmq_{std::move(zmq)} {}
+            port::EventSink& sink, port::BusCounts& counts, SourceOptions options)
+        : io_{io},
+          config_{config},
+          sink_{sink},
+          counts_{counts},
+          options_{std::move(options)},
+          kind_{bus_kind(config)},
+          zmq_{std::move(zmq)},
+          review_{io} {
+        namespaces_ = options_.other_generations;
+        namespaces_.insert(namespaces_.begin(),
+                           config.deployment.worker_namespace.value_or(config.deployment.dynamo_namespace));
+    }
 
     Result<void> open() {
         if (auto opened = open_discovery(); !opened) return opened;
         return open_bus();
     }
-    [[nodiscard]] std::string bus() const override { return bus_; }
+    [[nodiscard]] std::string bus() const override { return std::string{to_string(kind_)}; }
     [[nodiscard]] runtime::DiscoveryView discovery() const override {
         runtime::DiscoveryView view;
         view.backend = discovery_word(config_.discovery.backend);
@@ -90,11 +77,76 @@ public:
     void prepare_to_end() override {
         if (nats_) nats_->prepare_to_end();
     }
-    void end_in_the_background() override {
-        if (nats_) nats_->end_in_the_background();
+    void set_namespaces(const std::vector<std::string>& names) override {
+        if (names == namespaces_) return;
+        namespaces_ = names;
+        std::string list;
+        for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
+        spdlog::info("kubernetes: workers register in {} now", list);
+        if (roster_) roster_->set_namespaces(names);
+        if (file_) file_->scope_changed();
+        if (etcd_) etcd_->scope_changed();
+        if (kube_) kube_->scope_changed();
+        review_bus_after({});
     }
 
 private:
+    // Deferred, so that a whole listing is seen first and no bus is closed from one of its own callbacks.
+    void review_bus_after(std::chrono::seconds delay) {
+        review_.expires_after(delay);
+        review_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
+            if (!error && !alive.expired()) review_bus();
+        });
+    }
+
+    [[nodiscard]] BusKind announced_kind() const {
+        if (!options_.follow_transport || !roster_) return kind_;
+        const discovery::ChannelTable& channels = roster_->channels();
+        if (channels.nats() == channels.direct()) return kind_;
+        return channels.nats() > channels.direct() ? BusKind::nats : BusKind::event_direct;
+    }
+
+    // NATS and brokers subscribe by namespace, so they are reopened when one is added.
+    void review_bus() {
+        const BusKind kind = announced_kind();
+        const bool subscribes = kind == BusKind::nats || kind == BusKind::event_broker;
+        const bool covered = std::ranges::all_of(namespaces_, [this](const std::string& name) {
+            return std::ranges::count(subscribed_, name) > 0;
+        });
+        if (kind == kind_ && (covered || !subscribes)) return;
+        if (kind != kind_) spdlog::info("bus: switching to {}, which most workers announce", to_string(kind));
+        close_bus();
+        kind_ = kind;
+        if (const auto opened = open_bus(); !opened) {
+            constexpr std::chrono::seconds retry_after{5};
+            if (std::exchange(counts_.trouble, opened.error().message) != opened.error().message)
+                spdlog::error("bus: {}", counts_.trouble);
+            subscribed_.clear();
+            review_bus_after(retry_after);
+        }
+    }
+
+    void close_bus() {
+        if (roster_) roster_->set_channel_sink(nullptr);
+        if (nats_) nats_->end_in_the_background();
+        nats_.reset();
+        event_.reset();
+        broker_.reset();
+        if (!std::exchange(counts_.connected, false)) return;
+        Event lost{TimePoint{}, BusChanged{false}};
+        sink_.take(lost);
+    }
+
+    [[nodiscard]] std::vector<bus::WantedEndpoint> in_all_namespaces(
+        const std::vector<bus::WantedEndpoint>& endpoints) const {
+        std::vector<bus::WantedEndpoint> all;
+        for (const std::string& name : subscribed_) {
+            for (const bus::WantedEndpoint& endpoint : endpoints)
+                all.emplace_back(endpoint).scope.name_space = name;
+        }
+        return all;
+    }
+
     [[nodiscard]] const port::WorkerDirectory* directory() const {
         if (roster_) return roster_.get();
         return static_ ? static_->directory() : nullptr;
@@ -118,11 +170,11 @@ private:
         tell_core(false);
         discovery::RosterOptions options;
         options.scope = std::move(*scope);
+        options.scope.other_generations = options_.other_generations;
         options.on_remark = [](const std::string& remark) { spdlog::warn("{}", remark); };
         options.on_brokers = [this](const std::vector<std::string>& urls) { brokers_changed(urls); };
-        const bool connects = bus_kind(config_) == BusKind::event_direct;
-        roster_ =
-            std::make_unique<discovery::Roster>(std::move(options), sink_, connects ? &relay_ : nullptr);
+        if (options_.follow_transport) options.on_channels = [this] { review_bus_after({}); };
+        roster_ = std::make_unique<discovery::Roster>(std::move(options), sink_, nullptr);
         const auto on_state = [this](const discovery::SourceState& state) { source_changed(state); };
         if (config_.discovery.backend == DiscoveryBackend::file) {
             discovery::FileBackendOptions file;
@@ -160,8 +212,9 @@ private:
     }
 
     Result<void> open_bus() {
-        bus_ = std::string{to_string(bus_kind(config_))};
-        switch (bus_kind(config_)) {
+        subscribed_ = namespaces_;
+        if (options_.on_bus) options_.on_bus(bus());
+        switch (kind_) {
             case BusKind::engine_hop: {
                 auto hop =
                     bus::EngineHop::open(io_, *zmq_, hop_endpoints(config_), sink_, counts_, directory());
@@ -174,7 +227,7 @@ private:
                     bus::EventPlane::open(io_, *zmq_, event_endpoints(config_), sink_, counts_, directory());
                 if (!plane) return tl::unexpected{plane.error()};
                 event_ = std::move(*plane);
-                relay_.connect(*event_);
+                if (roster_) roster_->set_channel_sink(event_.get());
                 return {};
             }
             case BusKind::event_broker: {
@@ -187,6 +240,7 @@ private:
         }
         auto plane = nats_plane(config_);
         if (!plane) return tl::unexpected{plane.error()};
+        plane->endpoints = in_all_namespaces(plane->endpoints);
         auto nats = bus::NatsAdapter::open(io_, *plane, sink_, counts_, directory());
         if (!nats) return tl::unexpected{nats.error()};
         nats_ = std::move(*nats);
@@ -195,11 +249,7 @@ private:
     }
 
     Result<void> open_broker(const std::vector<std::string>& urls) {
-        broker_.reset();
-        if (std::exchange(counts_.connected, false)) {
-            Event lost{TimePoint{}, BusChanged{false}};
-            sink_.take(lost);
-        }
+        close_bus();
         if (urls.empty()) {
             counts_.trouble = "discovery knows no broker; they register as " +
                               config_.deployment.dynamo_namespace + "/" +
@@ -208,6 +258,7 @@ private:
         }
         auto options = broker_options(config_, urls);
         if (!options) return tl::unexpected{options.error()};
+        options->endpoints = in_all_namespaces(options->endpoints);
         auto broker = bus::BrokerPlane::open(io_, *zmq_, *options, sink_, counts_, directory());
         if (!broker) return tl::unexpected{broker.error()};
         broker_ = std::move(*broker);
@@ -235,9 +286,13 @@ private:
     const AppConfig& config_;
     port::EventSink& sink_;
     port::BusCounts& counts_;
-    std::string bus_;
+    SourceOptions options_;
+    BusKind kind_;
+    std::vector<std::string> namespaces_;
+    std::vector<std::string> subscribed_;  // the namespaces for which the bus was opened
     std::shared_ptr<zmq::context_t> zmq_;
-    ChannelRelay relay_;
+    boost::asio::steady_timer review_;
+    std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
     discovery::SourceState source_;
     std::unique_ptr<discovery::Roster> roster_;
     std::unique_ptr<discovery::StaticList> static_;
@@ -267,11 +322,16 @@ std::shared_ptr<zmq::context_t> zmq_context() {
     return context;
 }
 
+bool follows_transport(const LoadedConfig& loaded) {
+    return bus_kind(loaded.config) == BusKind::event_direct && loaded.config.bus.endpoints.empty() &&
+           !loaded.origins.contains("bus.transport") && loaded.origins.contains("bus.server");
+}
+
 Result<std::unique_ptr<LiveSources>> LiveSources::open(boost::asio::io_context& io,
                                                        std::shared_ptr<zmq::context_t> zmq,
                                                        const AppConfig& config, port::EventSink& sink,
-                                                       port::BusCounts& counts) {
-    auto sources = std::make_unique<Sources>(io, std::move(zmq), config, sink, counts);
+                                                       port::BusCounts& counts, SourceOptions options) {
+    auto sources = std::make_unique<Sources>(io, std::move(zmq), config, sink, counts, std::move(options));
     if (auto opened = sources->open(); !opened) return tl::unexpected{opened.error()};
     return std::unique_ptr<LiveSources>{std::move(sources)};
 }

@@ -31,12 +31,7 @@ std::string identity() {
 }  // namespace
 
 ServedDeployment::ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts& parts)
-    : name_{std::move(name)},
-      loaded_{loaded},
-      config_{loaded_.config},
-      parts_{parts},
-      wake_{parts.io},
-      follow_{parts.io} {}
+    : name_{std::move(name)}, loaded_{loaded}, config_{loaded_.config}, parts_{parts}, wake_{parts.io} {}
 
 void ServedDeployment::say(spdlog::level::level_enum level, std::string_view text) const {
     log_of(name_, level, text);
@@ -58,8 +53,7 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     store_ = std::move(*store);
     facts_ = facts;
     if (facts_) {
-        auto fleet =
-            LiveKubernetes::open(parts_.io, config_, *facts_, process_environment(), store_->store());
+        auto fleet = LiveKubernetes::open(parts_.io, config_, *facts_, process_environment(), *store_);
         if (!fleet) return tl::unexpected{fleet.error()};
         kubernetes_ = std::move(*fleet);
         around_.fleet = [this] { return kubernetes_->view(); };
@@ -101,11 +95,17 @@ Result<void> ServedDeployment::open_api() {
 }
 
 Result<void> ServedDeployment::open_sources() {
-    auto sources = LiveSources::open(parts_.io, parts_.zmq, config_, *service_, bus_counts_);
+    SourceOptions options;
+    options.follow_transport = follows_transport(loaded_);
+    if (facts_) options.other_generations = facts_->other_generations;
+    options.on_bus = [this](const std::string& bus) { around_.bus = bus; };
+    auto sources =
+        LiveSources::open(parts_.io, parts_.zmq, config_, *service_, bus_counts_, std::move(options));
     if (!sources) return tl::unexpected{sources.error()};
     sources_ = std::move(*sources);
-    around_.bus = sources_->bus();
-    auto traffic = open_traffic(parts_.io, loaded_, *clock_);
+    LoadedConfig as_labelled = loaded_;
+    if (facts_) as_labelled.config.deployment.dynamo_namespace = facts_->runtime_name_space;
+    auto traffic = open_traffic(parts_.io, as_labelled, *clock_);
     if (!traffic) return tl::unexpected{traffic.error()};
     traffic_ = std::move(*traffic);
     service_->take_traffic_from(traffic_.get());
@@ -127,6 +127,7 @@ void ServedDeployment::start() {
         service_->complete(id, [](const decision::Settlement&) {});
     };
     callbacks.predicted_load = [this] { return predicted_load(service_->found()); };
+    callbacks.advisory = [this] { return service_->planner().config().advisory; };
     store_->start(std::move(callbacks));
     service_->store_is_stale = [this] { return store_->stale(); };
     service_->on_change = [this] { after_change(); };
@@ -134,8 +135,8 @@ void ServedDeployment::start() {
     service_->start(leads_);
     running_ = true;
     if (kubernetes_)
-        kubernetes_->start(*service_,
-                           [this](std::string name_space) { follow_workers(std::move(name_space)); });
+        kubernetes_->start(
+            *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
     if (!changed_fields(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
     arm();
     say_source(traffic_.get());
@@ -209,38 +210,6 @@ void ServedDeployment::after_change() {
     arm();
 }
 
-// A new generation of workers publishes elsewhere: those of the old one are let go, and the bus is opened
-// anew.
-void ServedDeployment::follow_workers(std::string name_space) {
-    boost::asio::post(parts_.io, [this, name_space = std::move(name_space)] {
-        if (stopping_) return;
-        follow_.cancel();
-        if (sources_) sources_->end_in_the_background();
-        sources_.reset();
-        if (std::exchange(bus_counts_.connected, false)) service_->take(BusChanged{false});
-        const plan::Tracker& engines = service_->planner().engines();
-        std::vector<EngineLeft> gone;
-        for (const Role role : all_roles) {
-            for (std::size_t i = 0; i < engines.reported(role).size(); ++i)
-                gone.push_back({role, engines.key_of(role, i), true});
-        }
-        for (const EngineLeft& engine : gone) service_->take(engine);
-        loaded_.config.deployment.worker_namespace = name_space;
-        auto sources = LiveSources::open(parts_.io, parts_.zmq, config_, *service_, bus_counts_);
-        if (sources) {
-            sources_ = std::move(*sources);
-            return;
-        }
-        say(spdlog::level::err, sources.error().message);
-        constexpr std::chrono::seconds again{5};
-        follow_.expires_after(again);
-        follow_.async_wait([this, name_space](const boost::system::error_code& error) {
-            const bool newest = config_.deployment.worker_namespace == name_space;
-            if (!error && !stopping_ && newest) follow_workers(name_space);
-        });
-    });
-}
-
 // One timer for the core's wake-ups, the coordinator's deadlines and the clients that wait.
 void ServedDeployment::arm() {
     std::optional<TimePoint> next = service_->next_wake();
@@ -271,7 +240,6 @@ void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
 void ServedDeployment::quiet() {
     stopping_ = true;
     wake_.cancel();
-    follow_.cancel();
     if (kubernetes_) kubernetes_->stop();
     sources_.reset();
     service_->take_traffic_from(nullptr);

@@ -97,7 +97,6 @@ private:
     void lead(bool leads);
     void study(Series, std::string state);
     void after_change();
-    void follow_workers(std::string name_space);
     void arm();
     void say(spdlog::level::level_enum level, std::string_view text) const;
     [[nodiscard]] std::function<void(std::function<void()>)> poster();
@@ -125,7 +124,6 @@ private:
     std::unique_ptr<LiveSources> sources_;
     std::unique_ptr<port::TrafficSource> traffic_;
     boost::asio::steady_timer wake_;
-    boost::asio::steady_timer follow_;  // when the bus could not be opened for a new generation of workers
     std::optional<TimePoint> armed_;
     std::set<Series> studied_;  // now, beside the loop
     bool leads_ = false;

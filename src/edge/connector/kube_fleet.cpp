@@ -9,6 +9,7 @@ namespace dynaplan::connector {
 
 namespace {
 
+using port::FleetOutcome;
 using std::chrono::milliseconds;
 
 constexpr int attempts_max = 4;            // to plan on a graph that keeps changing
@@ -30,16 +31,6 @@ std::string why_not_ready(const wire::WorkerGraph& graph) {
 
 }  // namespace
 
-std::string_view to_string(FleetOutcome::Kind kind) {
-    switch (kind) {
-        case FleetOutcome::Kind::applied: return "applied";
-        case FleetOutcome::Kind::unchanged: return "unchanged";
-        case FleetOutcome::Kind::not_ready: return "not_ready";
-        case FleetOutcome::Kind::failed: return "failed";
-    }
-    return "";
-}
-
 KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeFleetOptions options,
                      Callbacks callbacks)
     : client_{client},
@@ -47,8 +38,8 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       callbacks_{std::move(callbacks)},
       graph_{client, options_.graph},
       timer_{io},
-      trouble_{client.server() + " has not answered yet"},
-      patience_{{.first = milliseconds{5'000}, .max = milliseconds{60'000}}, options_.random} {}
+      trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
+      trouble_{client.server() + " has not answered yet"} {}
 
 KubeFleet::~KubeFleet() { timer_.cancel(); }
 
@@ -105,60 +96,63 @@ void KubeFleet::take(wire::WorkerGraph graph) {
     if (callbacks_.on_graph) callbacks_.on_graph(*last_);
 }
 
-std::optional<Replicas> KubeFleet::wanted(Role role) const {
-    if (!last_) return std::nullopt;
-    const wire::GraphPool* pool = wire::find_pool(*last_, role, options_.pools.fallback_name[role]);
-    return pool != nullptr ? std::optional{Replicas{pool->replicas}} : std::nullopt;
-}
-
 // A role whose pool cannot be told keeps its last counts.
 void KubeFleet::tell() {
     for (const Role role : all_roles) {
         if (!options_.pools.needed[role]) continue;
         const std::string& fallback = options_.pools.fallback_name[role];
-        if (const auto pool = wire::pool_of(*last_, role, fallback); !pool) {
+        const auto pool = wire::pool_of(*last_, role, fallback);
+        if (!pool) {
             trouble_ = wire::text_of(pool.error());
             continue;
         }
         const wire::RoleCounts counts = wire::counts_of(*last_, role, fallback);
-        const InventoryRead now{role, counts.ready, counts.expected, counts.rolling};
-        std::optional<InventoryRead>& told = told_[role];
-        const bool same = told && told->ready == now.ready && told->expected == now.expected &&
-                          told->rolling == now.rolling;
-        if (same) continue;
-        told = now;
-        callbacks_.on_inventory(now);
+        // A planner that waits for a ready graph also waits for surplus pods to go.
+        const bool rolling = options_.grow_when_not_ready ? wire::is_rolling(*last_, **pool) : counts.rolling;
+        costs_[role] = trackers_[role].update(*last_, **pool);
+        callbacks_.on_inventory(
+            {role, counts.ready, counts.expected, rolling, costs_[role].gpus, costs_[role].watts});
     }
 }
 
-bool KubeFleet::only_shrinks(const Targets& targets, const wire::WorkerGraph& graph) const {
+bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {
+    if (wire::is_ready(graph)) return true;
+    if (!options_.grow_when_not_ready && !options_.shrink_when_not_ready) return false;
     return std::all_of(all_roles.begin(), all_roles.end(), [&](Role role) {
-        if (!targets[role]) return true;
         const wire::GraphPool* pool = wire::find_pool(graph, role, options_.pools.fallback_name[role]);
-        return pool != nullptr && *targets[role] <= Replicas{pool->replicas};
+        const Replicas desired{pool != nullptr ? pool->replicas : 0};
+        if (targets[role].value_or(desired) == desired) return true;
+        return targets[role] > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
     });
 }
 
-std::optional<KubeFleet::Refusal> KubeFleet::refusal(const Targets& targets) const {
-    if (!trouble_.empty()) return Refusal{false, trouble_};
-    if (Clock::now() < refuse_until_) return Refusal{false, last_failure_};
-    const bool passes =
-        wire::is_ready(*last_) || (options_.shrink_when_not_ready && only_shrinks(targets, *last_));
-    if (passes) return std::nullopt;
-    return Refusal{true, why_not_ready(*last_)};
+// The roles share the budgets, so a higher cost of either one invalidates a scale-up.
+std::optional<Role> KubeFleet::costlier_role() const {
+    for (const Role role : all_roles) {
+        const port::ReplicaCost& assumed = work_->order.costs[role];
+        if (assumed.gpus && costs_[role].gpus > assumed.gpus) return role;
+        if (assumed.watts && costs_[role].watts > assumed.watts) return role;
+    }
+    return std::nullopt;
 }
 
-void KubeFleet::apply(const Targets& targets, std::function<void(const FleetOutcome&)> done) {
+std::optional<port::FleetRefusal> KubeFleet::refusal(const port::FleetTargets& targets) const {
+    if (!trouble_.empty()) return port::FleetRefusal{false, trouble_};
+    if (passes(targets, *last_)) return std::nullopt;
+    return port::FleetRefusal{true, why_not_ready(*last_)};
+}
+
+void KubeFleet::apply(port::FleetOrder order, std::function<void(const FleetOutcome&)> done) {
     DYNAPLAN_ASSERT(!busy());
     work_ = std::make_shared<Work>();
-    work_->targets = targets;
+    work_->order = std::move(order);
     work_->done = std::move(done);
     plan();
 }
 
 void KubeFleet::plan() {
     graph_.read([this, alive = std::weak_ptr{alive_}](net::KubeResult<wire::WorkerGraph> graph) {
-        if (!graph) return finish(FleetOutcome::Kind::failed, graph.error().message);
+        if (!graph) return fail(graph.error().message);
         take(std::move(*graph));
         if (!alive.expired()) plan_on(*last_);
     });
@@ -169,13 +163,12 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     if (graph.pools.empty())
         return finish(Kind::failed,
                       "the graph has neither spec.services nor spec.components: nothing can be scaled");
-    const bool allowed = options_.shrink_when_not_ready && only_shrinks(work_->targets, graph);
     // Once a part is carried out, the graph is not ready because of us.
-    if (!wire::is_ready(graph) && !allowed && work_->report.empty())
+    if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(graph));
     std::vector<wire::GraphTarget> targets;
     for (const Role role : all_roles) {
-        if (const auto& wanted = work_->targets[role])
+        if (const auto& wanted = work_->order.targets[role])
             targets.push_back({role, *wanted, options_.pools.fallback_name[role]});
     }
     auto changes = wire::changes_for(graph, targets);
@@ -187,6 +180,12 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
 }
 
 void KubeFleet::send() {
+    if (!work_->order.may_write()) return fail("this planner no longer leads");
+    const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
+    if (const auto role = costlier_role(); role && next.to > next.from) {
+        return fail(next.pool + " was not scaled up: a " + std::string{to_string(*role)} +
+                    " replica now takes more GPUs or watts than the decision assumed");
+    }
     client_.call(work_->scaling->call(), [this, alive = std::weak_ptr{alive_}](
                                              const net::KubeResult<std::string>& answer) {
         if (alive.expired()) return;
@@ -209,8 +208,12 @@ void KubeFleet::answered(unsigned status, const std::string& message) {
             break;
         case State::failed: break;
     }
+    fail(message);
+}
+
+void KubeFleet::fail(const std::string& why) {
     const std::string part = work_->report.empty() ? "" : "; carried out before that: " + work_->report;
-    finish(FleetOutcome::Kind::failed, message + part);
+    finish(FleetOutcome::Kind::failed, why + part);
 }
 
 void KubeFleet::note(const wire::PoolChange& change) {
@@ -225,19 +228,10 @@ void KubeFleet::note(const wire::PoolChange& change) {
 
 void KubeFleet::finish(FleetOutcome::Kind kind, std::string text) {
     ++outcomes_[std::string{to_string(kind)}];
-    if (kind != FleetOutcome::Kind::failed) {
-        failed_before_ = false;
-        patience_.reset();
-    } else {
-        // The first is tried again at the next tick; then there is something that takes longer.
-        if (std::exchange(failed_before_, true))
-            refuse_until_ = Clock::now() + patience_.next().value_or(milliseconds{0});
-        last_failure_ = text;
-    }
-    look_after(look_again);
+    look_after(std::min(look_again, options_.poll_every));
     const std::weak_ptr alive{alive_};
     // The core hears of the new counts before it hears that the decision is through.
-    if (last_) tell();
+    if (!work_->report.empty()) tell();
     if (alive.expired()) return;
     const auto work = std::exchange(work_, nullptr);
     work->done({kind, std::move(text)});

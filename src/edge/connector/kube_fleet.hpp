@@ -17,7 +17,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -26,7 +25,8 @@
 #include "connector/kube_graph.hpp"
 #include "core/event.hpp"
 #include "net/kube_client.hpp"
-#include "net/retry.hpp"
+#include "port/fleet.hpp"
+#include "wire/graph_cost.hpp"
 #include "wire/graph_facts.hpp"
 #include "wire/graph_scaling.hpp"
 #include "wire/graph_state.hpp"
@@ -36,33 +36,25 @@ namespace dynaplan::connector {
 struct KubeFleetOptions {
     wire::GraphAddress graph;  // no version: the newest that the server has
     wire::WantedPools pools;
-    // While the graph is not ready: may a decision pass that only takes replicas back?
+    PerRole<wire::CostRules> costs;
+    // Which changes pass while the graph is not ready.
+    bool grow_when_not_ready = false;
     bool shrink_when_not_ready = false;
     std::chrono::milliseconds poll_every{5'000};
     std::chrono::milliseconds lag_max{60'000};
-    std::function<double()> random;
 };
 
-// What became of a decision.
-struct FleetOutcome {
-    enum class Kind : std::uint8_t { applied, unchanged, not_ready, failed };
-    Kind kind{};
-    std::string text;  // what was changed, or why it was not; one line
-};
-std::string_view to_string(FleetOutcome::Kind);
-
-class KubeFleet {
+class KubeFleet final : public port::Fleet {
 public:
-    using Targets = PerRole<std::optional<Replicas>>;
     struct Callbacks {
-        std::function<void(const InventoryRead&)> on_inventory;  // when it differs from the last one
+        std::function<void(const InventoryRead&)> on_inventory;  // after each read and each change
         std::function<void(const wire::WorkerGraph&)>
             on_graph;                                       // after each reading, once the inventory is told
         std::function<void(const std::string&)> on_remark;  // one line for the log
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);
-    ~KubeFleet();
+    ~KubeFleet() override;
     KubeFleet(const KubeFleet&) = delete;
     KubeFleet& operator=(const KubeFleet&) = delete;
 
@@ -71,20 +63,10 @@ public:
     void read(std::function<void(net::KubeResult<wire::WorkerGraph>)> done);
     // Under which names pools go where the graph does not say what they are for; only when !busy().
     void name_pools(PerRole<std::string> names) { options_.pools.fallback_name = std::move(names); }
-    // Carries the counts out; only when !busy(). `done` comes once, from the loop.
-    void apply(const Targets&, std::function<void(const FleetOutcome&)> done);
+    void apply(port::FleetOrder, std::function<void(const port::FleetOutcome&)> done) override;
     [[nodiscard]] bool busy() const { return work_ != nullptr; }
+    [[nodiscard]] std::optional<port::FleetRefusal> refusal(const port::FleetTargets&) const override;
 
-    // Why a decision cannot be taken now, as far as is known: the graph is not ready, the server is away, or
-    // it has just refused one. `text` is one line.
-    struct Refusal {
-        bool not_ready = false;
-        std::string text;
-    };
-    [[nodiscard]] std::optional<Refusal> refusal(const Targets&) const;
-
-    // What is wanted of a role, by us or by whoever changed it last; empty until the graph was read.
-    [[nodiscard]] std::optional<Replicas> wanted(Role) const;
     // Its version is empty until the graph was read.
     [[nodiscard]] const wire::GraphAddress& address() const { return graph_.address(); }
     // Empty while all is well.
@@ -100,8 +82,8 @@ private:
         Clock::time_point at;
     };
     struct Work {
-        Targets targets;
-        std::function<void(const FleetOutcome&)> done;
+        port::FleetOrder order;
+        std::function<void(const port::FleetOutcome&)> done;
         std::optional<wire::GraphScaling> scaling;
         std::string report;  // of pools that have been changed
         int attempts = 0;    // after the graph had changed under our hands
@@ -116,8 +98,10 @@ private:
     void send();
     void answered(unsigned status, const std::string& message);
     void note(const wire::PoolChange&);
-    void finish(FleetOutcome::Kind, std::string text);
-    [[nodiscard]] bool only_shrinks(const Targets&, const wire::WorkerGraph&) const;
+    void fail(const std::string& why);
+    void finish(port::FleetOutcome::Kind, std::string text);
+    [[nodiscard]] bool passes(const port::FleetTargets&, const wire::WorkerGraph&) const;
+    [[nodiscard]] std::optional<Role> costlier_role() const;
 
     net::KubeClient& client_;
     KubeFleetOptions options_;
@@ -126,14 +110,10 @@ private:
     boost::asio::steady_timer timer_;
     std::optional<wire::WorkerGraph> last_;  // with the replicas that were asked for where it lags behind
     std::map<std::string, Requested, std::less<>> requested_;  // by pool
-    PerRole<std::optional<InventoryRead>> told_;
+    PerRole<wire::CostTracker> trackers_;
+    PerRole<wire::PoolCost> costs_;
     std::shared_ptr<Work> work_;
     std::string trouble_;
-    // After failures in a row the next decision has to wait.
-    net::Backoff patience_;
-    std::string last_failure_;
-    Clock::time_point refuse_until_{};
-    bool failed_before_ = false;
     std::map<std::string, std::uint64_t, std::less<>> outcomes_;
     std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

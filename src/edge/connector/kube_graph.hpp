@@ -18,7 +18,7 @@ class KubeGraph {
 public:
     using Read = std::function<void(net::KubeResult<wire::WorkerGraph>)>;
 
-    // Without a version in the address v1beta1 is taken where the server has it, else v1alpha1.
+    // Without a version in the address v1beta1 is taken where it serves graphs, else v1alpha1.
     KubeGraph(net::KubeClient&, wire::GraphAddress);
 
     void read(Read done);
@@ -26,7 +26,7 @@ public:
     [[nodiscard]] const wire::GraphAddress& address() const { return *address_; }
 
 private:
-    void read_known(const Read& done);
+    void read_version(const std::string& version, const Read& done);
 
     net::KubeClient& client_;
     std::shared_ptr<wire::GraphAddress> address_;  // also says to late answers that we are still there

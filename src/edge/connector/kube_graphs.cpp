@@ -14,6 +14,7 @@ namespace dynaplan::connector {
 
 namespace {
 
+using port::FleetOutcome;
 using port::GraphApplied;
 using Clock = std::chrono::steady_clock;
 
@@ -57,9 +58,9 @@ KubeFleet& KubeGraphs::fleet(const GraphId& id) {
         KubeFleetOptions options;
         options.graph = {"", id.k8s_namespace, id.name};
         options.pools.needed = {false, false};  // nobody here wants its inventory
+        options.grow_when_not_ready = options_.grow_when_not_ready;
         options.shrink_when_not_ready = options_.shrink_when_not_ready;
         options.poll_every = options_.poll_every;
-        options.random = options_.random;
         KubeFleet::Callbacks callbacks;
         callbacks.on_remark = [this, name = to_string(id)](const std::string& remark) {
             if (options_.on_remark) options_.on_remark(name + ": " + remark);
@@ -155,7 +156,7 @@ void KubeGraphs::read(const std::set<GraphId>& graphs, const std::optional<std::
 
 void KubeGraphs::apply(const GraphId& graph, const std::vector<PoolTarget>& targets,
                        std::function<void(GraphApplied)> done) {
-    KubeFleet::Targets counts;
+    port::FleetTargets counts;
     PerRole<std::string> names;
     for (const PoolTarget& target : targets) {
         counts[target.role] = target.desired;
@@ -163,7 +164,7 @@ void KubeGraphs::apply(const GraphId& graph, const std::vector<PoolTarget>& targ
     }
     KubeFleet& one = fleet(graph);
     one.name_pools(std::move(names));
-    one.apply(counts, [done = std::move(done)](const FleetOutcome& outcome) { done(applied_of(outcome)); });
+    one.apply({counts}, [done = std::move(done)](const FleetOutcome& outcome) { done(applied_of(outcome)); });
 }
 
 void KubeGraphs::await(const GraphId& graph, std::function<void(GraphApplied)> done) {

@@ -24,9 +24,9 @@ namespace dynaplan::connector {
 
 struct KubeGraphsOptions {
     bool shrink_when_not_ready = false;  // as KubeFleetOptions has it
+    bool grow_when_not_ready = false;    // likewise
     std::chrono::milliseconds poll_every{5'000};
-    std::chrono::milliseconds await_max{1'800'000};  // for replicas to run (G-1)
-    std::function<double()> random;
+    std::chrono::milliseconds await_max{1'800'000};     // for replicas to run (G-1)
     std::function<void(const std::string&)> on_remark;  // one line for the log
 };
 

@@ -65,6 +65,12 @@ void ChannelTable::erase(std::string_view key) {
     leave_nats(key);
 }
 
+void ChannelTable::set_sink(port::ChannelSink* sink) {
+    sink_ = sink;
+    if (sink_ == nullptr) return;
+    for (const auto& [key, channel] : direct_) sink_->channel_added(channel);
+}
+
 void ChannelTable::leave_direct(std::string_view key) {
     const auto place = direct_.find(key);
     if (place == direct_.end()) return;

@@ -36,6 +36,9 @@ public:
     // Unknown keys change nothing.
     void erase(std::string_view key);
 
+    // Replaces the sink, and tells the new one of all publishers. May be null.
+    void set_sink(port::ChannelSink*);
+
     // Does anybody connect to channels?
     [[nodiscard]] bool wanted() const { return sink_ != nullptr; }
     [[nodiscard]] std::size_t direct() const { return direct_.size(); }

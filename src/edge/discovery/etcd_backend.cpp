@@ -7,11 +7,20 @@ namespace dynaplan::discovery {
 
 EtcdBackend::EtcdBackend(boost::asio::io_context& io, net::EtcdClient& client, EtcdBackendOptions options,
                          Roster& roster)
-    : client_{client}, options_{std::move(options)}, roster_{roster} {
-    for (std::string& prefix : roster_.scope().watch_prefixes()) {
+    : io_{io}, client_{client}, options_{std::move(options)}, roster_{roster} {
+    scope_changed();
+    for (const auto& entry : watched_) entry->trouble = client.endpoint() + ": etcd has not answered yet";
+    state_.reason = "discovery: " + watched_.front()->trouble;
+}
+
+void EtcdBackend::scope_changed() {
+    std::vector<std::string> prefixes = roster_.scope().watch_prefixes();
+    std::erase_if(watched_,
+                  [&](const auto& entry) { return std::ranges::count(prefixes, entry->prefix) == 0; });
+    for (const auto& entry : watched_) std::erase(prefixes, entry->prefix);
+    for (std::string& prefix : prefixes) {
         Watched& entry = *watched_.emplace_back(std::make_unique<Watched>());
         entry.prefix = std::move(prefix);
-        entry.trouble = client.endpoint() + ": etcd has not answered yet";
         net::EtcdWatchOptions watch_options;
         watch_options.span = net::etcd_prefix(entry.prefix);
         watch_options.backoff = options_.backoff;
@@ -27,11 +36,10 @@ EtcdBackend::EtcdBackend(boost::asio::io_context& io, net::EtcdClient& client, E
             entry.trouble = why;
             tell_state();
         };
-        entry.watch = std::make_unique<net::EtcdWatch>(io, client, std::move(watch_options), options_.random,
-                                                       std::move(callbacks));
+        entry.watch = std::make_unique<net::EtcdWatch>(io_, client_, std::move(watch_options),
+                                                       options_.random, std::move(callbacks));
+        entry.watch->start();
     }
-    state_.reason = "discovery: " + watched_.front()->trouble;
-    for (const auto& entry : watched_) entry->watch->start();
 }
 
 EtcdBackend::~EtcdBackend() {
@@ -53,12 +61,12 @@ void EtcdBackend::take_listing(Watched& entry, const net::EtcdListing& listing) 
 // Not by replace_all(): our own namespace has been listed, and watched since.
 void EtcdBackend::look_next_door() {
     const std::string cards = std::string{to_string(wire::Bucket::model_cards)} + '/';
-    const auto take = [this, cards,
+    const auto take = [this,
                        alive = std::weak_ptr{alive_}](const net::EtcdResult<net::EtcdListing>& listing) {
         if (alive.expired() || !listing) return;
         for (const net::EtcdPair& pair : listing->pairs) {
-            if (!wire::is_under(pair.key, cards + roster_.scope().name_space))
-                roster_.put(pair.key, pair.value);
+            const auto covers = [&](const auto& entry) { return pair.key.starts_with(entry->prefix); };
+            if (std::ranges::none_of(watched_, covers)) roster_.put(pair.key, pair.value);
         }
     };
     client_.list(net::etcd_prefix(cards), take);

@@ -43,6 +43,9 @@ public:
     EtcdBackend(const EtcdBackend&) = delete;
     EtcdBackend& operator=(const EtcdBackend&) = delete;
 
+    // Call after Roster::set_namespaces().
+    void scope_changed();
+
     [[nodiscard]] const SourceState& state() const { return state_; }
     // Of all prefixes together.
     [[nodiscard]] net::EtcdWatchCounts counts() const;
@@ -60,6 +63,7 @@ private:
     void tell_state();
     void look_next_door();
 
+    boost::asio::io_context& io_;
     net::EtcdClient& client_;
     EtcdBackendOptions options_;
     Roster& roster_;

@@ -51,6 +51,10 @@ public:
         scan();
         if (changes_.is_open()) wait_for_changes();
     }
+    void scope_changed() {
+        view_.deliver_again();
+        wake_at(Clock::now());
+    }
     // May be called from one of the callbacks.
     void close() {
         closed_ = true;
@@ -160,6 +164,7 @@ FileBackend::FileBackend(boost::asio::io_context& io, FileBackendOptions options
 
 FileBackend::~FileBackend() { watch_->close(); }
 
+void FileBackend::scope_changed() { watch_->scope_changed(); }
 const SourceState& FileBackend::state() const { return watch_->state(); }
 const FileBackendCounts& FileBackend::counts() const { return watch_->counts(); }
 

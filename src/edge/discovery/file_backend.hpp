@@ -40,6 +40,9 @@ public:
     FileBackend(const FileBackend&) = delete;
     FileBackend& operator=(const FileBackend&) = delete;
 
+    // Call after Roster::set_namespaces().
+    void scope_changed();
+
     [[nodiscard]] const SourceState& state() const;
     [[nodiscard]] const FileBackendCounts& counts() const;
 

@@ -108,6 +108,13 @@ Result<void> FileView::scan_bucket(std::size_t bucket, Steady now, Wall wall) {
     return first;
 }
 
+void FileView::deliver_again() {
+    all_written();
+    for (Entries& entries : entries_) {
+        for (auto& [name, entry] : entries) entry.hash = 0;
+    }
+}
+
 Result<void> FileView::visit(std::size_t bucket, const Folder& folder, const std::string& name, Steady now,
                              Wall wall) {
     struct stat found {};

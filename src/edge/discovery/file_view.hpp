@@ -48,6 +48,8 @@ public:
     // The file was written to, or all of the bucket's may have been: read at the next scan.
     void written(wire::Bucket, std::string_view file_name);
     void all_written() { all_written_ = true; }
+    // The next scan gives every record to the roster again, changed or not.
+    void deliver_again();
 
     [[nodiscard]] std::string folder_of(wire::Bucket) const;
     [[nodiscard]] const std::string& root() const { return root_; }

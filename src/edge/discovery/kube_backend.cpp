@@ -76,6 +76,13 @@ KubeBackend::~KubeBackend() {
     readiness_.watch->stop();
 }
 
+void KubeBackend::scope_changed() {
+    for (const auto& [name, worker] : workers_) {
+        if (!worker.shown) continue;
+        for (const wire::KubeEntry& entry : worker.entries) roster_.put(entry.key, entry.value);
+    }
+}
+
 void KubeBackend::watch(boost::asio::io_context& io, net::KubeClient& client, Watched& entry,
                         net::KubeWatchOptions options, net::KubeWatch::Callbacks callbacks) {
     entry.trouble = client.server() + " has not answered yet";

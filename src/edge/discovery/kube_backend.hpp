@@ -47,6 +47,9 @@ public:
     KubeBackend(const KubeBackend&) = delete;
     KubeBackend& operator=(const KubeBackend&) = delete;
 
+    // Call after Roster::set_namespaces().
+    void scope_changed();
+
     [[nodiscard]] const SourceState& state() const { return state_; }
 
 private:

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/assert.hpp"
 #include "discovery/card_worker.hpp"
 #include "wire/discovery_record.hpp"
 #include "wire/envelope.hpp"
@@ -114,6 +115,7 @@ void Roster::put_channel(std::string_view key, std::string_view value, const wir
     const std::string_view cause = channels_.put(key, channel->transport, here.only());
     if (!cause.empty()) return refuse(cause, key);
     know(key, Kind::channel);
+    if (options_.on_channels) options_.on_channels();
 }
 
 void Roster::remove(std::string_view key) {
@@ -142,6 +144,19 @@ void Roster::replace_all(std::string_view prefix, std::span<const KeyValue> list
     for (const std::string& key : gone) remove(key);
 }
 
+void Roster::set_namespaces(const std::vector<std::string>& names) {
+    DYNAPLAN_ASSERT(!names.empty());
+    options_.scope.name_space = names.front();
+    options_.scope.other_generations.assign(names.begin() + 1, names.end());
+    std::vector<std::string> outdated;
+    for (const auto& [key, kind] : known_) {
+        const auto parsed = wire::parse_discovery_key(key);
+        if (kind == Kind::elsewhere || !parsed || !options_.scope.has_namespace(parsed->scope.name_space))
+            outdated.push_back(key);
+    }
+    for (const std::string& key : outdated) remove(key);
+}
+
 void Roster::know(std::string_view key, Kind kind) {
     const auto [place, fresh] = known_.emplace(key, kind);
     if (fresh && kind == Kind::elsewhere) ++elsewhere_;
@@ -157,6 +172,7 @@ void Roster::forget(std::string_view key) {
         case Kind::elsewhere: --elsewhere_; break;
     }
     known_.erase(place);
+    if (kind == Kind::channel && options_.on_channels) options_.on_channels();
 }
 
 void Roster::apply(const wire::WorkerChanges& changes) {
@@ -230,8 +246,8 @@ std::vector<std::string> Roster::remarks() const {
     const bool want_zmq = channels_.wanted();
     if (want_zmq && channels_.direct() + channels_.brokers() == 0 && channels_.nats() > 0) {
         lines.emplace_back(
-            "discovery: all publishers announce NATS, none ZMQ: set bus.transport to nats if events are to "
-            "be heard");
+            "discovery: all publishers announce NATS, none ZMQ: set bus.transport to nats, and bus.server or "
+            "NATS_SERVER to the server's address");
     }
     if (!want_zmq && channels_.nats() == 0 && channels_.direct() > 0) {
         lines.emplace_back(

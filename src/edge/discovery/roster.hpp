@@ -47,6 +47,7 @@ struct RosterOptions {
     // One line for the log: the first, second, fourth, eighth ... time that a cause is met, so that a broken
     // fleet does not flood it.
     std::function<void(const std::string&)> on_remark;
+    std::function<void()> on_channels{};  // a channel was added, changed or removed
 };
 
 struct RosterState {
@@ -74,7 +75,12 @@ public:
     // Everything that is below `prefix` now (a path: `v1/mdc` or deeper). What was known there and is not
     // listed is gone; what replaces it joins before it leaves.
     void replace_all(std::string_view prefix, std::span<const KeyValue> listing);
+    // Changes the namespaces; `names` is not empty. Workers outside them leave, and the others stay. The
+    // backend must then deliver the records of new namespaces: see its scope_changed().
+    void set_namespaces(const std::vector<std::string>& names);
+    void set_channel_sink(port::ChannelSink* sink) { channels_.set_sink(sink); }
 
+    [[nodiscard]] const ChannelTable& channels() const { return channels_; }
     [[nodiscard]] std::optional<Role> role_of(std::string_view worker_id) const override {
         return workers_.role_of(worker_id);
     }

@@ -22,33 +22,43 @@ RolesHere roles_where(const Scope& scope, const Test& test) {
 
 }  // namespace
 
+bool Scope::has_namespace(std::string_view name) const {
+    return name == name_space || std::ranges::find(other_generations, name) != other_generations.end();
+}
+
 RolesHere Scope::roles_of_card(const wire::EventScope& place) const {
-    if (place.name_space != name_space || !place.component || !place.endpoint) return {};
+    if (!has_namespace(place.name_space) || !place.component || !place.endpoint) return {};
     return roles_where(*this, [&](const WorkerEndpoint& w) {
         return w.component == *place.component && w.endpoint == *place.endpoint;
     });
 }
 
 RolesHere Scope::roles_of_channel(const wire::EventScope& place) const {
-    if (place.name_space != name_space || !place.component) return {};
+    if (!has_namespace(place.name_space) || !place.component) return {};
     return roles_where(*this, [&](const WorkerEndpoint& w) {
         return w.component == *place.component && (!place.endpoint || w.endpoint == *place.endpoint);
     });
 }
 
 bool Scope::is_broker(const wire::EventScope& place) const {
-    return place.name_space == name_space && place.component == broker_component;
+    return has_namespace(place.name_space) && place.component == broker_component;
 }
 
 std::vector<std::string> Scope::watch_prefixes() const {
     const std::string cards = std::string{to_string(wire::Bucket::model_cards)} + '/';
     const std::string channels = std::string{to_string(wire::Bucket::event_channels)} + '/';
-    std::vector<std::string> prefixes{cards + name_space + '/', channels + name_space + '/'};
-    const std::string august = channels + "namespace/" +
-                               wire::percent_encoded(name_space, wire::Kept::letters_digits_dash_underscore) +
-                               '/';
-    // A namespace that is called `namespace` has it all in one place.
-    if (!wire::is_under(august, prefixes.back())) prefixes.push_back(august);
+    std::vector<std::string> prefixes;
+    const auto add = [&](const std::string& name) {
+        prefixes.push_back(cards + name + '/');
+        prefixes.push_back(channels + name + '/');
+        const std::string august = channels + "namespace/" +
+                                   wire::percent_encoded(name, wire::Kept::letters_digits_dash_underscore) +
+                                   '/';
+        // A namespace that is called `namespace` has it all in one place.
+        if (!wire::is_under(august, prefixes.back())) prefixes.push_back(august);
+    };
+    add(name_space);
+    std::ranges::for_each(other_generations, add);
     return prefixes;
 }
 

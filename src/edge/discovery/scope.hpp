@@ -41,7 +41,9 @@ struct RolesHere {
 struct Scope {
     std::string name_space{default_namespace};
     PerRole<std::vector<WorkerEndpoint>> endpoints;  // a role without any is not looked for
+    std::vector<std::string> other_generations{};    // further namespaces, during a rolling update
 
+    [[nodiscard]] bool has_namespace(std::string_view) const;
     // Of a model card's place: component and endpoint must both be named.
     [[nodiscard]] RolesHere roles_of_card(const wire::EventScope&) const;
     // Of a channel's place: April publishes for a component, August for an endpoint. A channel of the whole

@@ -1,5 +1,6 @@
 #include "wire/command_words.hpp"
 
+#include <algorithm>
 #include <cstddef>
 
 namespace dynaplan::wire {
@@ -9,6 +10,7 @@ std::optional<std::vector<std::string>> shell_words(std::string_view text) {
     std::string word;
     bool inside = false;  // a word has begun, if only with empty quotes
     char quote = '\0';
+    const bool script = text.find('\n') != std::string_view::npos;
     for (std::size_t i = 0; i < text.size(); ++i) {
         const char c = text[i];
         const bool last = i + 1 == text.size();
@@ -23,6 +25,10 @@ std::optional<std::vector<std::string>> shell_words(std::string_view text) {
         } else if (c == '\'' || c == '"') {
             quote = c;
             inside = true;
+        } else if (c == '#' && script && !inside) {
+            i = std::min(text.find('\n', i), text.size());
+        } else if (text.substr(i).starts_with("\\\n")) {
+            ++i;
         } else if (c == '\\') {
             if (last) return std::nullopt;
             word += text[++i];
@@ -55,7 +61,8 @@ std::optional<std::string> flag_value(const std::vector<std::string>& words, std
 std::optional<std::string> model_of_arguments(const std::vector<std::string>& words) {
     for (const std::string_view flag : {"--served-model-name", "--model-name", "--model"}) {
         auto name = flag_value(words, flag);
-        if (name && !name->empty()) return name;
+        if (!name || name->empty()) continue;
+        return name->find_first_of("$`") == std::string::npos ? name : std::nullopt;
     }
     return std::nullopt;
 }

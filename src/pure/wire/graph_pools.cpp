@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "wire/command_words.hpp"
 #include "wire/json_at_path.hpp"
@@ -30,13 +31,38 @@ void read_arguments(const json* args, GraphPool& pool) {
     pool.arguments_broken = true;
 }
 
+void read_command_line(const json* container, GraphPool& pool) {
+    if (container == nullptr) return;
+    read_arguments(at_path(*container, {"command"}), pool);
+    pool.arguments_broken = false;  // an unreadable command does not hide the args
+    read_arguments(at_path(*container, {"args"}), pool);
+}
+
 // A limit that is there decides, whatever it says; else the request.
-void read_gpus(const json* resources, std::string_view resource, GraphPool& pool) {
-    if (resources == nullptr) return;
-    const json* value = at_path(*resources, {"limits", resource});
-    if (value == nullptr) value = at_path(*resources, {"requests", resource});
-    if (value == nullptr) return;
-    pool.gpus = value->is_string() ? value->get<std::string>() : value->dump();
+std::optional<std::string> gpus_in(const json* owner, std::string_view resource) {
+    if (owner == nullptr) return std::nullopt;
+    const json* value = at_path(*owner, {"resources", "limits", resource});
+    if (value == nullptr) value = at_path(*owner, {"resources", "requests", resource});
+    if (value == nullptr) return std::nullopt;
+    return value->is_string() ? value->get<std::string>() : value->dump();
+}
+
+const json* named_item(const json* list, std::string_view name) {
+    if (list == nullptr || !list->is_array()) return nullptr;
+    const auto found = std::find_if(list->begin(), list->end(),
+                                    [&](const json& item) { return text_at(item, {"name"}) == name; });
+    return found == list->end() ? nullptr : &*found;
+}
+
+// The pod template of a multinode role, or else the component's.
+const json* pod_template(const json& component, std::string_view pod_role) {
+    const json* role = named_item(at_path(component, {"roles"}), pod_role);
+    const json* own = role != nullptr ? at_path(*role, {"podTemplate"}) : nullptr;
+    return own != nullptr ? own : at_path(component, {"podTemplate"});
+}
+
+const json* main_container(const json* pod) {
+    return pod == nullptr ? nullptr : named_item(at_path(*pod, {"spec", "containers"}), "main");
 }
 
 // What both shapes say in the same words.
@@ -55,6 +81,13 @@ void read_status(const json* status, GraphPool& pool) {
     pool.serving = available ? *available : count_at(*status, {"readyReplicas"}).value_or(0);
     pool.runtime_namespace = text_at(*status, {"runtimeNamespace"});
     pool.component_kind = text_at(*status, {"componentKind"}).value_or("");
+    pool.gpus_per_engine = count_at(*status, {"gpusPerEngine"});
+    pool.gpus_per_replica = count_at(*status, {"gpusPerReplica"});
+    pool.gpu_power_limit = count_at(*status, {"gpuPowerLimitWatts"});
+    for (const auto& [field, key] : {std::pair{&pool.served_model, "servedModelName"},
+                                     std::pair{&pool.runtime_component, "runtimeComponentName"}}) {
+        if (auto text = text_at(*status, {key}); text && !text->empty()) *field = std::move(text);
+    }
     const json* names = at_path(*status, {"componentNames"});
     if (names == nullptr || !names->is_array()) return;
     for (const json& name : *names) {
@@ -68,8 +101,11 @@ GraphPool service_pool(const std::string& name, const json& service, const json&
     pool.kind = text_at(service, {"componentType"}).value_or("");
     pool.role = text_at(service, {"subComponentType"}).value_or("");
     read_counts(service, pool);
-    read_gpus(at_path(service, {"resources"}), "gpu", pool);
-    read_arguments(at_path(service, {"extraPodSpec", "mainContainer", "args"}), pool);
+    pool.gpus = gpus_in(&service, "gpu");
+    pool.power_annotation = text_at(service, {"extraPodMetadata", "annotations", power_limit_annotation});
+    if (!pool.power_annotation)
+        pool.power_annotation = text_at(service, {"annotations", power_limit_annotation});
+    read_command_line(at_path(service, {"extraPodSpec", "mainContainer"}), pool);
     read_status(at_path(graph, {"status", "services", name}), pool);
     return pool;
 }
@@ -82,16 +118,13 @@ std::optional<GraphPool> component_pool(const json& component, const json& graph
     pool.kind = text_at(component, {"type"}).value_or("");
     pool.role = pool.kind;
     read_counts(component, pool);
-    const json* containers = at_path(component, {"podTemplate", "spec", "containers"});
-    if (containers != nullptr && containers->is_array()) {
-        const auto main = std::find_if(containers->begin(), containers->end(), [](const json& container) {
-            return text_at(container, {"name"}) == "main";
-        });
-        if (main != containers->end()) {
-            read_gpus(at_path(*main, {"resources"}), "nvidia.com/gpu", pool);
-            read_arguments(at_path(*main, {"args"}), pool);
-        }
-    }
+    const json* leader = pod_template(component, "leader");
+    const json* follower = pod_template(component, "worker");
+    pool.gpus = gpus_in(main_container(leader), "nvidia.com/gpu");
+    if (follower != leader) pool.follower_gpus = gpus_in(main_container(follower), "nvidia.com/gpu");
+    if (leader != nullptr)
+        pool.power_annotation = text_at(*leader, {"metadata", "annotations", power_limit_annotation});
+    read_command_line(main_container(leader), pool);
     read_status(at_path(graph, {"status", "components", pool.name}), pool);
     return pool;
 }
@@ -107,12 +140,12 @@ void read_operator_words(const json& value, WorkerGraph& graph) {
     });
 }
 
+}  // namespace
+
 bool is_worker_class(const GraphPool& pool) {
     const std::string& word = pool.kind.empty() ? pool.name : pool.kind;
     return word == "worker" || word == "prefill" || word == "decode";
 }
-
-}  // namespace
 
 Result<WorkerGraph> parse_worker_graph(std::string_view text) {
     const json value = json_of(text);
@@ -155,10 +188,16 @@ PoolsFound find_pools(const WorkerGraph& graph, Role role, std::string_view fall
         PoolsFound workers = all([](const GraphPool& pool) { return pool.role == "worker"; });
         if (workers.size() == 1) return workers;
     }
-    return all([&](const GraphPool& pool) {
+    PoolsFound named = all([&](const GraphPool& pool) {
         const bool no_other_role = pool.role.empty() || (graph.components && pool.role == "worker");
         return pool.name == fallback_name && no_other_role;
     });
+    if (!named.empty() || graph.components || role != Role::decode) return named;
+    const PoolsFound workers =
+        all([](const GraphPool& pool) { return is_worker_class(pool) || !pool.role.empty(); });
+    const bool aggregated =
+        workers.size() == 1 && workers.front()->kind == "worker" && workers.front()->role.empty();
+    return aggregated ? workers : PoolsFound{};
 }
 
 const GraphPool* find_pool(const WorkerGraph& graph, Role role, std::string_view fallback_name) {

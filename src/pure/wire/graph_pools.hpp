@@ -16,17 +16,23 @@
 
 namespace dynaplan::wire {
 
+inline constexpr std::string_view power_limit_annotation = "dynamo.nvidia.com/gpu-power-limit";
+
 struct GraphPool {
     std::string name;
     std::size_t place = 0;               // in the list of v1beta1, whose patches go by it
     std::string kind;                    // componentType, or type; empty when not given
     std::string role;                    // subComponentType, or type; empty when not given
-    std::vector<std::string> arguments;  // of the main container; none when a quote is not closed
-    bool arguments_broken = false;       // a quote is not closed
+    std::vector<std::string> arguments;  // the main container's command and args
+    bool arguments_broken = false;       // a quote is not closed: `arguments` is empty
     std::int64_t replicas = 1;           // wanted; the operator's default where the graph names none (K-3)
     // GPUs of one pod as the graph writes them: the limit, or else the request. Empty when neither is given.
     std::optional<std::string> gpus;
     std::int64_t nodes = 1;  // pods that make up one replica
+    // Where leader and worker pods have templates of their own, `gpus` is the leader's and this is the
+    // other pods'.
+    std::optional<std::string> follower_gpus;
+    std::optional<std::string> power_annotation;  // watts per GPU, as written
     // Of its status, where it has one.
     bool has_status = false;
     std::int64_t updated = 0;  // replicas of the current revision
@@ -34,6 +40,11 @@ struct GraphPool {
     std::optional<std::string> runtime_namespace;
     std::string component_kind;
     std::vector<std::string> component_names;  // of the objects behind it
+    std::optional<std::int64_t> gpus_per_engine;
+    std::optional<std::int64_t> gpus_per_replica;  // includes sidecars and resource claims
+    std::optional<std::int64_t> gpu_power_limit;   // watts per GPU
+    std::optional<std::string> served_model;
+    std::optional<std::string> runtime_component;
 };
 
 struct WorkerGraph {
@@ -52,12 +63,15 @@ struct WorkerGraph {
 Result<WorkerGraph> parse_worker_graph(std::string_view json);
 
 // The pools of the role; else, in v1beta1 for decode, the only pool of type worker; else the pool of this
-// name, if nothing says that it has another role. More than one means that the graph does not say which: a
-// name does not help then.
+// name, if nothing says that it has another role; else, for decode, the single worker of an aggregated
+// v1alpha1 graph. More than one means that the graph does not say which: a name does not help then.
 using PoolsFound = std::vector<const GraphPool*>;
 PoolsFound find_pools(const WorkerGraph& graph, Role role, std::string_view fallback_name);
 // The one that is found; null when there is none, or more than one.
 const GraphPool* find_pool(const WorkerGraph& graph, Role role, std::string_view fallback_name);
+
+// Whether the pool runs engines, as opposed to a frontend or a planner.
+bool is_worker_class(const GraphPool&);
 
 // Where the workers of the current generation register, given the deployment's namespace. Nothing while that
 // cannot be told, a generation being known and no worker having a status: keep the last value.

@@ -6,10 +6,11 @@
 
 namespace dynaplan::wire {
 
-bool is_ready(const WorkerGraph& graph) {
-    const bool compared = graph.generation && graph.observed_generation;
-    return graph.ready_condition && (!compared || *graph.observed_generation >= *graph.generation);
+bool status_is_current(const WorkerGraph& graph) {
+    return !graph.generation || !graph.observed_generation || *graph.observed_generation >= *graph.generation;
 }
+
+bool is_ready(const WorkerGraph& graph) { return graph.ready_condition && status_is_current(graph); }
 
 bool is_stable(const GraphPool& pool) {
     return pool.updated == pool.replicas && pool.serving == pool.replicas;
@@ -17,6 +18,10 @@ bool is_stable(const GraphPool& pool) {
 
 bool is_rolling(const WorkerGraph& graph) {
     return graph.rollout == "Pending" || graph.rollout == "InProgress" || graph.rollout == "Failed";
+}
+
+bool is_rolling(const WorkerGraph& graph, const GraphPool& pool) {
+    return is_rolling(graph) || pool.updated < pool.serving;
 }
 
 std::vector<std::string> unstable_pools(const WorkerGraph& graph) {

@@ -13,6 +13,8 @@
 
 namespace dynaplan::wire {
 
+// The status describes the newest spec, or there are no generations to compare.
+bool status_is_current(const WorkerGraph&);
 // Its condition `Ready` holds, and is about the newest generation where both numbers are there.
 bool is_ready(const WorkerGraph&);
 
@@ -20,6 +22,8 @@ bool is_ready(const WorkerGraph&);
 bool is_stable(const GraphPool&);
 // A rolling update is under way, or has failed: counts may look right, and are not.
 bool is_rolling(const WorkerGraph&);
+// The graph is rolling, or replicas of an older revision still serve in this pool.
+bool is_rolling(const WorkerGraph&, const GraphPool&);
 // Pools that are not stable, the planner's own left out, since it need not wait for itself.
 std::vector<std::string> unstable_pools(const WorkerGraph&);
 

@@ -4,6 +4,7 @@
 
 #include "wire/command_words.hpp"
 #include "wire/endpoint_name.hpp"
+#include "wire/graph_names.hpp"
 
 namespace dynaplan::wire {
 
@@ -14,7 +15,7 @@ bool belongs_to(const KubeWorker& worker, const WorkerGraph& graph) {
     const auto starts_with_name = [&](const std::string& name) {
         return worker.name.starts_with(name + '-');
     };
-    if (starts_with_name(graph.name)) return true;
+    if (starts_with_name(graph.name) || starts_with_name(without_dots(graph.name))) return true;
     return std::any_of(graph.pools.begin(), graph.pools.end(), [&](const GraphPool& pool) {
         return std::any_of(
             pool.component_names.begin(), pool.component_names.end(),
@@ -47,7 +48,8 @@ const ModelRecord* lowest(const Wanted& wanted, const WorkerGraph& graph,
 }
 
 std::optional<std::string> model_of_pool(const GraphPool* pool) {
-    return pool == nullptr ? std::nullopt : model_of_arguments(pool->arguments);
+    if (pool == nullptr) return std::nullopt;
+    return pool->served_model ? pool->served_model : model_of_arguments(pool->arguments);
 }
 
 }  // namespace
@@ -80,6 +82,7 @@ WorkerInfo resolve_worker_info(const WorkerInfoQuery& query, const WorkerGraph& 
     Wanted wanted{query.role, query.name_space, std::string{names->component}};
     const auto written = pool != nullptr ? endpoint_of_arguments(*pool) : std::nullopt;
     if (written) wanted.component = written->component;
+    if (pool != nullptr && pool->runtime_component) wanted.component = pool->runtime_component;
     if (const ModelRecord* record = lowest(wanted, graph, workers); record != nullptr) {
         if (record->component) info.component = record->component;
         if (record->endpoint) info.endpoint = record->endpoint;

@@ -34,8 +34,8 @@ struct WorkerInfoQuery {
 };
 
 // Of the cards of the role, namespace and component, adapters left out, that of the lowest instance id. A
-// worker's component is the one its arguments name (`--endpoint`), else the backend's. Objects of other
-// graphs are told apart by their names and by the namespace in the record.
+// worker's component is the one its status or arguments name (`--endpoint`), else the backend's. Objects of
+// other graphs are told apart by their names and by the namespace in the record.
 WorkerInfo resolve_worker_info(const WorkerInfoQuery& query, const WorkerGraph& graph,
                                std::span<const KubeWorker> workers);
 

@@ -63,14 +63,14 @@ TEST_CASE("start: all problems at once; a role's own fall-back is the configurat
     const std::string spec = R"({"services":{"P":{"subComponentType":"prefill"}}})";
     const DeploymentRead bad = facts_of(loaded(), graph_of(spec), {});
     CHECK(bad.wrong);
-    CHECK(bad.problems.size() == 3);  // no decode, which the model needs too, and no GPUs of prefill
+    CHECK(bad.problems.size() == 2);  // no decode, and no GPUs of prefill
     LoadedConfig l = loaded();
     l.config.planner.decode_engine_num_gpu = 8;
     const DeploymentRead read = facts_of(l, graph_of(both("none")), {});
     REQUIRE(read.facts.has_value());
     CHECK(read.remarks.size() == 1);
-    CHECK_FALSE(read.facts->gpus.decode.has_value());
-    CHECK(read.facts->gpus.prefill == Gpus{2});
+    CHECK_FALSE(read.facts->costs.decode.gpus.has_value());
+    CHECK(read.facts->costs.prefill.gpus == Gpus{2});
     const DeploymentRead empty = facts_of(loaded(), graph_of("{}"), {});
     REQUIRE(empty.problems.size() == 1);
     CHECK(empty.problems[0].find("neither spec.services nor spec.components") != std::string::npos);
@@ -89,4 +89,52 @@ TEST_CASE("start: what workers say of themselves fills what the configuration le
     CHECK(l.config.planner.capabilities.decode.max_num_seqs == 4);
     CHECK(l.config.deployment.model_name == "Served");
     CHECK(l.config.discovery.components.decode == "mine/generate");
+}
+
+TEST_CASE("start: arguments are only a hint to the model's name") {
+    LoadedConfig l = loaded();
+    const auto by_variable = graph_of(both("1", R"(["--model","${MODEL}"])"));
+    CHECK_FALSE(facts_of(l, by_variable, {}).facts.value().model.has_value());
+    const auto by_status = graph_of(both("1", "[]"), R"({"components":{"P":{"servedModelName":"S"}}})");
+    CHECK(facts_of(l, by_status, {}).facts.value().model == "S");
+    l.config.deployment.model_name = "Other";
+    CHECK(facts_of(l, by_variable, {}).remarks.empty());
+    const DeploymentRead differs = facts_of(l, graph_of(both("1")), {});
+    CHECK(differs.facts.value().model == "Other");
+    CHECK(differs.remarks.size() == 1);
+    l.config.planner.preset = Preset::dynamo;
+    CHECK(facts_of(l, graph_of(both("1")), {}).wrong);
+    CHECK_FALSE(facts_of(l, by_variable, {}).wrong);
+}
+
+TEST_CASE("start: a dot in the graph's name changes the worker namespace but not the store's") {
+    auto graph = graph_of(both("1"), R"({"components":{"D":{"componentKind":"Deployment"}}})");
+    graph.name = "q-0.6b";
+    LoadedConfig l = loaded();
+    l.config.deployment.dynamo_namespace = "ns-q-0.6b";
+    facts_of(l, graph, {}).facts.value().give_to(l);
+    CHECK(l.config.deployment.worker_namespace == "ns-q-0-6b-h1");
+    CHECK(l.config.deployment.dynamo_namespace == "ns-q-0.6b");
+}
+
+TEST_CASE("start: the status gives the component, the engine's GPUs, and the GPUs that must fit the budget") {
+    const auto graph = graph_of(
+        both("1"),
+        R"({"components":{"D":{"gpusPerEngine":4,"gpusPerReplica":5,"runtimeComponentName":"own"}}})");
+    for (const int budget : {6, 7}) {
+        LoadedConfig l = loaded();
+        l.config.planner.max_gpu_budget = budget;
+        facts_of(l, graph, {}).facts.value().give_to(l);
+        CHECK(l.config.planner.decode_engine_num_gpu == 4);
+        CHECK(l.config.discovery.components.decode == "own");
+        CHECK(l.ok() == (budget == 7));
+    }
+}
+
+TEST_CASE("start: one pool cannot serve both roles") {
+    const auto graph = graph_of(
+        R"({"services":{"VllmPrefillWorker":{"componentType":"worker","resources":{"limits":{"gpu":"1"}}}}})");
+    const DeploymentRead read = facts_of(loaded(), graph, {});
+    REQUIRE(read.problems.size() == 1);
+    CHECK(read.problems[0].find("mode: agg") != std::string::npos);
 }

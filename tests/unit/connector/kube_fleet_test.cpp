@@ -18,6 +18,7 @@ using namespace dynaplan;
 using namespace dynaplan::connector;
 using namespace dynaplan::net::testing;
 using namespace std::chrono_literals;
+using port::FleetOutcome;
 using Kind = FleetOutcome::Kind;
 using nlohmann::json;
 
@@ -28,7 +29,8 @@ namespace {
 struct Cluster {
     KubeHost::Answer answer(const KubeHost::Request& request) {
         if (refuse.contains(request.method)) return {refuse.at(request.method), R"({"message":"refused"})"};
-        if (request.target == "/apis/nvidia.com") return {200, R"({"versions":[{"version":"v1beta1"}]})"};
+        if (request.target == "/apis/nvidia.com/v1beta1")
+            return {200, R"({"resources":[{"name":"dynamographdeployments"}]})"};
         if (request.method == "GET") return {200, graph()};
         const json body = json::parse(request.body);
         if (request.target.ends_with("/scale")) {
@@ -54,7 +56,10 @@ struct Cluster {
             components.push_back(
                 {{"name", pool}, {"type", pool == "Pre" ? "prefill" : "decode"}, {"replicas", replicas}});
             const int serving = running.contains(pool) ? running.at(pool) : replicas;
-            status[pool] = {{"updatedReplicas", serving}, {"availableReplicas", serving}};
+            status[pool] = {{"updatedReplicas", serving},
+                            {"availableReplicas", serving},
+                            {"gpusPerReplica", gpus},
+                            {"gpuPowerLimitWatts", watts}};
         }
         return json{{"metadata", {{"name", "g"}}},
                     {"spec", {{"components", components}}},
@@ -72,17 +77,19 @@ struct Cluster {
     bool ready = true;
     bool lagging = false;  // the operator does not pass on what adapters are told
     int conflicts = 0;
+    int gpus = 1;
+    int watts = 300;
 };
 
 struct Rig {
-    explicit Rig(bool shrink = false)
+    explicit Rig(bool shrink = false, bool grow = false)
         : host{loop, [this](const KubeHost::Request& r) { return cluster.answer(r); }},
           client{*net::KubeClient::create(loop, {.server = host.url()}, quick())} {
         KubeFleetOptions options;
         options.graph = {"", "ns", "g"};
         options.shrink_when_not_ready = shrink;
         options.poll_every = 5ms;
-        options.random = [] { return 0.0; };
+        options.grow_when_not_ready = grow;
         KubeFleet::Callbacks callbacks;
         callbacks.on_inventory = [this](const InventoryRead& read) {
             ++told;
@@ -96,7 +103,8 @@ struct Rig {
     FleetOutcome apply(std::optional<std::int64_t> prefill, std::optional<std::int64_t> decode) {
         const auto count = [](auto n) { return n ? std::optional{Replicas{*n}} : std::nullopt; };
         std::optional<FleetOutcome> outcome;
-        fleet->apply({count(prefill), count(decode)}, [&](const FleetOutcome& o) { outcome = o; });
+        order.targets = {count(prefill), count(decode)};
+        fleet->apply(order, [&](const FleetOutcome& o) { outcome = o; });
         REQUIRE(run_until(loop, [&] { return outcome.has_value(); }));
         return *outcome;
     }
@@ -111,6 +119,7 @@ struct Rig {
     KubeHost host;
     net::KubeClient client;
     PerRole<InventoryRead> inventory;
+    port::FleetOrder order;
     int told = 0;
     std::vector<std::string> remarks;
     std::optional<KubeFleet> fleet;
@@ -128,14 +137,12 @@ TEST_CASE("fleet: a swap at a full budget decreases first, and the new counts ar
     CHECK(rig.counts(Role::decode) == "3/5");
     CHECK(rig.counts(Role::prefill) == "5/3");
     CHECK(rig.apply(3, 5).kind == Kind::unchanged);
-    // Nothing new, nothing told, however often one looks.
+    // Each read is reported, so that the core knows how old the counts are.
     const int told = rig.told;
-    const std::size_t looked = rig.host.requests.size();
-    REQUIRE(run_until(rig.loop, [&] { return rig.host.requests.size() > looked; }));
-    CHECK(rig.told == told);
+    CHECK(run_until(rig.loop, [&] { return rig.told > told; }));
 }
 
-TEST_CASE("fleet: a refused decrease cancels the increase, and the second refusal in a row makes one wait") {
+TEST_CASE("fleet: a refused decrease cancels the increase") {
     Rig rig;
     rig.cluster.refuse = {{"PATCH", 403}};
     const FleetOutcome outcome = rig.apply(3, 5);
@@ -144,10 +151,6 @@ TEST_CASE("fleet: a refused decrease cancels the increase, and the second refusa
           std::string::npos);
     CHECK(rig.host.count("PATCH") == 1);
     CHECK(rig.cluster.wanted == std::map<std::string, int>{{"Dec", 3}, {"Pre", 5}});
-    CHECK_FALSE(rig.fleet->refusal({}).has_value());  // the next tick may try again
-    CHECK(rig.apply(3, 5).kind == Kind::failed);
-    REQUIRE(rig.fleet->refusal({}).has_value());
-    CHECK(rig.fleet->refusal({})->text.find("403") != std::string::npos);
 }
 
 TEST_CASE("fleet: a conflict is read anew and tried again, and not without end") {
@@ -182,7 +185,6 @@ TEST_CASE("fleet: what an adapter was told counts until the graph says so too, a
     rig.cluster.lagging = true;
     CHECK(rig.apply({}, 6).kind == Kind::applied);
     CHECK(rig.counts(Role::decode) == "3/6");
-    CHECK(rig.fleet->wanted(Role::decode) == Replicas{6});
     const std::size_t patches = rig.host.count("PATCH");
     CHECK(rig.apply({}, 6).kind == Kind::unchanged);
     CHECK(rig.host.count("PATCH") == patches);
@@ -194,7 +196,7 @@ TEST_CASE("fleet: what an adapter was told counts until the graph says so too, a
     rig.cluster.wanted["Dec"] = 6;  // the operator comes round
     REQUIRE(run_until(rig.loop, [&] { return rig.counts(Role::decode) == "6/6"; }));
     rig.cluster.wanted["Dec"] = 2;  // and then somebody else does something
-    REQUIRE(run_until(rig.loop, [&] { return rig.fleet->wanted(Role::decode) == Replicas{2}; }));
+    REQUIRE(run_until(rig.loop, [&] { return rig.counts(Role::decode) == "2/2"; }));
 }
 
 TEST_CASE("fleet: while the server fails, the last counts stay and the reason is told once") {
@@ -209,6 +211,58 @@ TEST_CASE("fleet: while the server fails, the last counts stay and the reason is
     CHECK(rig.apply({}, 4).kind == Kind::failed);
     rig.cluster.refuse.clear();
     REQUIRE(run_until(rig.loop, [&] { return rig.fleet->trouble().empty(); }));
+}
+
+TEST_CASE("fleet: growing and shrinking an unready graph are allowed separately") {
+    for (const bool shrink : {false, true}) {
+        Rig rig{shrink, true};
+        rig.cluster.ready = false;
+        CHECK(rig.apply(5, 4).kind == Kind::applied);
+        CHECK_FALSE(rig.fleet->refusal({Replicas{5}, Replicas{6}}).has_value());
+        CHECK(rig.apply(4, 4).kind == (shrink ? Kind::applied : Kind::not_ready));
+    }
+}
+
+TEST_CASE("fleet: when a replica costs more than the decision assumed, only the scale-down is written") {
+    Rig rig;
+    SUBCASE("GPUs") {
+        rig.order.costs.decode.gpus = Gpus{1};
+        rig.cluster.gpus = 2;
+    }
+    SUBCASE("watts, of the other role") {
+        rig.order.costs.prefill.watts = 300;
+        rig.cluster.watts = 600;
+    }
+    const FleetOutcome outcome = rig.apply(3, 5);
+    CHECK(outcome.kind == Kind::failed);
+    CHECK(outcome.text.find("Dec was not scaled up") != std::string::npos);
+    CHECK(rig.cluster.wanted == std::map<std::string, int>{{"Dec", 3}, {"Pre", 3}});
+    CHECK(rig.inventory.decode.watts == 600);
+}
+
+TEST_CASE("fleet: no write follows the loss of leadership") {
+    Rig rig;
+    rig.order.may_write = [&] { return rig.cluster.wanted["Pre"] == 5; };
+    CHECK(rig.apply(3, 5).kind == Kind::failed);
+    CHECK(rig.cluster.wanted == std::map<std::string, int>{{"Dec", 3}, {"Pre", 3}});
+}
+
+TEST_CASE("graph version: a server that is still starting does not decide it") {
+    for (const unsigned status : {403U, 404U, 503U}) {
+        Rig rig;
+        KubeGraph graph{rig.client, {"", "ns", "g"}};
+        const auto readable = [&] {
+            std::optional<bool> answer;
+            graph.read([&](const auto& read) { answer = read.has_value(); });
+            REQUIRE(run_until(rig.loop, [&] { return answer.has_value(); }));
+            return *answer;
+        };
+        rig.cluster.refuse = {{"GET", status}};
+        CHECK_FALSE(readable());
+        rig.cluster.refuse.clear();
+        CHECK(readable());
+        CHECK(graph.address().version == "v1beta1");
+    }
 }
 
 TEST_CASE("gated store: only new decisions are refused") {

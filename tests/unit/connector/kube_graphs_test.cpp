@@ -23,7 +23,8 @@ namespace {
 struct Cluster {
     KubeHost::Answer answer(const KubeHost::Request& request) {
         const std::string all = "/apis/nvidia.com/v1beta1/namespaces/ns/dynamographdeployments";
-        if (request.target == "/apis/nvidia.com") return {200, R"({"versions":[{"version":"v1beta1"}]})"};
+        if (request.target == "/apis/nvidia.com/v1beta1")
+            return {200, R"({"resources":[{"name":"dynamographdeployments"}]})"};
         if (request.target == all) {
             json items = json::array();
             for (const auto& [name, replicas] : wanted) items.push_back({{"metadata", {{"name", name}}}});
@@ -58,7 +59,7 @@ struct Rig {
         : host{loop, [this](const KubeHost::Request& r) { return cluster.answer(r); }},
           graphs{loop,
                  *net::KubeClient::create(loop, {.server = host.url()}, quick()),
-                 {.poll_every = 5ms, .await_max = 100ms, .random = [] { return 0.0; }, .on_remark = {}}} {}
+                 {.poll_every = 5ms, .await_max = 100ms, .on_remark = {}}} {}
 
     // "a=2 b=3"; a graph without counts has its state.
     std::string read(const std::string& graph, std::optional<std::string> whole = "ns") {

@@ -90,6 +90,25 @@ TEST_SUITE("integration") {
         CHECK(r.backend->counts().breaks == 0);
     }
 
+    TEST_CASE("etcd backend: worker generations come and go without disturbing each other") {
+        if (!support::etcd_program()) return;
+        Rig r;
+        put(r.loop, r.client, key, card_value(7));
+        put(r.loop, r.client, april, april_channel_value(zmq("tcp://h:1")));
+        put(r.loop, r.client, "v1/mdc/next/backend/generate/8", card_value(8));
+        put(r.loop, r.client, "v1/mdc/next-2/backend/generate/1", card_value(1));
+        r.open_and_list();
+        r.until_events({"+decode 7.0"});
+        r.rig.roster.set_namespaces({"dynamo", "next"});
+        r.backend->scope_changed();
+        r.until_events({"+decode 8.0"});
+        r.rig.roster.set_namespaces({"next"});
+        r.backend->scope_changed();
+        put(r.loop, r.client, "v1/mdc/next/backend/generate/9", card_value(9));
+        r.until_events({"-decode 7", "+decode 9.0"});
+        CHECK(r.rig.channels.taken() == Lines{"+tcp://h:1 decode", '-' + april});
+    }
+
     TEST_CASE("etcd backend: neighbours whose names begin alike do not count, others are named") {
         if (!support::etcd_program()) return;
         Rig r;

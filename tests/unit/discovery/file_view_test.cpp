@@ -56,6 +56,21 @@ TEST_SUITE("unit") {
         CHECK(r.rig.roster.counts().refused.empty());
     }
 
+    TEST_CASE("file view: unchanged records are delivered when their namespace is added") {
+        Rig r;
+        r.store.link_in(key, card_value(7));
+        r.store.link_in("v1/mdc/next/backend/generate/8", card_value(8));
+        REQUIRE(r.scan().has_value());
+        CHECK(r.rig.events.taken() == Lines{"+decode 7.0"});
+        r.rig.roster.set_namespaces({"dynamo", "next"});
+        r.view.deliver_again();
+        REQUIRE(r.scan().has_value());
+        CHECK(r.rig.events.taken() == Lines{"+decode 8.0"});
+        r.store.remove("v1/mdc/next/backend/generate/8");
+        REQUIRE(r.scan().has_value());
+        CHECK(r.rig.events.taken() == Lines{"-decode 8"});
+    }
+
     TEST_CASE("file view: a file that nobody touches is gone after its time, and is left where it is") {
         Rig r;
         r.store.link_in(key, card_value(7));

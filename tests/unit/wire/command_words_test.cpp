@@ -33,6 +33,15 @@ TEST_CASE("words: an open quote or a lone backslash at the end is no list of wor
     }
 }
 
+TEST_CASE("words: a script's comments and line continuations are skipped") {
+    CHECK(shell_words("# don't\nrun --model \\\n  a#b '#c' # it's") == Words{"run", "--model", "a#b", "#c"});
+}
+
+TEST_CASE("model: a name that would be expanded is unknown, and hides the path of the weights") {
+    for (const char* name : {"${MODEL}", "$(MODEL)", "org/$M", "`cat name`"})
+        CHECK_FALSE(model_of_arguments({"--model", "/weights", "--served-model-name", name}));
+}
+
 TEST_CASE("flag: the last occurrence counts, in either form, and a flag at the end has no value") {
     CHECK(flag_value({"--model", "a"}, "--model") == "a");
     CHECK(flag_value({"--model=a"}, "--model") == "a");

@@ -1,0 +1,195 @@
+// The fleet driver with a real service, a fake fleet and a fake clock.
+#include "runtime/fleet_driver.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "runtime/fixtures.hpp"
+
+namespace dynaplan::runtime {
+namespace {
+
+using Kind = port::FleetOutcome::Kind;
+
+struct FakeFleet final : port::Fleet {
+    [[nodiscard]] std::optional<port::FleetRefusal> refusal(const port::FleetTargets&) const override {
+        return refuses;
+    }
+    void apply(port::FleetOrder order, std::function<void(const port::FleetOutcome&)> done) override {
+        REQUIRE_FALSE(pending);
+        orders.push_back(std::move(order));
+        pending = std::move(done);
+    }
+    void answer(Kind kind) { std::exchange(pending, nullptr)({kind, "the answer"}); }
+
+    std::optional<port::FleetRefusal> refuses;
+    std::vector<port::FleetOrder> orders;
+    std::function<void(const port::FleetOutcome&)> pending;
+};
+
+// The fleet starts empty, so the planner orders its minimum of one replica. The rig is also the gated store.
+struct DriverRig final : decision::DecisionStore {
+    DriverRig() {
+        service.on_change = [this] { driver.reconcile(); };
+        service.start(true);
+        service.take(BusChanged{true});
+        observe();
+    }
+
+    std::optional<decision::ReadAnswer> read() override { return store.read(); }
+    std::optional<decision::CommitAnswer> commit(const decision::Transaction& transaction) override {
+        auto refused = transaction.current ? driver.admit(transaction) : std::nullopt;
+        if (store_down) refused = decision::CommitResult::failed;
+        if (!refused) return store.commit(transaction);
+        ++refused_commits;
+        return decision::CommitAnswer{*refused, 0, {}};
+    }
+
+    void observe() { driver.observe({Role::decode, replicas, replicas, false, gpus, 300}); }
+    void run(int seconds) {
+        for (int i = 0; i < seconds; ++i) {
+            clock.at += Seconds{1.0};
+            service.wake();
+            observe();
+        }
+    }
+    void run_until_order() {
+        for (int i = 0; i < 600 && !fleet.pending; ++i) run(1);
+        REQUIRE(fleet.pending);
+    }
+    [[nodiscard]] DecisionState first_state() const { return store.state().records.at(0).state; }
+
+    Replicas replicas{0};
+    Gpus gpus{1};
+    bool store_down = false;
+    int refused_commits = 0;
+    std::vector<std::string> warnings;
+    HandClock clock;
+    port::BusCounts bus;
+    decision::MemoryStore store;
+    FakeFleet fleet;
+    Service service{plan::Planner{decode_config()}, {}, {clock, *this, bus}};
+    FleetDriver driver{service, fleet, [this](bool warning, const std::string& line) {
+                           if (warning) warnings.push_back(line);
+                       }};
+};
+
+TEST_CASE("fleet driver: a decision is applied once and settled by the fleet's answer") {
+    for (const Kind kind : {Kind::applied, Kind::unchanged, Kind::not_ready, Kind::failed}) {
+        DriverRig rig;
+        rig.run_until_order();
+        rig.run(10);
+        CHECK(rig.fleet.orders.size() == 1);
+        CHECK(rig.fleet.orders[0].targets.decode == Replicas{1});
+        CHECK_FALSE(rig.fleet.orders[0].targets.prefill.has_value());
+        rig.fleet.answer(kind);
+        const bool accepted = kind == Kind::applied || kind == Kind::unchanged;
+        CHECK(rig.first_state() == (accepted ? DecisionState::acknowledged : DecisionState::failed));
+    }
+}
+
+TEST_CASE("fleet driver: an order carries the costs from the time of the decision") {
+    DriverRig rig;
+    rig.service.on_change = nullptr;
+    for (int i = 0; i < 60 && rig.service.coordinator().open() == nullptr; ++i) {
+        rig.clock.at += Seconds{1.0};
+        rig.service.wake();
+    }
+    rig.gpus = Gpus{4};
+    rig.observe();
+    CHECK(rig.fleet.orders.at(0).costs.decode.gpus == Gpus{1});
+    CHECK(rig.fleet.orders.at(0).costs.decode.watts == 300);
+}
+
+TEST_CASE("fleet driver: a refusal is logged once and ends with its cause") {
+    DriverRig rig;
+    rig.fleet.refuses = port::FleetRefusal{true, "not ready"};
+    rig.run(60);
+    CHECK(rig.fleet.orders.empty());
+    CHECK(rig.service.counts().refused.contains("not_ready"));
+    CHECK(rig.driver.refusal() == "not ready");
+    CHECK(rig.warnings.size() == 1);
+    rig.fleet.refuses.reset();
+    CHECK(rig.driver.refusal().empty());
+    rig.run_until_order();
+}
+
+TEST_CASE("fleet driver: the wait after repeated failures doubles up to a minute") {
+    DriverRig rig;
+    for (const int expected : {0, 5, 10, 20, 40, 60, 60}) {
+        rig.run_until_order();
+        rig.fleet.answer(Kind::failed);
+        int waited = 0;
+        for (; rig.driver.admit({}) && waited < 100; ++waited) rig.run(1);
+        CHECK(waited == expected);
+    }
+}
+
+TEST_CASE("fleet driver: the acknowledgement is retried each second while the store is down") {
+    DriverRig rig;
+    rig.run_until_order();
+    rig.store_down = true;
+    rig.replicas = Replicas{1};
+    rig.fleet.answer(Kind::applied);
+    rig.run(3);
+    CHECK(rig.refused_commits == 4);
+    rig.store_down = false;
+    rig.run(1);
+    CHECK(rig.first_state() == DecisionState::acknowledged);
+    CHECK(rig.fleet.orders.size() == 1);
+}
+
+TEST_CASE("fleet driver: an order ends with the leadership, and the next term takes over its decision") {
+    DriverRig rig;
+    rig.run_until_order();
+    CHECK(rig.fleet.orders[0].may_write());
+    rig.service.lead(false);
+    CHECK_FALSE(rig.fleet.orders[0].may_write());
+    rig.service.lead(true);
+    CHECK_FALSE(rig.fleet.orders[0].may_write());
+    SUBCASE("it is applied again") {
+        rig.fleet.answer(Kind::failed);
+        CHECK(rig.fleet.orders.at(1).may_write());
+        rig.fleet.answer(Kind::applied);
+        CHECK(rig.first_state() == DecisionState::acknowledged);
+    }
+    SUBCASE("it fails if it no longer fits the budget") {
+        rig.gpus = Gpus{rig.service.planner().config().max_gpu_budget + 1};
+        rig.observe();
+        rig.fleet.answer(Kind::failed);
+        CHECK(rig.fleet.orders.size() == 1);
+        CHECK(rig.first_state() == DecisionState::failed);
+    }
+}
+
+TEST_CASE("fleet driver: nothing is written or settled after a stop") {
+    DriverRig rig;
+    rig.run_until_order();
+    rig.driver.stop();
+    CHECK_FALSE(rig.fleet.orders[0].may_write());
+    rig.fleet.answer(Kind::failed);
+    CHECK(rig.first_state() == DecisionState::published);
+}
+
+TEST_CASE("fleet driver: a count that somebody else sets is adopted with a warning") {
+    DriverRig rig;
+    rig.run_until_order();
+    rig.replicas = Replicas{1};
+    rig.fleet.answer(Kind::applied);
+    rig.observe();
+    CHECK(rig.warnings.empty());
+    rig.replicas = Replicas{3};
+    rig.observe();
+    rig.observe();
+    CHECK(rig.service.coordinator().known().decode == Replicas{3});
+    REQUIRE(rig.warnings.size() == 1);
+    CHECK(rig.warnings[0].find("decode from 1 to 3") != std::string::npos);
+}
+
+}  // namespace
+}  // namespace dynaplan::runtime
