@@ -101,7 +101,8 @@ public:
     Result<void> open() {
         file_.begin(service_.checkpoint(), header_config(loaded_), clock_.wall_ms());
         service_.write_to(file_);
-        auto sources = LiveSources::open(io_, zmq_context(), loaded_.config, service_, counts_);
+        auto sources = LiveSources::open(io_, zmq_context(), loaded_.config, service_, counts_,
+                                         {follows_transport(loaded_)});
         if (!sources) return tl::unexpected{sources.error()};
         sources_ = std::move(*sources);
         auto traffic = open_traffic(io_, loaded_, clock_);

@@ -8,7 +8,6 @@
 #include <spdlog/spdlog.h>
 
 #include "app/kube_access.hpp"
-#include "app/live_etcd.hpp"
 #include "connector/graph_book.hpp"
 #include "connector/kube_graphs.hpp"
 
@@ -58,7 +57,7 @@ Result<Graphs> kubernetes_graphs(boost::asio::io_context& io, const AppConfig& c
     const bool standard = config.planner.preset == Preset::dynaplan;
     options.shrink_when_not_ready = config.kubernetes.shrink_when_not_ready.value_or(standard);
     options.poll_every = std::chrono::ceil<std::chrono::milliseconds>(config.kubernetes.poll_interval);
-    options.random = random_part;
+    options.grow_when_not_ready = standard;
     options.on_remark = [](const std::string& remark) { spdlog::warn("scale requests: {}", remark); };
     return Graphs{std::make_unique<connector::KubeGraphs>(io, std::move(*client), std::move(options)),
                   kube_namespace(config, *access)};

@@ -10,6 +10,8 @@
 #include "wire/discovery_key.hpp"
 #include "wire/discovery_record.hpp"
 #include "wire/endpoint_name.hpp"
+#include "wire/graph_cost.hpp"
+#include "wire/graph_names.hpp"
 #include "wire/graph_pools.hpp"
 #include "wire/kube_metadata.hpp"
 #include "wire/nats_subject.hpp"
@@ -146,7 +148,12 @@ std::string try_kubernetes(std::string_view value) {
             return "a pool that is not the graph's";
         }
     }
+    for (const GraphPool& pool : graph->pools) {
+        const PoolCost cost = CostTracker{CostRules{}}.update(*graph, pool);
+        if (cost.gpus.value_or(Gpus{1}) < Gpus{1} || cost.watts.value_or(1) < 1) return "a cost below 1";
+    }
     const auto name_space = worker_namespace(*graph, "base");
+    if (worker_namespaces(*graph, "base").empty() == name_space.has_value()) return "namespaces disagree";
     return !name_space && !graph->worker_hash ? "no namespace and no generation to wait for" : "";
 }
 

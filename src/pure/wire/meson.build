@@ -9,7 +9,7 @@ wire_request_src = files('date_time.cpp', 'request_json.cpp', 'request_table.cpp
   'traffic_windows.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('broker_url.cpp', 'command_words.cpp', 'discovery_key.cpp', 'discovery_record.cpp', 'endpoint_name.cpp', 'envelope.cpp',
-  'envelope_json.cpp', 'explanation.cpp', 'graph_facts.cpp', 'graph_pools.cpp', 'graph_reading.cpp', 'graph_scaling.cpp', 'graph_state.cpp', 'instance_id.cpp', 'kube_api.cpp',
+  'envelope_json.cpp', 'explanation.cpp', 'graph_cost.cpp', 'graph_facts.cpp', 'graph_names.cpp', 'graph_pools.cpp', 'graph_reading.cpp', 'graph_scaling.cpp', 'graph_state.cpp', 'instance_id.cpp', 'kube_api.cpp',
   'kube_entries.cpp', 'kube_metadata.cpp', 'model_card.cpp', 'nats_subject.cpp', 'percent.cpp',
   'worker_cards.cpp', 'worker_info.cpp', 'zmq_frames.cpp')
 # What planners say to each other.

@@ -7,7 +7,7 @@ wire_fpm_test_src = files('fpm_admit_test.cpp', 'fpm_allocation_test.cpp', 'fpm_
 wire_request_test_src = files('date_time_test.cpp', 'request_trace_reader_test.cpp', 'traffic_windows_test.cpp')
 wire_event_plane_test_src = files('broker_url_test.cpp', 'command_words_test.cpp', 'discovery_key_test.cpp',
   'discovery_record_test.cpp', 'endpoint_name_test.cpp', 'envelope_json_test.cpp', 'envelope_test.cpp',
-  'event_plane_proto_test.cpp', 'graph_facts_test.cpp', 'graph_pools_test.cpp', 'graph_reading_test.cpp', 'graph_scaling_test.cpp', 'instance_id_test.cpp',
+  'event_plane_proto_test.cpp', 'graph_cost_test.cpp', 'graph_facts_test.cpp', 'graph_names_test.cpp', 'graph_pools_test.cpp', 'graph_reading_test.cpp', 'graph_scaling_test.cpp', 'instance_id_test.cpp',
   'kube_entries_test.cpp', 'kube_metadata_test.cpp',
   'model_card_test.cpp', 'nats_subject_test.cpp', 'percent_test.cpp', 'worker_cards_test.cpp',
   'worker_info_test.cpp', 'zmq_frames_test.cpp')
