@@ -2,11 +2,15 @@
 
 #include <chrono>
 #include <filesystem>
+#include <memory>
 #include <utility>
 
 #include <yaml-cpp/yaml.h>
+#include <nlohmann/json.hpp>
 
 #include "app/live_etcd.hpp"
+#include "net/kube_exec_credential.hpp"
+#include "port/posix_disk.hpp"
 
 namespace dynaplan::app {
 
@@ -36,6 +40,78 @@ Result<std::string> certificate(const YAML::Node& node, const std::string& name,
     }
     const std::string path = text_at(node, name.c_str());
     return path.empty() ? path : (folder / path).string();
+}
+
+// `budget` counts the values that may still be converted, since YAML aliases can form a cycle.
+nlohmann::json json_of(const YAML::Node& node, int& budget) {
+    if (--budget < 0 || node.IsNull()) return nullptr;
+    if (node.IsScalar()) {
+        const bool quoted = node.Tag() == "!";
+        auto value = nlohmann::json::parse(node.Scalar(), nullptr, false);
+        if (!quoted && (value.is_number() || value.is_boolean())) return value;
+        return node.Scalar();
+    }
+    auto out = node.IsMap() ? nlohmann::json::object() : nlohmann::json::array();
+    for (const auto& item : node) {
+        if (node.IsMap()) {
+            out[item.first.Scalar()] = json_of(item.second, budget);
+        } else {
+            out.push_back(json_of(item, budget));
+        }
+    }
+    return out;
+}
+
+// What a plugin with provideClusterInfo learns about the cluster.
+Result<void> describe_cluster(const YAML::Node& cluster, const net::KubeAccess& access,
+                              nlohmann::json& info) {
+    info["server"] = access.server;
+    if (!access.tls.server_name.empty()) info["tls-server-name"] = access.tls.server_name;
+    if (access.tls.insecure) info["insecure-skip-tls-verify"] = true;
+    const std::string& authority = access.tls.certificate_authority;
+    if (!text_at(cluster, "certificate-authority-data").empty()) {
+        info["certificate-authority-data"] = net::base64_of_pem(authority);
+    } else if (!authority.empty()) {
+        constexpr std::uint64_t pem_bytes_max = 1U << 20U;
+        std::string pem;
+        if (const int error = port::read_file(authority, pem_bytes_max, pem))
+            return failure(authority + ": " + port::reason_of(error));
+        info["certificate-authority-data"] = net::base64_of_pem(pem);
+    }
+    const YAML::Node extension =
+        named(cluster["extensions"], "client.authentication.k8s.io/exec", "extension");
+    int budget = 1000;
+    if (extension.IsDefined()) info["config"] = json_of(extension, budget);
+    if (budget < 0) return failure("the cluster's exec extension has more than 1000 values");
+    return {};
+}
+
+Result<net::ExecPlugin> exec_plugin(const YAML::Node& exec, const YAML::Node& cluster,
+                                    const net::KubeAccess& access, const fs::path& folder) {
+    net::ExecPlugin plugin{text_at(exec, "apiVersion"), text_at(exec, "command")};
+    if (plugin.command.empty()) return failure("exec.command is missing");
+    if (plugin.api_version != "client.authentication.k8s.io/v1" &&
+        plugin.api_version != "client.authentication.k8s.io/v1beta1")
+        return failure("exec.apiVersion must be client.authentication.k8s.io/v1 or v1beta1");
+    if (text_at(exec, "interactiveMode") == "Always")
+        return failure(
+            "exec.interactiveMode is Always, but the planner has no terminal; use Never or IfAvailable");
+    if (plugin.command.find('/') != std::string::npos) plugin.command = (folder / plugin.command).string();
+    for (const char* list : {"args", "env"}) {
+        if (exec[list] && !exec[list].IsNull() && !exec[list].IsSequence())
+            return failure(std::string{"exec."} + list + " must be a list");
+    }
+    for (const YAML::Node& word : exec["args"]) plugin.args.push_back(word.as<std::string>());
+    for (const YAML::Node& entry : exec["env"]) plugin.env[text_at(entry, "name")] = text_at(entry, "value");
+    plugin.install_hint = text_at(exec, "installHint");
+    nlohmann::json input{
+        {"apiVersion", plugin.api_version}, {"kind", "ExecCredential"}, {"spec", {{"interactive", false}}}};
+    if (text_at(exec, "provideClusterInfo") == "true") {
+        const auto described = describe_cluster(cluster, access, input["spec"]["cluster"]);
+        if (!described) return tl::unexpected{described.error()};
+    }
+    plugin.env["KUBERNETES_EXEC_INFO"] = input.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    return plugin;
 }
 
 Result<net::KubeAccess> access_of(const YAML::Node& root, const fs::path& folder) {
@@ -70,9 +146,14 @@ Result<net::KubeAccess> access_of(const YAML::Node& root, const fs::path& folder
     if (!token_file.empty()) access.token_file = (folder / token_file).string();
     const bool none =
         access.token.empty() && access.token_file.empty() && access.tls.client_certificate.empty();
-    if (none && (user["exec"] || user["auth-provider"] || user["username"])) {
+    if (none && user["exec"] && !user["exec"].IsNull()) {
+        auto plugin = exec_plugin(user["exec"], cluster, access, folder);
+        if (!plugin) return failure("user '" + user_name + "': " + plugin.error().message);
+        access.exec = std::make_shared<const net::ExecPlugin>(std::move(*plugin));
+    } else if (none && (user["auth-provider"] || user["username"])) {
         return failure("user '" + user_name +
-                       "' has neither a token nor a client certificate; plug-ins and passwords are not used");
+                       "': auth-provider and passwords are not supported; use exec, token, tokenFile or a "
+                       "client certificate");
     }
     return access;
 }

@@ -36,7 +36,9 @@ public:
         }
         return store_.trouble();
     }
-    [[nodiscard]] bool takes_nothing() const override { return !leads_ || !leader_trouble_.empty(); }
+    [[nodiscard]] bool takes_nothing() const override {
+        return !leader_trouble_.empty() || (!leads_ && !watch_trouble_.empty());
+    }
     [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return !leads_ && !leader_.holder().empty(); }
     [[nodiscard]] bool stale() const override { return store_.stale(); }

@@ -8,6 +8,7 @@
 
 #include "app/live_etcd.hpp"
 #include "app/live_global_store.hpp"
+#include "app/live_lease.hpp"
 #include "connector/file_store_thread.hpp"
 #include "decision/memory_store.hpp"
 
@@ -41,7 +42,9 @@ public:
     [[nodiscard]] std::string reason() const override {
         return reason_.empty() || store_.hangs() ? store_.trouble() : reason_;
     }
-    [[nodiscard]] bool takes_nothing() const override { return !reason().empty(); }
+    [[nodiscard]] bool takes_nothing() const override {
+        return store_.hangs() || (!another_leads_ && !reason().empty());
+    }
     [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return another_leads_; }
     void start(StoreCallbacks callbacks) override {
@@ -72,7 +75,14 @@ private:
         });
     }
     void found(const connector::FileStoreThread::Look& look) {
-        if (look.reason != reason_ && !look.reason.empty()) spdlog::warn("standing by: {}", look.reason);
+        if (look.reason != reason_ && !look.reason.empty()) {
+            if (look.others) {
+                spdlog::warn("standing by: {}", look.reason);
+            } else {
+                spdlog::error("standing by: {}; repair it, or set decisions.path to a writable folder",
+                              look.reason);
+            }
+        }
         reason_ = look.reason;
         another_leads_ = look.others;
         if (leads_ && (!look.held || look.taken)) {  // somebody deleted or replaced the lock
@@ -123,7 +133,17 @@ Result<std::unique_ptr<LiveStore>> make_plain_store(boost::asio::io_context& io,
 Result<std::unique_ptr<LiveStore>> make_store(boost::asio::io_context& io, const AppConfig& config,
                                               const std::string& identity) {
     auto store = make_plain_store(io, config, identity);
-    if (!store || config.deployment.environment != DeployedBy::global_planner) return store;
+    if (!store) return store;
+    const bool can_elect =
+        config.deployment.environment == DeployedBy::kubernetes && config.decisions.store != StoreKind::etcd;
+    if (can_elect && config.kubernetes.leader_election.value_or(true))
+        return with_lease(io, config, std::move(*store));
+    if (config.kubernetes.leader_election.value_or(false)) {
+        spdlog::warn(
+            "kubernetes.leader_election has no effect: a Lease is used only with environment kubernetes and "
+            "the file or memory store");
+    }
+    if (config.deployment.environment != DeployedBy::global_planner) return store;
     return put_behind_global_planner(io, config, std::move(*store));
 }
 

@@ -1,13 +1,21 @@
 #include "app/serve_journal.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
 #include <utility>
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <spdlog/spdlog.h>
 
 #include "app/command_replay_job.hpp"
 #include "app/files.hpp"
 #include "app/version.hpp"
 #include "core/config_field.hpp"
 #include "observe/newest_checkpoint.hpp"
+#include "observe/segment_names.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/shadow_run.hpp"
 #include "report/run_settings.hpp"
@@ -83,12 +91,42 @@ std::string recorded_text(const std::string& config_json, std::string_view name)
     return "";
 }
 
+// How many processes can share one journal.dir.
+int replicas_max(const AppConfig& config) {
+    return config.deployment.environment == DeployedBy::kubernetes ? 16 : 1;
+}
+
+std::string replica_folder(const std::string& root, int replica) {
+    return replica == 1 ? root : root + "/replica-" + std::to_string(replica);
+}
+
+bool is_locked(const std::string& folder) {
+    const port::FileDescriptor opened{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    return opened.is_open() && ::flock(opened.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+// Replicas hear the same engines, so the journal that was written last is the best one to start from.
+std::string latest_folder(const std::string& root, int replicas) {
+    std::string latest = root;
+    auto latest_time = std::filesystem::file_time_type::min();
+    for (int replica = 1; replica <= replicas; ++replica) {
+        const auto content = observe::list_segments(replica_folder(root, replica));
+        if (!content || content->segments.empty()) continue;
+        std::error_code error;
+        const auto time = std::filesystem::last_write_time(content->segments.back().path, error);
+        if (error || time <= latest_time) continue;
+        latest = replica_folder(root, replica);
+        latest_time = time;
+    }
+    return latest;
+}
+
 }  // namespace
 
 RestoredPlanner restore_planner(const AppConfig& config) {
     RestoredPlanner fresh{plan::Planner{config.planner}, TimePoint{}, {}, false};
     if (!config.journal.dir) return fresh;
-    auto newest = observe::newest_checkpoint(*config.journal.dir);
+    auto newest = observe::newest_checkpoint(latest_folder(*config.journal.dir, replicas_max(config)));
     if (!newest) {
         fresh.remarks.push_back(newest.error().message + ": starting afresh");
         return fresh;
@@ -126,6 +164,21 @@ RestoredPlanner restore_planner(const AppConfig& config) {
     return {std::move(next.planner), at, std::move(remarks), false};
 }
 
+Result<std::unique_ptr<observe::JournalFolder>> open_journal_folder(const AppConfig& config,
+                                                                    observe::JournalFolderOptions options) {
+    const std::string root = options.folder;
+    for (int replica = 1;; ++replica) {
+        options.folder = replica_folder(root, replica);
+        auto journal = observe::JournalFolder::open(options);
+        if (journal && replica > 1)
+            spdlog::info("journal: {} is in use; writing to {}", root, options.folder);
+        if (journal) return journal;
+        if (!is_locked(options.folder))
+            return failure(journal.error().message + "; set journal.dir to a writable folder, or to null");
+        if (replica == replicas_max(config)) return journal;
+    }
+}
+
 Result<std::unique_ptr<observe::JournalFolder>> open_journal(
     const LoadedConfig& loaded, runtime::Service& service, std::function<void(std::function<void()>)> post) {
     const JournalConfig& c = loaded.config.journal;
@@ -149,7 +202,7 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal(
                                      std::move(state.coordinator)};
     };
     options.post = std::move(post);
-    return observe::JournalFolder::open(std::move(options));
+    return open_journal_folder(loaded.config, std::move(options));
 }
 
 }  // namespace dynaplan::app

@@ -8,7 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
-#include "port/posix_disk.hpp"
+#include "net/kube_session.hpp"
 
 namespace dynaplan::net {
 
@@ -20,7 +20,6 @@ constexpr unsigned unauthorized = 401;
 constexpr unsigned forbidden = 403;
 constexpr unsigned too_many = 429;
 constexpr std::size_t answer_bytes_max = std::size_t{64} << 20U;
-constexpr std::uint64_t token_bytes_max = 65'536;
 // Longer than that nobody is made to wait by a header.
 constexpr milliseconds retry_after_max{10'000};
 
@@ -67,8 +66,8 @@ std::string refusal_text(const wire::KubeCall& call, unsigned status, std::strin
 
 class KubeClient::Impl : public std::enable_shared_from_this<Impl> {
 public:
-    Impl(boost::asio::io_context& loop, KubeAccess a, KubeClientOptions options, HttpClient client)
-        : access{std::move(a)}, loop_{loop}, options_{std::move(options)}, client_{std::move(client)} {}
+    Impl(boost::asio::io_context& loop, KubeClientOptions options, std::shared_ptr<KubeSession> session)
+        : loop_{loop}, options_{std::move(options)}, session_{std::move(session)} {}
 
     struct Call {
         Call(boost::asio::io_context& loop, wire::KubeCall c, Done d, Backoff b)
@@ -86,7 +85,11 @@ public:
     }
 
     StreamId stream(const wire::KubeCall& call, Lines lines) {
-        HttpClient::Stream stream;
+        KubeSession::Exchange exchange = exchange_of(call);
+        exchange.on_unsent = [on_end = lines.on_end](unsigned status, const std::string& why) {
+            on_end(tl::unexpected{KubeFailure{status, why}});
+        };
+        HttpClient::Stream& stream = exchange.handlers;
         stream.on_line = std::move(lines.on_line);
         stream.silence_max = lines.silence_max;
         stream.on_end = [weak = weak_from_this(), call,
@@ -99,31 +102,26 @@ public:
             on_end(tl::unexpected{
                 KubeFailure{answer->status, refusal_text(call, answer->status, answer->content())}});
         };
-        return client_.stream(request_of(call), std::move(stream));
+        return session_->send(std::move(exchange));
     }
-    void cancel(StreamId id) { client_.cancel(id); }
+    void cancel(StreamId id) { session_->cancel(id); }
+    [[nodiscard]] const KubeAccess& access() const { return session_->access(); }
 
-    KubeAccess access;
     KubeCounts counts;
 
 private:
-    // A token that cannot be read goes as none: the server's 401 then says what is wrong, as does the log.
-    ClientRequest request_of(const wire::KubeCall& call) {
-        ClientRequest request;
+    [[nodiscard]] KubeSession::Exchange exchange_of(const wire::KubeCall& call) const {
+        KubeSession::Exchange exchange;
+        ClientRequest& request = exchange.request;
         request.method = call.method;
         request.target = call.path;
         request.body = call.body;
         if (!call.content_type.empty()) request.content_type = call.content_type;
         request.headers.push_back({"Accept", "application/json"});
-        request.repeatable = true;
-        std::string token = access.token;
-        if (!access.token_file.empty()) {
-            token.clear();
-            (void)port::read_file(access.token_file, token_bytes_max, token);
-            token.erase(std::min(token.find_last_not_of(" \t\r\n") + 1, token.size()));
-        }
-        if (!token.empty()) request.headers.push_back({"Authorization", "Bearer " + token});
-        return request;
+        if (call.method != "GET") exchange.may_send = options_.may_write;
+        request.repeatable =
+            !exchange.may_send;  // a guarded write is repeated by attempt(), which asks again
+        return exchange;
     }
 
     void count(const Result<HttpResponse>& answer) {
@@ -131,9 +129,14 @@ private:
     }
 
     void attempt(const std::shared_ptr<Call>& call) {
-        client_.request(request_of(call->call), [weak = weak_from_this(), call](Result<HttpResponse> answer) {
+        KubeSession::Exchange exchange = exchange_of(call->call);
+        exchange.handlers.on_end = [weak = weak_from_this(), call](Result<HttpResponse> answer) {
             if (const auto self = weak.lock()) self->answered(call, std::move(answer));
-        });
+        };
+        exchange.on_unsent = [call](unsigned status, const std::string& why) {
+            call->done(tl::unexpected{KubeFailure{status, place_of(call->call) + ": " + why}});
+        };
+        session_->send(std::move(exchange));
     }
 
     void answered(const std::shared_ptr<Call>& call, Result<HttpResponse> answer) {
@@ -172,7 +175,7 @@ private:
 
     boost::asio::io_context& loop_;
     KubeClientOptions options_;
-    HttpClient client_;
+    std::shared_ptr<KubeSession> session_;
 };
 
 Result<KubeClient> KubeClient::create(boost::asio::io_context& loop, KubeAccess access,
@@ -184,10 +187,11 @@ Result<KubeClient> KubeClient::create(boost::asio::io_context& loop, KubeAccess 
     http.request_timeout = options.request_timeout;
     http.connect_timeout = std::min(http.connect_timeout, options.request_timeout);
     http.response_max = answer_bytes_max;
-    auto client = HttpClient::create(loop, std::move(http));
+    auto client = HttpClient::create(loop, http);
     if (!client) return tl::unexpected{client.error()};
-    return KubeClient{
-        std::make_shared<Impl>(loop, std::move(access), std::move(options), std::move(*client))};
+    auto session =
+        std::make_shared<KubeSession>(loop, std::move(access), std::move(http), std::move(*client));
+    return KubeClient{std::make_shared<Impl>(loop, std::move(options), std::move(session))};
 }
 
 KubeClient::KubeClient(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
@@ -200,8 +204,8 @@ KubeClient::StreamId KubeClient::stream(const wire::KubeCall& call, Lines lines)
     return impl_->stream(call, std::move(lines));
 }
 void KubeClient::cancel(StreamId id) { impl_->cancel(id); }
-const std::string& KubeClient::server() const { return impl_->access.server; }
-const std::string& KubeClient::name_space() const { return impl_->access.name_space; }
+const std::string& KubeClient::server() const { return impl_->access().server; }
+const std::string& KubeClient::name_space() const { return impl_->access().name_space; }
 const KubeCounts& KubeClient::counts() const { return impl_->counts; }
 
 }  // namespace dynaplan::net
