@@ -24,7 +24,7 @@ public:
         callbacks.on_carried_out = [this](DecisionId id) { callbacks_.on_carried_out(id); };
         callbacks.on_remark = [](const std::string& what) { spdlog::warn("global planner: {}", what); };
         callbacks.predicted_load = [this] { return callbacks_.predicted_load(); };
-        callbacks.may_write = [this] { return !behind_->takes_nothing(); };
+        callbacks.may_write = [this] { return behind_->may_act() && !behind_->takes_nothing(); };
         callbacks.wall_ms = [] {
             const auto now = std::chrono::system_clock::now().time_since_epoch();
             return static_cast<std::int64_t>(
@@ -44,6 +44,7 @@ public:
         const std::string reason = behind_->reason();
         return !reason.empty() || store_->trouble().empty() ? reason : "global planner: " + store_->trouble();
     }
+    [[nodiscard]] bool may_act() const override { return behind_->may_act(); }
     [[nodiscard]] bool another_leads() const override { return behind_->another_leads(); }
     [[nodiscard]] bool stale() const override { return behind_->stale() || store_->stale(); }
     [[nodiscard]] std::uint64_t acknowledged_ahead() const override { return behind_->acknowledged_ahead(); }

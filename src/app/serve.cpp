@@ -27,6 +27,7 @@
 #include "app/live_log.hpp"
 #include "app/runtime_trace.hpp"
 #include "app/serve_budget.hpp"
+#include "app/serve_folders.hpp"
 #include "app/served_deployment.hpp"
 #include "app/source_parts.hpp"
 #include "app/version.hpp"
@@ -261,6 +262,7 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request) {
     if (!sound) return wrong_usage;
     std::vector<GraphFacts> facts;
     if (const int code = read_deployments(loaded, request.environment, facts); code != 0) return code;
+    for (LoadedConfig& one : loaded.list) drop_unwritable_defaults(one);
     ::mallopt(M_MMAP_THRESHOLD, kept_free_bytes);
     ::mallopt(M_TRIM_THRESHOLD, kept_free_bytes);
     std::vector<RestoredPlanner> planners;

@@ -75,7 +75,7 @@ Result<void> ServeBudget::open_journal(const LoadedDeployments& loaded) {
             shared_->now(), header_of(shared_->arbiter().config()), shared_->arbiter().save(), {}};
     };
     options.post = [this](std::function<void()> task) { boost::asio::post(io_, std::move(task)); };
-    auto opened = observe::JournalFolder::open(std::move(options));
+    auto opened = open_journal_folder(first.config, std::move(options));
     if (!opened) return failure("journal.dir: " + opened.error().message);
     folder_ = std::move(*opened);
     return {};

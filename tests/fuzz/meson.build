@@ -17,6 +17,8 @@ fuzz_targets = {
   'discovery': files('discovery_target.cpp'),
   'profile': files('profile_target.cpp'),
   'prometheus': files('prometheus_target.cpp'),
+  'lease': files('lease_target.cpp'),
+  'exec_credential': files('exec_credential_target.cpp'),
   'metrics_text': files('metrics_text_target.cpp'),
 }
 fuzz_src = []
@@ -25,7 +27,7 @@ foreach target, sources : fuzz_targets
 endforeach
 fuzz_test = executable('fuzz_test', fuzz_src, 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')],
-  dependencies: [core_dep, wire_dep, plan_dep, profile_dep, app_config_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
+  dependencies: [core_dep, wire_dep, plan_dep, profile_dep, app_config_dep, connector_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)
 test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long'],
   timeout: 1200)
@@ -33,14 +35,14 @@ if get_option('fuzzers')
   fuzz_args = ['-fsanitize=fuzzer,address,undefined']
   # What is tried is compiled again, so that libFuzzer sees which of its branches an input takes.
   fuzz_traced = static_library('fuzz_traced', wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src,
-    wire_metrics_src, wire_planner_src, plan_sources, app_config_src,
+    wire_metrics_src, wire_planner_src, plan_sources, app_config_src, connector_lease_src, net_credential_src,
     include_directories: [pure, include_directories('../../src')], implicit_include_directories: false,
     cpp_args: ['-fsanitize=fuzzer-no-link,address,undefined'],
-    dependencies: [core_dep, model_dep, forecast_dep, profile_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep])
+    dependencies: [core_dep, model_dep, forecast_dep, profile_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep, connector_dep])
   foreach target, sources : fuzz_targets
     executable('fuzz_' + target, sources, 'libfuzzer.cpp', link_with: fuzz_traced,
       include_directories: [fuzz_inc, pure, include_directories('../../src')],
       cpp_args: fuzz_args + ['-DFUZZ_TARGET=try_' + target], link_args: fuzz_args,
-      dependencies: [core_dep, profile_dep, msgpack_dep, simdjson_dep, json_dep, zlib_dep])
+      dependencies: [core_dep, connector_dep, profile_dep, msgpack_dep, simdjson_dep, json_dep, zlib_dep])
   endforeach
 endif

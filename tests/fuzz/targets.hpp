@@ -44,12 +44,16 @@ std::string try_profile(std::string_view bytes);
 std::string try_prometheus(std::string_view bytes);
 // Pages of metrics; what was read survives writing.
 std::string try_metrics_text(std::string_view bytes);
+// A Kubernetes Lease with its decision annotation.
+std::string try_lease(std::string_view bytes);
+// The output of a kubeconfig's credential plugin.
+std::string try_exec_credential(std::string_view bytes);
 
 struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 15> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 17> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -63,6 +67,8 @@ inline constexpr std::array<Target, 15> targets{{{"fpm", try_fpm},
                                                  {"discovery", try_discovery},
                                                  {"profile", try_profile},
                                                  {"prometheus", try_prometheus},
+                                                 {"lease", try_lease},
+                                                 {"exec_credential", try_exec_credential},
                                                  {"metrics_text", try_metrics_text}}};
 
 }  // namespace dynaplan::fuzz

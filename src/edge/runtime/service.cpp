@@ -311,7 +311,7 @@ std::vector<Missing> Service::missing() const {
     if (!engines) missing.push_back(Missing::engines);
     if (!model) missing.push_back(Missing::model);
     const bool in_trouble = store_takes_nothing && store_takes_nothing();
-    if (leading_ && (!coordinator_.restored() || in_trouble)) missing.push_back(Missing::store);
+    if (in_trouble || (leading_ && !coordinator_.restored())) missing.push_back(Missing::store);
     if (!leading_) missing.push_back(Missing::leader);
     return missing;
 }
