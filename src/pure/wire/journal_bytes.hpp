@@ -12,23 +12,35 @@
 
 namespace dynaplan::wire {
 
+inline constexpr std::size_t max_varint_bytes = 10;
+
+// The write functions need enough room at `out`, and return the end of what they wrote.
+template <class Unsigned>
+char* write_fixed(char* out, Unsigned v) {
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < sizeof(Unsigned); ++i)
+        out[i] = static_cast<char>(static_cast<unsigned char>(v >> (8 * i)));
+    return out + sizeof(Unsigned);
+}
+
+inline char* write_varint(char* out, std::uint64_t v) {
+    for (; v >= 0x80; v >>= 7U) *out++ = static_cast<char>(static_cast<unsigned char>(v | 0x80U));
+    *out++ = static_cast<char>(static_cast<unsigned char>(v));
+    return out;
+}
+
 template <class Unsigned>
 void put_fixed(std::string& out, Unsigned v) {
     std::array<char, sizeof(Unsigned)> bytes;
-    for (std::size_t i = 0; i < sizeof(Unsigned); ++i) {
-        bytes[i] = static_cast<char>(static_cast<unsigned char>(v >> (8 * i)));
-    }
+    write_fixed(bytes.data(), v);
     out.append(bytes.data(), bytes.size());
 }
 
 inline void put_f64(std::string& out, double v) { put_fixed(out, std::bit_cast<std::uint64_t>(v)); }
 
 inline void put_varint(std::string& out, std::uint64_t v) {
-    std::array<char, 10> bytes;
-    std::size_t n = 0;
-    for (; v >= 0x80; v >>= 7U) bytes[n++] = static_cast<char>(static_cast<unsigned char>(v | 0x80U));
-    bytes[n++] = static_cast<char>(static_cast<unsigned char>(v));
-    out.append(bytes.data(), n);
+    std::array<char, max_varint_bytes> bytes;
+    out.append(bytes.data(), static_cast<std::size_t>(write_varint(bytes.data(), v) - bytes.data()));
 }
 
 // Small negative numbers stay short: 0, -1, 1, -2 become 0, 1, 2, 3.

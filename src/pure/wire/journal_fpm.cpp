@@ -1,6 +1,8 @@
 #include "wire/journal_fpm.hpp"
 
+#include <array>
 #include <bit>
+#include <cstddef>
 #include <cstdint>
 
 namespace dynaplan::wire {
@@ -21,7 +23,9 @@ enum Flag : unsigned {
 // By bits, so that a negative zero is kept.
 bool is_set(double v) { return std::bit_cast<std::uint64_t>(v) != 0; }
 
-void put_count(std::string& out, std::int64_t n) { put_varint(out, static_cast<std::uint64_t>(n)); }
+// These write to a local buffer so that an FPM costs one append.
+void put_count(char*& out, std::int64_t n) { out = write_varint(out, static_cast<std::uint64_t>(n)); }
+void put_f64(char*& out, double v) { out = write_fixed(out, std::bit_cast<std::uint64_t>(v)); }
 std::int64_t count_from(ByteCursor& in) { return static_cast<std::int64_t>(in.varint()); }
 
 unsigned flags_of(const Fpm& fpm) {
@@ -46,11 +50,14 @@ unsigned flags_of(const Fpm& fpm) {
 
 }  // namespace
 
-void pack_fpm(std::string& out, const Fpm& fpm) {
+void pack_fpm(std::string& record, const Fpm& fpm) {
     const unsigned flags = flags_of(fpm);
     const ScheduledRequests& s = fpm.pass.scheduled;
     const QueuedRequests& q = fpm.pass.queued;
-    put_fixed(out, static_cast<std::uint8_t>(flags));
+    constexpr std::size_t counts = 11;
+    constexpr std::size_t doubles = 5;
+    std::array<char, 1 + counts * max_varint_bytes + doubles * sizeof(double)> buffer;
+    char* out = write_fixed(buffer.data(), static_cast<std::uint8_t>(flags));
     put_count(out, fpm.pass.counter_id);
     if (flags & has_version) put_count(out, fpm.version);
     if (flags & has_wall_time) put_f64(out, fpm.pass.wall_time);
@@ -71,6 +78,7 @@ void pack_fpm(std::string& out, const Fpm& fpm) {
     }
     if (flags & has_queued_var_prefill) put_f64(out, q.var_prefill_length);
     if (flags & has_queued_var_decode) put_f64(out, q.var_decode_kv_tokens);
+    record.append(buffer.data(), static_cast<std::size_t>(out - buffer.data()));
 }
 
 void unpack_fpm(ByteCursor& in, Fpm& out) {

@@ -1,7 +1,9 @@
 #include "wire/journal_writer.hpp"
 
+#include <array>
 #include <functional>
 #include <initializer_list>
+#include <utility>
 #include <variant>
 
 #include "wire/journal_bytes.hpp"
@@ -13,21 +15,52 @@ namespace dynaplan::wire {
 
 namespace {
 
+// Entry [k][b] is the CRC-32 register after byte b and k zero bytes.
+constexpr auto crc_tables = [] {
+    constexpr std::uint32_t polynomial = 0xedb88320U;
+    std::array<std::array<std::uint32_t, 256>, 8> tables{};
+    for (std::uint32_t byte = 0; byte < 256; ++byte) {
+        std::uint32_t crc = byte;
+        for (auto& table : tables) {
+            for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) * polynomial);
+            table[byte] = crc;
+        }
+    }
+    return tables;
+}();
+
+// Equal to crc32_of(). zlib handles input as short as an FPM record one byte at a time; this takes eight.
+std::uint32_t record_crc(std::string_view bytes) {
+    constexpr std::size_t zlib_faster_from = 256;
+    if (bytes.size() >= zlib_faster_from) return crc32_of(bytes);
+    std::uint32_t crc = ~0U;
+    for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+        const std::uint64_t carried = std::exchange(crc, 0U);
+#pragma GCC unroll 8
+        for (std::size_t i = 0; i < 8; ++i)
+            crc ^= crc_tables[7 - i][(static_cast<unsigned char>(bytes[i]) ^ (carried >> (8 * i))) & 0xffU];
+    }
+    for (const char c : bytes)
+        crc = (crc >> 8U) ^ crc_tables[0][(crc ^ static_cast<unsigned char>(c)) & 0xffU];
+    return ~crc;
+}
+
 // Writes the crc32 of everything behind its four bytes at `place`.
 void seal(std::string& out, std::size_t place) {
-    const std::uint32_t crc = crc32_of(std::string_view{out}.substr(place + 4));
-    for (std::size_t i = 0; i < 4; ++i)
-        out[place + i] = static_cast<char>(static_cast<unsigned char>(crc >> (8 * i)));
+    write_fixed(&out[place], record_crc(std::string_view{out}.substr(place + 4)));
 }
 
 void append_record(std::string& out, JournalRecordKind kind, std::initializer_list<std::string_view> body) {
     std::size_t length = 0;
     for (const std::string_view part : body) length += part.size();
-    for (const unsigned char c : journal_sync) out += static_cast<char>(c);
-    const std::size_t crc_place = out.size();
-    put_fixed(out, std::uint32_t{0});
-    put_fixed(out, static_cast<std::uint8_t>(kind));
-    put_varint(out, length);
+    std::array<char, journal_sync.size() + sizeof(std::uint32_t) + 1 + max_varint_bytes> head;
+    char* end = head.data();
+    for (const unsigned char c : journal_sync) end = write_fixed(end, c);
+    end = write_fixed(end, std::uint32_t{0});
+    end = write_fixed(end, static_cast<std::uint8_t>(kind));
+    end = write_varint(end, length);
+    const std::size_t crc_place = out.size() + journal_sync.size();
+    out.append(head.data(), static_cast<std::size_t>(end - head.data()));
     for (const std::string_view part : body) out += part;
     seal(out, crc_place);
 }
