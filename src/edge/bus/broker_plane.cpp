@@ -32,7 +32,7 @@ Result<std::unique_ptr<BrokerPlane>> BrokerPlane::open(boost::asio::io_context& 
     if (options.xpub_urls.empty()) return failure("the ZeroMQ broker has no xpub endpoint to subscribe to");
     std::unique_ptr<BrokerPlane> plane{new BrokerPlane{options, sink, counts, directory}};
     BrokerPlane* self = plane.get();
-    ZmqOptions socket_options{.topics = {}, .receive_high_water = event_high_water};
+    ZmqOptions socket_options{.topics = {}, .receive_high_water = event_high_water, .counts = &counts};
     for (const auto& [key, role] : plane->role_by_key_) socket_options.topics.push_back(key);
     auto socket = ZmqSubscriber::open(
         io, context, socket_options, [self](std::span<const std::string_view> frames) { self->take(frames); },

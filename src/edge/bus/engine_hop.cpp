@@ -18,7 +18,7 @@ EngineHop::EngineHop(boost::asio::io_context& io, zmq::context_t& context,
       self_{std::make_shared<EngineHop*>(this)} {
     if (endpoints.size() <= small_fleet_endpoints) return;
     shared_.emplace(
-        io, context, ZmqOptions{}, directory == nullptr,
+        io, context, ZmqOptions{.counts = &counts}, directory == nullptr,
         [this](std::optional<Role> role, std::span<const std::string_view> frames) {
             take(role, frames, nullptr);
         },
@@ -46,7 +46,7 @@ Result<void> EngineHop::connect(const std::string& key, const HopEndpoint& endpo
     std::unique_ptr<ZmqSubscriber>& socket = separate_[endpoint.url];
     if (!socket) {
         auto opened = ZmqSubscriber::open(
-            io_, context_, {},
+            io_, context_, {.counts = &counts_},
             [this, role = endpoint.role, name = WorkerName{endpoint.url, endpoint.worker_id}](
                 std::span<const std::string_view> frames) mutable { take(role, frames, &name); },
             [this](std::string_view link, bool up) { links_.set(link, up); });

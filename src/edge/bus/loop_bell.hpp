@@ -32,6 +32,8 @@ public:
     }
     // Readable after a ring. The caller's own copy.
     [[nodiscard]] int descriptor() const { return ::dup(fd_); }
+    // The same descriptor, still owned by the bell.
+    [[nodiscard]] int native_handle() const { return fd_; }
 
 private:
     int fd_;

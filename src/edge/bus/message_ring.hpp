@@ -17,12 +17,17 @@ namespace dynaplan::bus {
 
 class MessageRing {
 public:
-    explicit MessageRing(std::size_t bytes) : bytes_{bytes} {}
+    explicit MessageRing(std::size_t bytes) : capacity_{bytes}, bytes_{bytes} {}
     // The queue's own destructor would take out what is left byte by byte, millions of them.
     ~MessageRing() { bytes_.reset(); }
     MessageRing(const MessageRing&) = delete;
     MessageRing& operator=(const MessageRing&) = delete;
 
+    // The producer's thread. True if a message of this size fits only after the consumer has made room.
+    [[nodiscard]] bool must_wait(std::size_t size) const {
+        return size <= message_bytes_most && head_bytes + size <= capacity_ &&
+               bytes_.write_available() < head_bytes + size;
+    }
     // The producer's thread. False: dropped.
     bool push(std::string_view message) {
         if (message.size() > message_bytes_most || bytes_.write_available() < head_bytes + message.size()) {
@@ -54,14 +59,14 @@ public:
         return true;
     }
     [[nodiscard]] bool empty() const { return !announced_ && bytes_.read_available() == 0; }
-    [[nodiscard]] std::uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
-    // Those since the last call.
+    // Messages dropped since the last call.
     [[nodiscard]] std::uint64_t take_dropped() { return dropped_.exchange(0, std::memory_order_relaxed); }
 
 private:
     static constexpr std::size_t head_bytes = sizeof(std::uint32_t);
     static constexpr std::size_t message_bytes_most = std::size_t{1} << 20U;  // a report takes some 500
 
+    std::size_t capacity_;
     boost::lockfree::spsc_queue<char> bytes_;
     std::optional<std::uint32_t> announced_;  // the consumer's
     std::atomic<std::uint64_t> dropped_{0};

@@ -34,12 +34,6 @@ void NatsAdapter::prepare_to_end() {
     if (link_) link_->prepare_to_stop();
 }
 
-std::uint64_t NatsAdapter::uncounted_drops() const {
-    std::uint64_t drops = 0;
-    for (std::size_t i = 0; i < subjects_.size(); ++i) drops += link_->ring(i).dropped();
-    return drops;
-}
-
 Result<std::unique_ptr<NatsAdapter>> NatsAdapter::open(boost::asio::io_context& io, const NatsPlane& plane,
                                                        port::EventSink& sink, port::BusCounts& counts,
                                                        const port::WorkerDirectory* directory) {
@@ -146,7 +140,6 @@ void NatsAdapter::take(const NatsReport& report) {
     if (!report.linked && linked_) ++counts_.links_down;
     linked_ = report.linked;
     if (!report.error.empty()) counts_.error(report.error);
-    if (report.overrun > 0) counts_.refuse("client_overrun", report.overrun);
     counts_.connected = sees_all(report);
     counts_.trouble = report.trouble;
     if (told_ == counts_.connected) return;

@@ -7,9 +7,8 @@
 // every five seconds. Connected: the server is there and each endpoint has a subject that it lets us have;
 // anything else is an outage, from the first failed attempt on.
 //
-// Dropped, and counted among the refused: `ring_full`, what the loop was too slow to take from a
-// subscription's ring (the newest goes; a ring for one producer cannot drop its oldest), and
-// `client_overrun`, what the library's own bounded queue dropped.
+// A slow loop drops nothing here: reading pauses while a ring is full (bus/nats_reader.hpp). A message that
+// is too large for a ring is refused as `ring_full`.
 //
 // The loop's thread. Messages are handled at once, at most a batch of each subject between other work.
 #pragma once
@@ -40,7 +39,7 @@ struct NatsPlane {
     NatsOptions connection{};
     std::vector<WantedEndpoint> endpoints{};
     std::string topic{wire::fpm_topic};
-    std::size_t ring_bytes = std::size_t{8} << 20U;  // of each subject: some 15,000 reports
+    std::size_t ring_bytes = std::size_t{2} << 20U;  // of each subject: some 4,000 reports
 };
 
 class NatsAdapter {
@@ -62,8 +61,6 @@ public:
     [[nodiscard]] const std::vector<std::string>& subjects() const { return subjects_; }
     // Why a subject of one era could not be built; the other era's is subscribed to.
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
-    // Messages that were dropped as `ring_full` and that the loop has not counted yet.
-    [[nodiscard]] std::uint64_t uncounted_drops() const;
 
 private:
     NatsAdapter(boost::asio::io_context& io, const NatsPlane&, port::EventSink&, port::BusCounts&,

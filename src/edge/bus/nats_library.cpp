@@ -35,6 +35,10 @@ natsStatus set_tls(natsOptions* settings, const NatsOptions& options) {
     natsStatus status = natsOptions_SetSecure(settings, true);
     if (status == NATS_OK && options.tls_ca_path)
         status = natsOptions_LoadCATrustedCertificates(settings, options.tls_ca_path->c_str());
+    if (status == NATS_OK && options.tls_client_cert_path && options.tls_client_key_path) {
+        status = natsOptions_LoadCertificatesChain(settings, options.tls_client_cert_path->c_str(),
+                                                   options.tls_client_key_path->c_str());
+    }
     if (status == NATS_OK && options.tls_insecure) return natsOptions_SkipServerVerification(settings, true);
     if (status == NATS_OK)
         status = natsOptions_SetExpectedHostname(settings, host_of(options.server).c_str());

@@ -11,7 +11,9 @@ namespace {
 
 constexpr std::size_t reports_most = 64;
 constexpr auto refused_again_after = std::chrono::seconds{5};
-constexpr auto look_every = std::chrono::milliseconds{500};  // at what the library has dropped
+constexpr auto look_every = std::chrono::milliseconds{500};
+// The server answers a ping every 2 s. Counting looks instead of time ignores a pause of this process.
+constexpr int silent_looks_limit = 10;
 
 std::string cause_of(natsStatus status) {
     switch (status) {
@@ -21,6 +23,19 @@ std::string cause_of(natsStatus status) {
         case NATS_SECURE_CONNECTION_REQUIRED: return "tls";
         default: return "connect";
     }
+}
+
+// With TLS 1.3 a server rejects the client's certificate after the handshake, so the library reports only a
+// failed read or an unexpected reply.
+std::string certificate_hint(const NatsOptions& options, natsStatus status, const std::string& text) {
+    const bool after_handshake =
+        status == NATS_IO_ERROR || status == NATS_PROTOCOL_ERROR || status == NATS_CONNECTION_CLOSED;
+    if (!options.server.starts_with("tls://") ||
+        (!after_handshake && text.find("alert") == std::string::npos))
+        return {};
+    if (options.tls_client_cert_path)
+        return "; check that the server trusts the client certificate " + *options.tls_client_cert_path;
+    return "; if the server requires a client certificate, set bus.tls_client_cert and bus.tls_client_key";
 }
 
 }  // namespace
@@ -78,11 +93,7 @@ NatsReport NatsLink::failed(const std::string& why, std::string cause) const {
 }
 
 NatsReport NatsLink::state(NatsSession& session, std::string cause) const {
-    NatsReport report{.linked = true,
-                      .trouble = {},
-                      .error = std::move(cause),
-                      .refused = session.refused(),
-                      .overrun = session.take_overrun()};
+    NatsReport report{.linked = true, .trouble = {}, .error = std::move(cause), .refused = session.refused()};
     if (!report.refused.empty()) {
         report.trouble = "NATS server " + shown(options().server) + " refuses the subscription to " +
                          subjects_[report.refused.front()] + ": " + session.refusal() + "; trying again";
@@ -96,18 +107,17 @@ NatsReport NatsLink::attempt() {
     if (!settings) return failed(settings.error().message, "connect");
     std::vector<MessageRing*> rings;
     for (const auto& ring : rings_) rings.push_back(ring.get());
-    NatsSession session{shared_from_this(), wake_, bell_, subjects_, std::move(rings)};
+    NatsSession session{wake_, bell_, subjects_, std::move(rings)};
     const natsStatus connected = session.connect(*settings);
     if (connected != NATS_OK) {
         const std::string cause = cause_of(connected);
         const std::string with = cause == "login" ? " with " + shown(options().login) : "";
-        return failed(text_of(connected) + with, cause);
+        const std::string text = text_of(connected);
+        return failed(text + with + certificate_hint(options(), connected, text), cause);
     }
     if (session.subscribe_missing()) watch(session);
     const std::string lost = session.lost();
-    NatsReport last = failed(lost.empty() ? "no answer to a subscription" : lost, "connection_lost");
-    last.overrun = session.take_overrun();
-    return last;
+    return failed(lost.empty() ? "the server does not answer" : lost, "connection_lost");
 }
 
 // Until the connection is of no more use, or stop().
@@ -115,9 +125,13 @@ void NatsLink::watch(NatsSession& session) {
     pause_ = options().retry_first;
     report(state(session, session.refused().empty() ? "" : "subscription"));
     auto again = std::chrono::steady_clock::now() + refused_again_after;
+    std::uint64_t activity = session.activity();
+    int silent_looks = 0;
     while (!stopping_) {
-        wake_->try_acquire_for(look_every);
-        if (!session.lost().empty()) return;
+        if (!wake_->try_acquire_for(look_every)) ++silent_looks;
+        if (const std::uint64_t latest = session.activity(); std::exchange(activity, latest) != latest)
+            silent_looks = 0;
+        if (silent_looks >= silent_looks_limit || !session.lost().empty()) return;
         const auto before = session.refused();
         session.note_errors();
         bool news = session.refused() != before;
@@ -130,8 +144,8 @@ void NatsLink::watch(NatsSession& session) {
             NatsReport said = state(session, "server");
             said.trouble = "NATS server " + shown(options().server) + ": " + complaint;
             report(said);
-        } else if (news || session.overrun() > 0) {
-            report(state(session, news && !session.refused().empty() ? "subscription" : ""));
+        } else if (news) {
+            report(state(session, session.refused().empty() ? "" : "subscription"));
         }
     }
 }

@@ -1,5 +1,5 @@
 // The threads' side of NATS: one thread of its own connects, subscribes, watches over the connection, closes
-// and begins anew, for ever, with a bounded pause between attempts; the library's threads bring the messages.
+// and begins anew, for ever, with a bounded pause between attempts; a NatsReader brings the messages.
 // None of them touches the loop: each subscription has a ring, reports on the connection have another, and a
 // bell tells the loop to look.
 //
@@ -32,7 +32,6 @@ struct NatsReport {
     std::string trouble;               // one line; empty when nothing is wrong
     std::string error;                 // the cause to count; empty: nothing new has failed
     std::vector<std::size_t> refused;  // subjects that the server does not let us have
-    std::uint64_t overrun = 0;         // messages that the library has dropped since the last report
 };
 
 class NatsLink : public std::enable_shared_from_this<NatsLink> {

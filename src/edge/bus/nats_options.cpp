@@ -63,6 +63,10 @@ Result<void> check_server(const NatsOptions& options) {
     }
     if (host_of(options.server).empty())
         return failure("NATS server '" + shown(options.server) + "': the address names no host");
+    if (!tls && options.tls_client_cert_path) {
+        return failure("NATS server '" + shown(options.server) +
+                       "': a client certificate is given, but only a tls:// address uses TLS");
+    }
     if (!tls && (options.tls_ca_path || options.tls_insecure)) {
         return failure("NATS server '" + shown(options.server) +
                        "': " + (options.tls_ca_path ? "a CA certificate is" : "insecure TLS is") +
@@ -74,6 +78,12 @@ Result<void> check_server(const NatsOptions& options) {
 }  // namespace
 
 Result<void> check(const NatsOptions& options) {
+    if (options.tls_client_cert_path.has_value() != options.tls_client_key_path.has_value()) {
+        return failure("a NATS client certificate and its key must be set together: set " +
+                       std::string{options.tls_client_cert_path
+                                       ? "bus.tls_client_key (NATS_TLS_CLIENT_KEY_PATH)"
+                                       : "bus.tls_client_cert (NATS_TLS_CLIENT_CERT_PATH)"});
+    }
     for (const NatsOptions& one : one_by_one(options)) {
         if (auto good = check_server(one); !good) return good;
     }

@@ -27,6 +27,9 @@ struct NatsOptions {
     NatsLogin login{};
     std::optional<std::string> tls_ca_path{};  // PEM; none: the system's roots
     bool tls_insecure = false;                 // any certificate will do
+    // PEM files for mutual TLS, both or neither. Read at each connection attempt, so they can be rotated.
+    std::optional<std::string> tls_client_cert_path{};
+    std::optional<std::string> tls_client_key_path{};
     std::chrono::milliseconds connect_timeout{2000};
     // Between attempts, doubled after each; without end.
     std::chrono::milliseconds retry_first{100};

@@ -8,10 +8,6 @@ namespace {
 
 constexpr std::int64_t flush_ms = 2000;
 constexpr auto callbacks_end_within = std::chrono::milliseconds{2000};
-// What may wait in the library for its own thread, which only copies into the ring: some 0.1 s of a large
-// fleet.
-constexpr int pending_messages_most = 65'536;
-constexpr int pending_bytes_most = 32 << 20;
 constexpr std::size_t errors_most = 64;
 constexpr auto refusal_within = std::chrono::milliseconds{100};
 
@@ -36,57 +32,26 @@ struct NatsSession::Shared {
         wake->release();
     }
     static void on_error(natsConnection*, natsSubscription*, natsStatus error, void* self) {
-        if (error == NATS_SLOW_CONSUMER) return;  // counted by what it drops
         auto& shared = *static_cast<Shared*>(self);
         shared.errors.push(text_of(error));
         shared.wake->release();
     }
 };
 
-// What one subscription's callbacks use. They come one after the other.
-struct NatsSession::Delivery {
-    std::shared_ptr<std::counting_semaphore<>> wake;
-    LoopBell& bell;
-    MessageRing& ring;
-    std::atomic<bool> complete{false};
-
-    static void on_message(natsConnection*, natsSubscription*, natsMsg* message, void* self) {
-        auto& delivery = *static_cast<Delivery*>(self);
-        const int size = natsMsg_GetDataLength(message);
-        delivery.ring.push({natsMsg_GetData(message), static_cast<std::size_t>(size > 0 ? size : 0)});
-        natsMsg_Destroy(message);
-        delivery.bell.ring();
-    }
-    static void on_complete(void* self) {
-        auto& delivery = *static_cast<Delivery*>(self);
-        const auto wake = delivery.wake;
-        delivery.complete = true;
-        wake->release();
-    }
-};
-
-NatsSession::NatsSession(std::shared_ptr<void> keep, std::shared_ptr<std::counting_semaphore<>> wake,
-                         LoopBell& bell, const std::vector<std::string>& subjects,
-                         std::vector<MessageRing*> rings)
-    : keep_{std::move(keep)},
-      wake_{std::move(wake)},
-      bell_{bell},
+NatsSession::NatsSession(std::shared_ptr<std::counting_semaphore<>> wake, LoopBell& bell,
+                         const std::vector<std::string>& subjects, std::vector<MessageRing*> rings)
+    : wake_{std::move(wake)},
       subjects_{subjects},
-      rings_{std::move(rings)},
+      reader_{bell, std::move(rings)},
       shared_{new Shared{.wake = wake_}},
-      subscriptions_(subjects.size()) {}
+      subscriptions_(subjects.size(), Subscription::none) {}
 
-// The library's reading thread may have looked a subscription up for a message and not locked it yet: the
-// handles stay until close() has waited for that thread.
+// If the library's last callback is late, its state is leaked instead of being freed under it.
 NatsSession::~NatsSession() {
     if (!connection_) return;
-    for (Subscription& subscription : subscriptions_) end_callbacks(subscription);
-    natsConnection_Close(connection_.get());
-    subscriptions_.clear();
-    if (!wait_for([&] { return shared_->closed.load(); }, callbacks_end_within)) {
-        static_cast<void>(new std::shared_ptr<void>{keep_});
+    reader_.close();
+    if (!wait_for([&] { return shared_->closed.load(); }, callbacks_end_within))
         static_cast<void>(shared_.release());
-    }
     connection_.reset();
 }
 
@@ -107,47 +72,38 @@ natsStatus NatsSession::connect(const NatsSettings& settings) {
     natsOptions_SetClosedCB(settings.get(), &Shared::on_closed, shared_.get());
     natsOptions_SetErrorHandler(settings.get(), &Shared::on_error, shared_.get());
     natsConnection* made = nullptr;
-    const natsStatus status = natsConnection_Connect(&made, settings.get());
-    if (status == NATS_OK) connection_.reset(made);
-    return status;
+    natsStatus status = reader_.install(settings.get());
+    if (status == NATS_OK) status = natsConnection_Connect(&made, settings.get());
+    if (status != NATS_OK) return status;
+    connection_.reset(made);
+    reader_.start(made);
+    return NATS_OK;
 }
 
 void NatsSession::subscribe(std::size_t subject) {
-    Subscription& subscription = subscriptions_[subject];
-    subscription.delivery.reset(new Delivery{.wake = wake_, .bell = bell_, .ring = *rings_[subject]});
     natsSubscription* made = nullptr;
-    natsStatus status = natsConnection_Subscribe(&made, connection_.get(), subjects_[subject].c_str(),
-                                                 &Delivery::on_message, subscription.delivery.get());
+    natsStatus status = natsConnection_SubscribeSync(&made, connection_.get(), subjects_[subject].c_str());
+    NatsSubscriptionPtr handle{made};
+    // No limit is needed: the reader empties the library's queue before each read.
+    if (status == NATS_OK) status = natsSubscription_SetPendingLimits(made, -1, -1);
     if (status != NATS_OK) return refuse(subject, text_of(status));
-    subscription.handle.reset(made);
-    subscription.refused = false;
-    subscription.dropped = 0;
-    status = natsSubscription_SetOnCompleteCB(made, &Delivery::on_complete, subscription.delivery.get());
-    if (status == NATS_OK)
-        status = natsSubscription_SetPendingLimits(made, pending_messages_most, pending_bytes_most);
-    if (status != NATS_OK) refuse(subject, text_of(status));
+    subscriptions_[subject] = Subscription::active;
+    reader_.adopt(subject, std::move(handle));
 }
 
-void NatsSession::end_callbacks(Subscription& subscription) {
-    if (!subscription.handle) return;
-    natsSubscription_Unsubscribe(subscription.handle.get());
-    if (!wait_for([&] { return subscription.delivery->complete.load(); }, callbacks_end_within)) {
-        static_cast<void>(new std::shared_ptr<void>{keep_});
-        static_cast<void>(subscription.delivery.release());
-    }
+// False if the server is gone or silent. An answer that waits behind a backlog is not a failure.
+bool NatsSession::flush() {
+    const std::uint64_t before = activity();
+    const natsStatus status = natsConnection_FlushTimeout(connection_.get(), flush_ms);
+    return status == NATS_OK || (status == NATS_TIMEOUT && activity() != before);
 }
 
 bool NatsSession::subscribe_missing() {
     for (std::size_t i = 0; i < subscriptions_.size(); ++i) {
-        Subscription& subscription = subscriptions_[i];
-        if (subscription.handle && !subscription.refused) continue;
-        static_cast<void>(overrun());
-        // The server sends nothing for a subject after it has refused it, so that nobody reads for it now.
-        end_callbacks(subscription);
-        subscription = {};
+        if (subscriptions_[i] == Subscription::active) continue;
         subscribe(i);
         // The server answers in order: a refusal comes before the answer to this.
-        if (natsConnection_FlushTimeout(connection_.get(), flush_ms) != NATS_OK) return false;
+        if (!flush()) return false;
         // The connection only says that something was refused, now or earlier; what, the callback does.
         if (!last_error(connection_.get()).empty())
             wait_for([&] { return shared_->errors.read_available() > 0; }, refusal_within);
@@ -169,7 +125,7 @@ void NatsSession::note_errors() {
 }
 
 void NatsSession::refuse(std::size_t subject, const std::string& why) {
-    subscriptions_[subject].refused = true;
+    subscriptions_[subject] = Subscription::refused;
     refusal_ = why;
 }
 
@@ -182,27 +138,9 @@ std::string NatsSession::lost() const {
 std::vector<std::size_t> NatsSession::refused() const {
     std::vector<std::size_t> out;
     for (std::size_t i = 0; i < subscriptions_.size(); ++i) {
-        if (subscriptions_[i].refused) out.push_back(i);
+        if (subscriptions_[i] == Subscription::refused) out.push_back(i);
     }
     return out;
-}
-
-std::uint64_t NatsSession::overrun() {
-    for (Subscription& subscription : subscriptions_) {
-        std::int64_t dropped = 0;
-        if (!subscription.handle ||
-            natsSubscription_GetDropped(subscription.handle.get(), &dropped) != NATS_OK) {
-            continue;
-        }
-        overrun_ += static_cast<std::uint64_t>(dropped) - subscription.dropped;
-        subscription.dropped = static_cast<std::uint64_t>(dropped);
-    }
-    return overrun_;
-}
-
-std::uint64_t NatsSession::take_overrun() {
-    static_cast<void>(overrun());
-    return std::exchange(overrun_, 0);
 }
 
 }  // namespace dynaplan::bus

@@ -20,14 +20,13 @@
 #include "bus/loop_bell.hpp"
 #include "bus/message_ring.hpp"
 #include "bus/nats_library.hpp"
+#include "bus/nats_reader.hpp"
 
 namespace dynaplan::bus {
 
 class NatsSession {
 public:
-    // `keep` owns all that the other arguments refer to. Should the library not let go in time, what its
-    // callbacks use is kept for ever, instead of being freed under them.
-    NatsSession(std::shared_ptr<void> keep, std::shared_ptr<std::counting_semaphore<>> wake, LoopBell& bell,
+    NatsSession(std::shared_ptr<std::counting_semaphore<>> wake, LoopBell& bell,
                 const std::vector<std::string>& subjects, std::vector<MessageRing*> rings);
     ~NatsSession();
     NatsSession(const NatsSession&) = delete;
@@ -46,37 +45,27 @@ public:
     [[nodiscard]] const std::string& refusal() const { return refusal_; }
     // What it has said about none of the subjects, since the last call.
     [[nodiscard]] std::string take_complaint() { return std::exchange(complaint_, {}); }
-    // Messages that the library has dropped because we were too slow.
-    [[nodiscard]] std::uint64_t overrun();
-    [[nodiscard]] std::uint64_t take_overrun();
+    // See NatsReader::activity().
+    [[nodiscard]] std::uint64_t activity() const { return reader_.activity(); }
 
 private:
     struct Shared;
-    struct Delivery;
-    struct Subscription {
-        NatsSubscriptionPtr handle;
-        std::unique_ptr<Delivery> delivery;
-        bool refused = false;
-        std::uint64_t dropped = 0;  // by the library, as far as it is counted
-    };
+    enum class Subscription : std::uint8_t { none, active, refused };
 
     void subscribe(std::size_t subject);
-    void end_callbacks(Subscription&);
+    [[nodiscard]] bool flush();
     void refuse(std::size_t subject, const std::string& why);
     template <class Condition>
     bool wait_for(const Condition&, std::chrono::milliseconds patience);
 
-    std::shared_ptr<void> keep_;
     std::shared_ptr<std::counting_semaphore<>> wake_;
-    LoopBell& bell_;
     const std::vector<std::string>& subjects_;
-    std::vector<MessageRing*> rings_;
+    NatsReader reader_;
     std::unique_ptr<Shared> shared_;
     NatsConnectionPtr connection_;
     std::vector<Subscription> subscriptions_;
     std::string refusal_;
     std::string complaint_;
-    std::uint64_t overrun_ = 0;
 };
 
 }  // namespace dynaplan::bus

@@ -158,6 +158,7 @@ private:
         try {
             begin(url, publisher);
             publisher.undecided = false;
+            if (options_.counts != nullptr) options_.counts->reject_publisher(url);
         } catch (const zmq::error_t&) {  // no more sockets, for now
             decide_later(url, publisher);
         }

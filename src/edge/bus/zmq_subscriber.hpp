@@ -26,6 +26,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "core/result.hpp"
+#include "port/bus_counts.hpp"
 
 namespace zmq {
 class context_t;
@@ -36,6 +37,7 @@ namespace dynaplan::bus {
 struct ZmqOptions {
     std::vector<std::string> topics{""};  // prefixes; the empty one: everything
     int receive_high_water = 1000;        // messages that may wait, of each publisher; ZeroMQ's default
+    port::BusCounts* counts = nullptr;    // records publishers that ZeroMQ rejects
 };
 
 class ZmqSubscriber {

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dynaplan::port {
 
@@ -45,6 +47,16 @@ struct BusCounts {
 
     void refuse(std::string_view cause, std::uint64_t n = 1) { add(refused, cause, n); }
     void error(std::string_view cause) { add(errors, cause, 1); }
+
+    // Addresses of the first publishers that ZeroMQ disconnected for an oversized or malformed frame.
+    std::vector<std::string> rejected_publishers;
+    void reject_publisher(const std::string& address) {
+        constexpr std::size_t max_addresses = 64;
+        error("publisher_rejected");
+        if (rejected_publishers.size() < max_addresses &&
+            std::ranges::count(rejected_publishers, address) == 0)
+            rejected_publishers.push_back(address);
+    }
 
 private:
     static void add(ByCause& counts, std::string_view cause, std::uint64_t n) {

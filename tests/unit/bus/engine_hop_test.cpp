@@ -190,6 +190,8 @@ TEST_SUITE("unit") {
         raw.send(std::vector<std::string>{"", "12345678", payload("7", 0)});
         rig.until([&] { return rig.seen.reports.size() == 1; });
         CHECK(rig.counts.received == 1);
+        CHECK(rig.counts.errors == port::BusCounts::ByCause{{"publisher_rejected", 1}});
+        CHECK(rig.counts.rejected_publishers == std::vector<std::string>{raw.endpoint()});
         CHECK(rig.seen.links == std::vector<bool>{true, false, true});
     }
 

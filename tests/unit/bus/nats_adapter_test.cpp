@@ -2,6 +2,8 @@
 #include "bus/nats_adapter.hpp"
 
 #include <csignal>
+#include <filesystem>
+#include <iterator>
 
 #include <doctest/doctest.h>
 #include <nats/nats.h>
@@ -302,7 +304,8 @@ TEST_SUITE("unit") {
         CHECK(rig.seen.reports[0].role == Role::decode);
     }
 
-    TEST_CASE("nats: what a loop that stands still cannot take is counted, and it goes on after that") {
+    TEST_CASE(
+        "nats: a backlog larger than the ring arrives whole, and only an oversized message is dropped") {
         const auto program = support::program_or_skip("nats-server");
         if (!program) return;
         NatsServer server{*program};
@@ -314,25 +317,56 @@ TEST_SUITE("unit") {
         rig.open(plane);
         rig.until([&] { return rig.counts.connected; });
         const auto engine = NatsRig::publisher(plane.connection, Era::april, decode_scope);
-        constexpr std::uint64_t n = 2000;
-        const std::string message = envelope(payload("7", 0));
-        const std::uint64_t capacity = plane.ring_bytes / (sizeof(std::uint32_t) + message.size());
-        RawNats raw{server.address()};
-        for (std::uint64_t i = 0; i < n; ++i) raw.send(rig.adapter->subjects()[0], message);
-        raw.flush();
-        // Wait on another loop, so that the ring is not drained before the last message has arrived.
-        Rig{}.until([&] { return rig.adapter->uncounted_drops() >= n - capacity; });
-        rig.until([&] { return rig.counts.received + rig.refused("ring_full") == n; });
-        CHECK(rig.refused("ring_full") == n - capacity);
-        CHECK(rig.seen.reports.size() == capacity);
-        NatsRig::send(*engine, payload("7", 5000));
-        rig.until(
-            [&] { return !rig.seen.reports.empty() && rig.seen.reports.back().fpm.pass.counter_id == 5000; });
-        // A message without measure does not get as far as that.
-        const std::uint64_t before = rig.refused("ring_full");
-        raw.send(rig.adapter->subjects()[0], std::string(20'000, 'x'));
-        raw.flush();
-        rig.until([&] { return rig.refused("ring_full") == before + 1; });
+        constexpr int n = 2000;
+        for (int i = 0; i < n; ++i) REQUIRE(engine->send(payload("7", i), 1).has_value());
+        NatsRig::send(*engine, std::string(20'000, 'x'));
+        NatsRig::send(*engine, payload("7", n));
+        rig.until([&] { return rig.counts.received + rig.refused() == n + 2; });
+        CHECK(rig.seen.reports.size() == n + 1);
+        CHECK(rig.counts.gaps == 0);
+        CHECK(rig.refused("ring_full") == 1);
+    }
+
+    TEST_CASE("nats: a backlog beyond the server's limit causes a reconnect and is counted as gaps") {
+        const auto program = support::program_or_skip("nats-server");
+        if (!program) return;
+        NatsServer server{*program, "max_pending: 2MB\n"};
+        const NatsOptions options{.server = server.address(), .connect_timeout = std::chrono::seconds{30}};
+        NatsRig rig;
+        rig.open(options);
+        rig.until([&] { return rig.counts.connected; });
+        const auto engine = NatsRig::publisher(options, Era::april, decode_scope);
+        NatsRig::send(*engine, payload("7", 0));
+        rig.until([&] { return rig.seen.reports.size() == 1; });
+        const std::string filler(500'000, 'x');
+        for (int i = 0; i < 128; ++i) NatsRig::send(*engine, filler);  // more than the TCP buffers hold
+        NatsRig::send(*engine, payload("7", 1));
+        rig.until([&] { return rig.errors("connection_lost") == 1 && rig.counts.connected; });
+        NatsRig::send(*engine, payload("7", 2));
+        rig.until([&] { return rig.seen.reports.size() == 2; });
+        CHECK(rig.counts.gaps == 1);
+    }
+
+    TEST_CASE("nats: an adapter that ends with a full ring releases its descriptors") {
+        const auto program = support::program_or_skip("nats-server");
+        if (!program) return;
+        NatsServer server{*program};
+        const NatsPlane plane{.connection = {.server = server.address()},
+                              .endpoints = {{decode_scope, Role::decode}},
+                              .ring_bytes = 1024};
+        const auto engine = NatsRig::publisher(plane.connection, Era::april, decode_scope);
+        const auto descriptors = [] {
+            return std::distance(std::filesystem::directory_iterator{"/proc/self/fd"}, {});
+        };
+        Rig waiting;
+        const auto before = descriptors();
+        for (int round = 0; round < 3; ++round) {
+            NatsRig rig;
+            rig.open(plane);
+            rig.until([&] { return rig.counts.connected; });
+            for (int i = 0; i < 20; ++i) NatsRig::send(*engine, payload("7", i));
+        }
+        waiting.until([&] { return descriptors() <= before; });
     }
 
     TEST_CASE("nats: an adapter that ends under load hears nothing after that") {

@@ -67,6 +67,19 @@ TEST_SUITE("unit") {
              trouble_of({.server = other.address("tls"), .tls_ca_path = elsewhere.folder / "ca.pem"}));
     }
 
+    TEST_CASE("nats tls: a client certificate needs its key and a tls:// address") {
+        const auto error_of = [](const NatsOptions& options) {
+            const auto checked = check(options);
+            return checked ? std::string{} : checked.error().message;
+        };
+        CHECK(error_of({.server = "tls://a", .tls_client_cert_path = "c"}).find("set bus.tls_client_key") !=
+              std::string::npos);
+        CHECK(error_of({.server = "tls://a", .tls_client_key_path = "k"}).find("set bus.tls_client_cert") !=
+              std::string::npos);
+        CHECK(error_of({.server = "nats://a", .tls_client_cert_path = "c", .tls_client_key_path = "k"})
+                  .find("tls://") != std::string::npos);
+    }
+
     TEST_CASE("nats tls: reports arrive, and a server without TLS is none that is asked for it") {
         const auto program = support::program_or_skip("nats-server");
         const auto openssl = support::program_or_skip("openssl");
