@@ -16,6 +16,7 @@ std::vector<NewsLine> News::look() {
     std::vector<NewsLine> lines;
     look_at_bus(lines);
     look_at_refusals(lines);
+    look_at_losses(lines);
     look_at_decision(lines);
     if (service_.counts().throughput_ticks != windows_) {
         windows_ = service_.counts().throughput_ticks;
@@ -27,7 +28,11 @@ std::vector<NewsLine> News::look() {
             {true, fmt::format("this process stood still for more than {:g} s: engines are counted anew",
                                service_.stalled_after().count())});
     }
-    for (const Role role : all_roles) look_at_models(role, lines);
+    if (const TimePoint now = service_.now(); now >= next_model_check_) {
+        constexpr Seconds interval{0.25};  // a model summary visits every engine
+        next_model_check_ = now + interval;
+        for (const Role role : all_roles) look_at_models(role, lines);
+    }
     if (service_.counts().load_ticks != load_ticks_) {
         load_ticks_ = service_.counts().load_ticks;
         for (const Role role : all_roles) look_at_silent(role, lines);
@@ -66,7 +71,29 @@ void News::look_at_refusals(std::vector<NewsLine>& lines) {
             text +=
                 ". If the count keeps rising, set DYN_FPM_WORKER_ID (vLLM) or "
                 "--forward-pass-metrics-worker-id (SGLang)";
+        if (cause == "ring_full") text += ". NATS messages larger than 1 MiB are dropped";
         lines.push_back({true, std::move(text)});
+    }
+}
+
+void News::look_at_losses(std::vector<NewsLine>& lines) {
+    for (; logged_publishers_ < bus_.rejected_publishers.size(); ++logged_publishers_) {
+        lines.push_back({true, fmt::format("bus: reconnecting to {}, which sent a frame larger than 1 MiB or "
+                                           "violated the ZeroMQ protocol (publisher_rejected). Check what "
+                                           "publishes there; dynaplan_bus_errors_total counts repeats",
+                                           bus_.rejected_publishers[logged_publishers_])});
+    }
+    if (bus_.gaps > 0 && !std::exchange(logged_gaps_, true)) {
+        lines.push_back({true,
+                         "bus: FPMs were dropped before they reached the planner, for example by a full "
+                         "queue or during a reconnect; dynaplan_fpm_gap_total counts them"});
+    }
+    if (service_.journal().dropped() > 0 && !std::exchange(logged_journal_drops_, true)) {
+        const std::string reason = service_.journal().state().reason;
+        lines.push_back(
+            {true,
+             fmt::format("journal: records were dropped ({}); dynaplan_journal_dropped_total counts them",
+                         reason.empty() ? "the buffer was full" : reason)});
     }
 }
 

@@ -2,6 +2,7 @@
 // Each is said once, until it changes. One thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -28,6 +29,7 @@ public:
 private:
     void look_at_bus(std::vector<NewsLine>&);
     void look_at_refusals(std::vector<NewsLine>&);
+    void look_at_losses(std::vector<NewsLine>&);
     void look_at_decision(std::vector<NewsLine>&);
     void look_at_interval(std::vector<NewsLine>&);
     void look_at_models(Role, std::vector<NewsLine>&);
@@ -39,11 +41,15 @@ private:
     std::optional<TimePoint> connected_at_;  // now, told or not
     bool silence_told_ = false;
     std::set<std::string> logged_refusals_;  // causes
+    std::size_t logged_publishers_ = 0;      // of BusCounts::rejected_publishers
+    bool logged_gaps_ = false;
+    bool logged_journal_drops_ = false;
     DecisionId decision_ = -1;
     std::uint64_t stalls_ = 0;
     std::uint64_t windows_ = 0;
     bool advised_ = false;  // on the throughput interval
     PerRole<bool> models_off_;
+    TimePoint next_model_check_{};
     struct Silence {  // of workers that joined
         std::optional<TimePoint> since;
         bool told = false;

@@ -1,11 +1,21 @@
 #include "runtime/service.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "wire/json_effect.hpp"
 
 namespace dynaplan::runtime {
+
+namespace {
+
+bool same_millisecond(TimePoint a, TimePoint b) {
+    using std::chrono::milliseconds;
+    return std::chrono::time_point_cast<milliseconds>(a) == std::chrono::time_point_cast<milliseconds>(b);
+}
+
+}  // namespace
 
 std::string_view to_string(Missing m) {
     switch (m) {
@@ -72,11 +82,15 @@ std::vector<Hold> Service::holds() const {
 }
 
 void Service::take(Event& event) {
+    const TimePoint previous = now_;
     arrive();
-    run_coordinator();
+    // In a burst of FPMs, the arrival time also starts the step's timer, and listeners hear only of changes.
+    const bool in_burst = !run_coordinator() && std::holds_alternative<FpmArrived>(event.body) &&
+                          same_millisecond(previous, now_);
     event.at = now_;
     if (const auto* bus = std::get_if<BusChanged>(&event.body)) bus_works_ = bus->connected;
-    feed(event);
+    const bool had_effects = step(event, in_burst ? now_ : clock_.now());
+    if (in_burst && !had_effects && due_ > now_ && due_ == earliest_due()) return;
     // A report that pulled the next load tick to now has its answer now, not after what else the loop holds.
     if (planner_.next_wake() <= now_) {
         Event due{now_, TickDue{}};
@@ -120,10 +134,11 @@ std::optional<TimePoint> Service::coordinator_due() const {
     return std::min(deadline.value_or(write_again_at_), write_again_at_);
 }
 
-void Service::run_coordinator() {
-    if (const auto due = coordinator_due(); !due || *due > now_ || coordinator_.busy()) return;
+bool Service::run_coordinator() {
+    if (const auto due = coordinator_due(); !due || *due > now_ || coordinator_.busy()) return false;
     write_again_at_ = now_ + store_retry_after;
     feed(coordinator_.tick(now_, wall_ms()));
+    return true;
 }
 
 // The time at which something reaches us. After a stall the outage begins before the first tick that was
@@ -211,14 +226,17 @@ Checkpoint Service::checkpoint() {
     return {now_, planner_.save(), coordinator.take()};
 }
 
-void Service::feed(Event& event) {
-    const TimePoint begun = clock_.now();
+void Service::feed(Event& event) { step(event, clock_.now()); }
+
+bool Service::step(Event& event, TimePoint begun) {
     Effects effects = planner_.step(event);
     const bool ticked = std::ranges::any_of(
         effects, [](const Effect& e) { return std::holds_alternative<DiagnosticsReport>(e.body); });
     (ticked ? counts_.ticks : counts_.steps).add(clock_.now() - begun);
     journal_->append_event(event);
-    if (!effects.empty()) follow(event, std::move(effects));
+    if (effects.empty()) return false;
+    follow(event, std::move(effects));
+    return true;
 }
 
 void Service::feed(decision::Events events) {

@@ -113,6 +113,7 @@ public:
     // What the ticks have found so far, the latest of each value.
     [[nodiscard]] const TickValues& found() const { return found_; }
     [[nodiscard]] const ServiceCounts& counts() const { return counts_; }
+    [[nodiscard]] const port::Journal& journal() const { return *journal_; }
     [[nodiscard]] const TrafficReadings& traffic() const { return traffic_; }
     // Null without one.
     [[nodiscard]] const port::TrafficSource* traffic_source() const { return traffic_source_; }
@@ -146,11 +147,14 @@ public:
     std::function<bool()> store_takes_nothing;
     // Asked before a proposal goes to the store; a no refuses it as not_ready. Empty: nobody is asked.
     std::function<bool(const ScaleTo&)> may_propose;
-    // Called at the end of each call above that fed the core.
+    // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move
+    // next_wake() share one call per millisecond.
     std::function<void()> on_change;
 
 private:
     void feed(Event&);
+    // True if the event had effects. `begun` is the current time.
+    bool step(Event&, TimePoint begun);
     void feed(decision::Events);
     void follow(const Event&, Effects);
     void propose(const ScaleTo&);
@@ -159,7 +163,8 @@ private:
     void ask_traffic(Seconds window);
     // When the coordinator has something to do: a time-out, or one that it could not write.
     [[nodiscard]] std::optional<TimePoint> coordinator_due() const;
-    void run_coordinator();
+    // True if the coordinator had work.
+    bool run_coordinator();
     void restore();
     void arrive();
     void settle(decision::Settlement, Settled);

@@ -48,6 +48,38 @@ TEST_CASE("news: a decision is told once, with all that is known of it") {
     CHECK(news.look().empty());
 }
 
+TEST_CASE("news: each rejected publisher is named once") {
+    Rig rig;
+    News news{rig.service, rig.bus};
+    for (const std::string address : {"tcp://a:1", "tcp://b:1"}) {
+        rig.bus.reject_publisher(address);
+        CHECK(said(news.look(), address, true));
+        rig.bus.reject_publisher(address);
+        CHECK(news.look().empty());
+    }
+    CHECK(rig.bus.errors.at("publisher_rejected") == 4);
+}
+
+TEST_CASE("news: gaps and journal drops are logged once") {
+    struct FullJournal final : port::Journal {
+        void append_event(const Event&) override { ++count; }
+        void append_effect(const Effect&) override { ++count; }
+        [[nodiscard]] port::JournalState state() const override { return {true, "disk full"}; }
+        [[nodiscard]] std::uint64_t dropped() const override { return count; }
+        std::uint64_t count = 0;
+    } journal;
+    Rig rig;
+    rig.service.write_to(journal);
+    News news{rig.service, rig.bus};
+    rig.bus.gaps = 3;
+    CHECK(said(news.look(), "dynaplan_fpm_gap_total", true));
+    rig.service.start(true);
+    CHECK(said(news.look(), "records were dropped (disk full)", true));
+    rig.bus.gaps = 4;
+    rig.pass("1", 0, calm);
+    CHECK(news.look().empty());
+}
+
 TEST_CASE("news: each cause of refused messages is logged once") {
     Rig rig;
     News news{rig.service, rig.bus};

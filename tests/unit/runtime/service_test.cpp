@@ -258,3 +258,24 @@ TEST_SUITE("unit") {
         CHECK(rig.service.planner().config().itl == Millis{55.0});
     }
 }
+
+TEST_CASE("service: a burst of FPMs notifies once, and a breach within it notifies at once") {
+    Rig rig;
+    rig.service.start(true);
+    rig.run(22.0, {"1"}, 280'000);
+    REQUIRE(rig.service.coordinator().current() == nullptr);
+    int calls = 0;
+    bool saw_decision = false;
+    rig.service.on_change = [&] {
+        ++calls;
+        saw_decision = rig.service.coordinator().current() != nullptr;
+    };
+    rig.clock.at += Seconds{0.01};
+    const std::size_t journaled = rig.journal.events.size();
+    for (int i = 0; i < 100; ++i) rig.pass("1", ++rig.counter, 280'000);
+    CHECK(calls == 1);
+    CHECK(rig.journal.events.size() == journaled + 100);
+    rig.pass("1", ++rig.counter, 600'000);
+    CHECK(calls == 2);
+    CHECK(saw_decision);
+}
