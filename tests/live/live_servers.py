@@ -64,13 +64,14 @@ class Server:
 
 
 class Nats(Server):
-    def __init__(self):
+    def __init__(self, *options: str):
         super().__init__()
+        self.options = options
         self.port = free_port()
         self.url = f"nats://127.0.0.1:{self.port}"
 
     def command(self) -> list[str]:
-        return [shutil.which("nats-server") or "/usr/sbin/nats-server", "-a", "127.0.0.1", "-p", str(self.port)]
+        return [shutil.which("nats-server") or "/usr/sbin/nats-server", "-a", "127.0.0.1", "-p", str(self.port), *self.options]
 
 
 class ZmqBroker(Server):

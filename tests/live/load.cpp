@@ -1,5 +1,5 @@
 // A fleet of decode engines as the bus sees it, for measurements and fault tests: reports at an exact pace
-// over ZeroMQ, in which nothing happens until a breach of the ITL target is asked for on standard input.
+// over a bus, in which nothing happens until a breach of the ITL target is asked for on standard input.
 //
 // Calm reports lie between the threshold below which the planner would shrink and the target (itl=40), so
 // that it holds still. Growth needs all engines above the target: on `breach` every engine but the first goes
@@ -10,13 +10,13 @@
 //     started 512331000211                monotonic time in ns, once the readers are there
 //     breach 512335220031                 answers to `breach` and `calm`
 //     calm 512335410942
+//     burst 512336120455                  answer to `burst`, which sends --burst reports at once
 //     {"sent": ...}                       at the end: after --seconds, on `quit`, or at SIGTERM
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -26,7 +26,7 @@
 #include <CLI/CLI.hpp>
 #include <zmq.hpp>
 
-#include "bus/zmq_publisher.hpp"
+#include "live/load_outlet.hpp"
 #include "support/processor_time.hpp"
 #include "wire/fpm_encode.hpp"
 
@@ -44,7 +44,12 @@ struct Options {
     int subscribers = 1;
     double wait_s = 30.0;
     bool drops = false;
+    bool linger = false;
     std::uint64_t first_worker = 1;
+    std::string plane = "engine";
+    std::string nats;
+    std::string subject;
+    std::uint64_t burst = 0;
 };
 
 volatile std::sig_atomic_t told_to_end = 0;
@@ -83,9 +88,9 @@ public:
 
     Result<void> bind() {
         for (std::size_t i = 0; i < o_.publishers; ++i) {
-            auto publisher = bus::ZmqPublisher::bind(context_, "tcp://127.0.0.1:*", o_.drops);
+            auto publisher = open_outlet(i + 1);
             if (!publisher) return failure(publisher.error().message);
-            std::printf("endpoint %s\n", (*publisher)->endpoint().c_str());
+            std::printf("endpoint %s\n", publisher->endpoint.c_str());
             publishers_.push_back(std::move(*publisher));
         }
         std::fflush(stdout);
@@ -93,7 +98,7 @@ public:
     }
     bool has_readers() {
         return std::all_of(publishers_.begin(), publishers_.end(),
-                           [this](const auto& p) { return p->subscribers() >= o_.subscribers; });
+                           [this](const auto& p) { return p.has_subscribers(o_.subscribers); });
     }
 
     // The report whose turn it is.
@@ -117,16 +122,33 @@ public:
         in_breach_ = false;
         send_and_say("calm", false);
     }
+    bool burst() {
+        for (std::uint64_t i = 0; i < o_.burst; ++i) send_next();
+        if (!flush()) return false;
+        say("burst", Clock::now().time_since_epoch());
+        return true;
+    }
+    bool flush() {
+        return std::all_of(publishers_.begin(), publishers_.end(), [](const auto& p) { return p.flush(); });
+    }
     [[nodiscard]] std::uint64_t sent() const { return sent_; }
     [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
 private:
+    Result<live::Outlet> open_outlet(std::uint64_t id) {
+        if (!o_.nats.empty()) return live::nats_outlet(o_.nats, o_.subject, id);
+        if (o_.plane == "event") return live::event_outlet(context_, id, o_.drops);
+        return live::engine_outlet(context_, o_.drops);
+    }
     // Every engine but the first has reported since the breach was asked for.
     [[nodiscard]] bool spread() const { return turn_ - since_ >= o_.engines || o_.engines == 1; }
     // The time is read before the report goes; the driver, which shares the cores, is woken after.
     void send_and_say(const char* what, bool breach) {
         const nanoseconds at = Clock::now().time_since_epoch();
         send(0, breach);
+        say(what, at);
+    }
+    static void say(const char* what, nanoseconds at) {
         std::printf("%s %lld\n", what, static_cast<long long>(at.count()));
         std::fflush(stdout);
     }
@@ -137,7 +159,7 @@ private:
         bytes_.clear();
         wire::encode_fpm(fpm, bytes_);
         // An engine does not wait for its readers: what finds no room is lost, and seen as a gap.
-        if (publishers_[engine % publishers_.size()]->send(bytes_)) {
+        if (publishers_[engine % publishers_.size()].send(bytes_)) {
             ++sent_;
         } else {
             ++dropped_;
@@ -146,7 +168,7 @@ private:
 
     const Options& o_;
     zmq::context_t context_{1};
-    std::vector<std::unique_ptr<bus::ZmqPublisher>> publishers_;
+    std::vector<live::Outlet> publishers_;
     std::vector<std::uint64_t> counters_;
     std::string bytes_;
     std::uint64_t turn_ = 0;
@@ -232,8 +254,11 @@ bool obey(Fleet& fleet, Commands& commands) {
             fleet.breach();
         } else if (line == "calm") {
             fleet.calm();
+        } else if (line == "burst") {
+            if (!fleet.burst()) return false;
         } else {
-            if (line != "quit") std::fprintf(stderr, "live_load: '%s': breach, calm or quit\n", line.c_str());
+            if (line != "quit")
+                std::fprintf(stderr, "live_load: '%s': breach, calm, burst or quit\n", line.c_str());
             return false;
         }
     }
@@ -261,13 +286,19 @@ int run(const Options& o) {
     for (std::uint64_t i = 0; total == 0 || i < total;) {
         // A driver that has died cannot end us any more.
         if (told_to_end != 0 || (total == 0 && commands.closed())) break;
-        const auto due = started + nanoseconds{static_cast<long long>(static_cast<double>(i) * interval_ns)};
+        const auto due =
+            o.burst > 0 ? Clock::time_point::max()
+                        : started + nanoseconds{static_cast<long long>(static_cast<double>(i) * interval_ns)};
         if (!commands.wait(due) && !obey(fleet, commands)) break;
         const auto now = Clock::now();
         if (now < due) continue;
         lateness.add(now - due);
         fleet.send_next();
         ++i;
+    }
+    if (!fleet.flush()) {
+        std::fprintf(stderr, "live_load: the NATS server did not confirm all reports\n");
+        return 1;
     }
     const std::chrono::duration<double> took = Clock::now() - started;
     std::printf(
@@ -278,6 +309,7 @@ int run(const Options& o) {
         took.count(), lateness.quantile_us(0.5), lateness.quantile_us(0.99), lateness.most_us(),
         dynaplan::support::processor_seconds());
     std::fflush(stdout);
+    while (o.linger && told_to_end == 0 && !commands.closed()) commands.wait(Clock::time_point::max());
     return 0;
 }
 
@@ -306,6 +338,11 @@ int main(int argc, char** argv) {
     app.add_flag(
         "--drops", o.drops,
         "each reader loses for itself what it is too slow for, unseen; else nobody gets it, counted");
+    app.add_option("--plane", o.plane, "ZeroMQ message format")->check(CLI::IsMember({"engine", "event"}));
+    app.add_option("--nats", o.nats, "publish to this NATS server instead of ZeroMQ")
+        ->needs(app.add_option("--subject", o.subject, "NATS subject"));
+    app.add_option("--burst", o.burst, "send this many reports on each `burst` command, and none otherwise");
+    app.add_flag("--linger", o.linger, "after the summary, keep queued reports until standard input ends");
     CLI11_PARSE(app, argc, argv);
     std::signal(SIGTERM, note_end);
     std::signal(SIGINT, note_end);

@@ -1,6 +1,7 @@
 # The running program under load and faults (docs/reliability.md): quick forms here, the long ones with tools/test --long.
 live_python = find_program('python3')
 live_args = [dynaplan.full_path(), live_load.full_path()]
+bare_drain = executable('bare_drain', 'bare_drain.cpp', dependencies: [zmq_dep, nats_dep])
 # With real servers, which a desk may lack: skipped there, a failure in CI.
 live_servers = {
   'kill_test etcd': ['kill_test.py', ['--store', 'etcd'], ['--kills', '4'], ['--kills', '200', '--seed', '2']],
@@ -18,6 +19,8 @@ endforeach
 foreach name : ['disk_test', 'kill_test', 'two_planners']
   test(name, live_python, args: [files(name + '.py')] + live_args, depends: [dynaplan, live_load], suite: 'live', timeout: 120)
 endforeach
+test('client certificate', live_python, args: [files('client_certificate_test.py'), dynaplan.full_path()], depends: [dynaplan],
+  suite: 'live', timeout: 120)
 test('disk_test long', live_python, args: [files('disk_test.py')] + live_args, env: {'DYNAPLAN_LONG': '1'},
   depends: [dynaplan, live_load], suite: 'long', timeout: 300, is_parallel: false)
 test('kill_test long', live_python, args: [files('kill_test.py')] + live_args + ['--kills', '200', '--seed', '2'],
@@ -26,12 +29,19 @@ test('two_planners long', live_python, args: [files('two_planners.py')] + live_a
   depends: [dynaplan, live_load], suite: 'long', timeout: 900, is_parallel: false)
 # Neighbours and sanitizers would be measured along with it, and make it lose what it is to keep.
 if get_option('b_sanitize') == 'none'
-  test('reaction', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '40'], depends: [dynaplan, live_load],
+  test('reaction', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '30'], depends: [dynaplan, live_load],
     suite: 'live', timeout: 120, is_parallel: false)
   test('reaction etcd', live_python, args: [files('reaction.py')] + live_args + ['--store', 'etcd', '--breaches', '20'],
     depends: [dynaplan, live_load], suite: 'live', timeout: 120, is_parallel: false)
   test('reaction etcd long', live_python, args: [files('reaction.py')] + live_args + ['--store', 'etcd', '--breaches', '500'],
     depends: [dynaplan, live_load], suite: 'long', timeout: 600, is_parallel: false)
+  test('pause', live_python, args: [files('pause.py')] + live_args + ['--rounds', '1'], depends: [dynaplan, live_load],
+    suite: 'live', timeout: 180, is_parallel: false)
+  backlog_args = [files('backlog.py')] + live_args + [bare_drain.full_path()]
+  test('backlog', live_python, args: backlog_args + ['--rounds', '1', '--reports', '50000'],
+    depends: [dynaplan, live_load, bare_drain], suite: 'live', timeout: 120)
+  test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load, bare_drain],
+    suite: 'long', timeout: 900, is_parallel: false)
   soak_args = [files('soak.py')] + live_args + [bare_reader.full_path()]
   test('soak', live_python, args: soak_args, depends: [dynaplan, live_load, bare_reader], suite: 'live', timeout: 120, is_parallel: false)
   test('many deployments', live_python, args: [files('many_deployments.py')] + live_args + ['--deployments', '10', '--seconds', '25'],

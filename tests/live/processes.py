@@ -93,6 +93,9 @@ class Process:
         fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
+    def peak_resident_kb(self) -> int:
+        return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split("VmHWM:")[1].split()[0])
+
     def resident_kb(self) -> int:
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") // 1024
 
@@ -134,6 +137,13 @@ class Engines(Process):
     def calm(self) -> int:
         self.in_breach = False
         return self._order("calm")
+
+    def burst(self) -> int:
+        return self._order("burst")
+
+    def lingering_summary(self) -> dict:
+        """The summary of a run with --linger, which keeps its sockets open."""
+        return json.loads(self._line())
 
     def summary(self, quit_now: bool = False) -> dict:
         if quit_now:

@@ -4,15 +4,19 @@ that waits for it. The file store on this disk; in the same run, on the same dis
 same run, on the same etcd, a bare put until a watch that was opened before tells it, and a bare transaction of as many keys as a
 decision has.
 
-policy.reaction_min_interval_s is lowered to 0.05 and policy.guard_deadline_s to 0.2, so that a hundred breaches take a
-minute; neither is on the measured way. Load ticks of the grid are 100 s apart: what answers is the breach.
+Regular load ticks run every --tick-s seconds, and breaches fall at random times between them. A breach that a regular tick answers
+while it is still spreading over the fleet is counted separately. policy.guard_deadline_s is lowered to 0.2 so that 150 breaches
+take about a minute; it is not on the measured path.
 
 Usage: reaction.py DYNAPLAN LIVE_LOAD [--store etcd] [--breaches N] [--engines N] [--rate R] [--publishers K] [--folder DIR]"""
 
 import argparse
+import datetime
 import json
 import os
 import pathlib
+import random
+import select
 import socket
 import sys
 import tempfile
@@ -22,7 +26,7 @@ from etcd_record import encoded
 from processes import BOUND_S, Engines, Fault, Planner, quantile, replay_each, until
 from stores import add_options, live_main, open_store, servers_of
 
-REACTION_MIN_S = 0.05
+REACTION_MIN_S = 0.25  # the default
 GUARD_S = 0.2
 BARE_BYTES = 512  # a transaction's, about
 DECISION_KEYS = 4  # of a decision in etcd: both targets, its id, its record
@@ -38,6 +42,9 @@ class Poll:
 
     def ask(self, after: int) -> None:
         self.socket.sendall(f"GET /v1/decisions/next?after={after}&wait=30s HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+
+    def answered(self) -> bool:
+        return bool(select.select([self.socket], [], [], 0)[0])
 
     def answer(self) -> tuple[int, dict]:
         """The monotonic time, ns, and the decision."""
@@ -138,10 +145,16 @@ class BarePut:
         self.watch.close()
 
 
+def published_before(decision: dict, monotonic_ns: int) -> bool:
+    wall_s = time.time() - (time.monotonic_ns() - monotonic_ns) / 1e9
+    published = datetime.datetime.fromisoformat(decision["published_at"].replace("Z", "+00:00"))
+    return published.timestamp() + 0.001 < wall_s  # published_at is rounded down to milliseconds
+
+
 def measure(arguments: argparse.Namespace, folder: pathlib.Path, store) -> dict:
     with Engines(arguments.load, "--engines", str(arguments.engines), "--publishers", str(arguments.publishers), "--rate",
                  str(arguments.rate)) as engines:
-        with Planner(arguments.program, folder, engines.endpoints(arguments.publishers), "load_adjustment_interval=100",
+        with Planner(arguments.program, folder, engines.endpoints(arguments.publishers), f"load_adjustment_interval={arguments.tick_s}",
                      f"policy.reaction_min_interval_s={REACTION_MIN_S}", f"policy.guard_deadline_s={GUARD_S}",
                      *store.settings, *arguments.set) as planner:
             engines.started()
@@ -150,29 +163,35 @@ def measure(arguments: argparse.Namespace, folder: pathlib.Path, store) -> dict:
             poll = Poll(planner.url)
             comparison = BarePut(store.server.url) if arguments.store == "etcd" else BareAppend(folder / "bare")
             latencies, bare, transactions, targets, last, n = [], [], [], [], -1, 0
+            jitter, early = random.Random(1), 0
             while n < arguments.breaches:
                 poll.ask(last)
                 # Quiet for reaction_min_interval_s and out of the guard; a breach needs one round of reports to spread.
                 # Half-way the comparison, as far from the store's last sync as the decision will be from it.
-                half_s = max(REACTION_MIN_S, GUARD_S) * 0.7
+                half_s = max(REACTION_MIN_S, GUARD_S) * jitter.uniform(0.6, 0.8)
                 time.sleep(half_s)
                 bare.append(comparison.measure_ms())
                 if arguments.store == "etcd":
                     transactions.append(comparison.measure_transaction_ms())
                 time.sleep(half_s)
+                if poll.answered():
+                    raise Fault(f"decision {last + 1} came before its breach: the load does not hold still")
                 sent = engines.breach()
                 at, decision = poll.answer()
                 engines.calm()
                 if decision["decision_id"] != last + 1:
                     raise Fault(f"decision {decision['decision_id']} after {last}")
                 last = decision["decision_id"]
-                if at <= sent:
-                    raise Fault(f"decision {last} came before its breach: the load does not hold still")
                 code, settled = planner.call("POST", f"/v1/decisions/{last}/complete")
                 if code != 200 or settled["state"] != "acknowledged":
                     raise Fault(f"decision {last} was not acknowledged: {code} {settled}")
-                latencies.append((at - sent) / 1e6)
                 targets.append(decision["decode"])
+                if published_before(decision, sent):
+                    early += 1
+                    if early > arguments.breaches:
+                        raise Fault("most decisions came before their breach had spread")
+                    continue
+                latencies.append((at - sent) / 1e6)
                 n += 1
             poll.close()
             comparison.close()
@@ -188,7 +207,7 @@ def measure(arguments: argparse.Namespace, folder: pathlib.Path, store) -> dict:
             replay_each(arguments.program, planner.journal)
     if transactions:
         print(f"a bare transaction of {DECISION_KEYS} keys: {quantile(transactions, 0.5):.2f} ms, p99 {quantile(transactions, 0.99):.2f} ms")
-    return {"breaches": n, "fpm_per_s": round(summary["sent"] / summary["seconds"]), "p50_ms": quantile(latencies, 0.5),
+    return {"breaches": n, "answered_early": early, "fpm_per_s": round(summary["sent"] / summary["seconds"]), "p50_ms": quantile(latencies, 0.5),
             "p99_ms": quantile(latencies, 0.99), "most_ms": max(latencies), "bare_p50_ms": quantile(bare, 0.5),
             "bare_p99_ms": quantile(bare, 0.99), "publishers_lost": summary["dropped"]}
 
@@ -199,6 +218,7 @@ def report(arguments: argparse.Namespace, found: dict) -> None:
     ratios = {q: found[f"{q}_ms"] / found[f"bare_{q}_ms"] for q in ("p50", "p99")}
     print(f"| {arguments.store} | {found['breaches']} | {found['fpm_per_s']} | {found['p50_ms']:.2f} | {found['p99_ms']:.2f} "
           f"| {found['most_ms']:.2f} | {found['bare_p50_ms']:.2f} | {found['bare_p99_ms']:.2f} | {ratios['p50']:.2f} | {ratios['p99']:.2f} |")
+    print(f"p99 above the bare {bare}: {found['p99_ms'] - found['bare_p99_ms']:.2f} ms, with a load tick every {arguments.tick_s} s")
     print(json.dumps(found))
 
 
@@ -207,6 +227,7 @@ def main() -> int:
     parser.add_argument("program")
     parser.add_argument("load")
     parser.add_argument("--breaches", type=int, default=150)
+    parser.add_argument("--tick-s", type=int, default=1, help="load_adjustment_interval")
     parser.add_argument("--engines", type=int, default=500)
     parser.add_argument("--rate", type=float, default=20.0)
     parser.add_argument("--publishers", type=int, default=4)
