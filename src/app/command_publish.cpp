@@ -220,6 +220,14 @@ void add_publish_command(CLI::App& app, int& exit_code) {
                         "nats: credentials file (NATS_AUTH_CREDENTIALS_FILE)");
     command->add_option("--tls-ca", outlet.nats.tls_ca_path, "nats: certificates to trust, for tls://")
         ->envname("NATS_TLS_CA_CERT_PATH");
+    command
+        ->add_option("--tls-client-cert", outlet.nats.tls_client_cert_path,
+                     "nats: client certificate, for tls://")
+        ->envname("NATS_TLS_CLIENT_CERT_PATH");
+    command
+        ->add_option("--tls-client-key", outlet.nats.tls_client_key_path,
+                     "nats: key of the client certificate")
+        ->envname("NATS_TLS_CLIENT_KEY_PATH");
     command->add_flag("--tls-insecure", outlet.nats.tls_insecure, "nats: take any certificate, for tls://")
         ->envname("NATS_TLS_INSECURE");
     command->add_option("--namespace", outlet.name_space, "Dynamo namespace, for subjects and routing keys")

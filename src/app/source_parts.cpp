@@ -217,6 +217,8 @@ Result<bus::NatsPlane> nats_plane(const AppConfig& c) {
     plane.connection.login = {c.bus.username, c.bus.password, c.bus.token, c.bus.nkey,
                               c.bus.credentials_file};
     plane.connection.tls_ca_path = c.bus.tls_ca;
+    plane.connection.tls_client_cert_path = c.bus.tls_client_cert;
+    plane.connection.tls_client_key_path = c.bus.tls_client_key;
     plane.connection.tls_insecure = c.bus.tls_insecure;
     plane.endpoints = wanted(*scope);
     return plane;
