@@ -29,7 +29,6 @@
 #include "app/serve_budget.hpp"
 #include "app/serve_folders.hpp"
 #include "app/served_deployment.hpp"
-#include "app/source_parts.hpp"
 #include "app/version.hpp"
 
 namespace dynaplan::app {
@@ -252,14 +251,6 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request) {
     LoadedDeployments loaded = given;
     log_to_stderr(loaded.list.front().config.log);
     const auto name_of = [](const LoadedConfig& one) { return one.share ? one.share->name + ": " : ""; };
-    bool sound = true;
-    for (const LoadedConfig& one : loaded.list) {
-        for (const std::string& problem : source_problems(one.config)) {
-            spdlog::error("{}{}", name_of(one), problem);
-            sound = false;
-        }
-    }
-    if (!sound) return wrong_usage;
     std::vector<GraphFacts> facts;
     if (const int code = read_deployments(loaded, request.environment, facts); code != 0) return code;
     for (LoadedConfig& one : loaded.list) drop_unwritable_defaults(one);
