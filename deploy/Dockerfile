@@ -12,5 +12,8 @@ RUN apt-get update \
     libsimdjson14 libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzip4 libzmq5 zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /source/build-image/src/app/dynaplan /usr/local/bin/dynaplan
+# The journal and decisions are written here. Group 0 covers platforms that assign their own user id.
+RUN install -d -o 10001 -g 0 -m 0775 /var/lib/dynaplan
+WORKDIR /var/lib/dynaplan
 USER 10001:10001
 ENTRYPOINT ["dynaplan"]

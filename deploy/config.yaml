@@ -12,5 +12,6 @@ data:
     ttft: 500                   # ms
     itl: 50                     # ms
     max_gpu_budget: 8           # of all prefill and decode replicas together
-    bus: {transport: zmq, plane: event}     # the workers' DYN_EVENT_PLANE; or {transport: nats, plane: event, server: "nats://nats:4222"}
-    metric_reporting_prometheus_port: 9085  # /metrics, /healthz and /readyz for others than this pod
+    # Workers of Dynamo 1.1 and 1.2 publish on NATS. For them, name the server:
+    # bus: {server: "nats://dynamo-platform-nats.dynamo-system:4222"}
+    metric_reporting_prometheus_port: 9085  # /metrics and the probes

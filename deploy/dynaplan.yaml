@@ -29,21 +29,22 @@ spec:
             - {name: DYN_PARENT_DGD_K8S_NAME, value: my-graph}  # CHANGE: the DynamoGraphDeployment that is to be scaled
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - {name: DYN_NAMESPACE, value: $(POD_NAMESPACE)-$(DYN_PARENT_DGD_K8S_NAME)}
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
           ports:
             - {name: metrics, containerPort: 9085}
           startupProbe:                                         # a long journal is read before it answers
-            httpGet: {path: /healthz, port: metrics}
+            httpGet: {path: /live, port: metrics}
             periodSeconds: 2
             failureThreshold: 150
           livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
+            httpGet: {path: /live, port: metrics}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          readinessProbe:                                       # 503 says what is missing: bus, engines, model, store, leader
-            httpGet: {path: /readyz, port: metrics}
+          readinessProbe:                                       # also 200 on a standby, and before engines report
+            httpGet: {path: /health, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

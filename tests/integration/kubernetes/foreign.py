@@ -3,8 +3,6 @@
 import importlib.util
 import os
 import pathlib
-import shutil
-import subprocess
 import sys
 
 SYSTEM_PYTHON = "/usr/bin/python3"
@@ -23,38 +21,6 @@ def need_modules(*names: str) -> None:
         os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, *sys.argv])
     if missing:
         absent(missing[0])
-
-
-def need_kubectl() -> None:
-    if shutil.which("kubectl") is None:
-        absent("kubectl")
-
-
-class Kubectl:
-    """kubectl with the kubeconfig of a stand-in, and with its caches in the same folder."""
-
-    def __init__(self, folder: str, home: pathlib.Path = HERE):
-        self.home = home  # where its commands run
-        self.environment = os.environ | {"KUBECONFIG": folder + "/kubeconfig", "HOME": folder}
-
-    def run(self, *words: str, text: str = "") -> subprocess.CompletedProcess:
-        return subprocess.run(["kubectl", *words], env=self.environment, input=text, capture_output=True, text=True, timeout=60, cwd=self.home)
-
-    def __call__(self, *words: str, text: str = "") -> str:
-        done = self.run(*words, text=text)
-        if done.returncode != 0:
-            raise AssertionError(f"kubectl {' '.join(words)}: {done.stderr}")
-        return done.stdout
-
-    def refused(self, *words: str, text: str = "") -> str:
-        """What it says when the server does not do it."""
-        done = self.run(*words, text=text)
-        if done.returncode == 0:
-            raise AssertionError(f"kubectl {' '.join(words)} was not refused: {done.stdout}")
-        return done.stderr
-
-    def start(self, *words: str) -> subprocess.Popen:
-        return subprocess.Popen(["kubectl", *words], env=self.environment, stdout=subprocess.PIPE, text=True)
 
 
 def run_cases() -> None:

@@ -28,6 +28,12 @@ class Image(unittest.TestCase):
             owners.add(owner[1])
         self.assertEqual(listed - {"ca-certificates"}, owners - IN_EVERY_IMAGE)
 
+    def test_the_user_owns_the_working_folder_and_finds_the_program(self):
+        stage = RECIPE.rpartition("\nFROM ")[2]
+        user, folder = re.search(r"^USER (\d+)", stage, re.M)[1], re.search(r"^WORKDIR (\S+)", stage, re.M)[1]
+        self.assertRegex(stage, rf"RUN install -d -o {user} .* {folder}\n")
+        self.assertRegex(stage, r"COPY .* /usr/local/bin/dynaplan\n")
+
 
 if __name__ == "__main__":
     if shutil.which("dpkg") is None or shutil.which("readelf") is None or "ID=debian" not in open("/etc/os-release").read():

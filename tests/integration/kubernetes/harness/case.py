@@ -26,6 +26,9 @@ GRAPH = "my-graph"
 FAST = {"kubernetes.poll_interval_s": 0.3, "load_adjustment_interval": 1, "policy.averages_window_s": 2}
 SETTINGS = FAST | {"mode": "disagg", "environment": "kubernetes", "ttft": 500, "itl": 50, "max_gpu_budget": 8, "bus.plane": "event",
                    "enable_throughput_scaling": False}
+# One replica at a time, and scale-downs within seconds.
+UP_AND_DOWN = FAST | {"policy.decision_step_max": 1, "scale_down_window_s": 1, "scale_down_rate": 100, "max_gpu_budget": 3,
+                      "enable_throughput_scaling": False}
 NUMBERS = itertools.count()
 
 
@@ -144,6 +147,21 @@ class ClusterCase(unittest.TestCase):
         value = graphs.service(pool) if self.era == "april" else graphs.component(pool)
         self.api.patch(GRAPHS, graph, [{"op": "replace", "path": graphs.pool_path(self.graph(graph), pool["name"]), "value": value}])
 
+    def assert_scales_up(self, role: str = "decode", pool: str = "Decode", graph: str = GRAPH) -> None:
+        before = self.replicas(pool, graph)
+        self.engines.set_load(role, "overloaded")
+        until(lambda: self.pool_status(pool, graph)["availableReplicas"] > before, f"{pool} scales up")
+
+    def assert_scales_up_and_down(self, role: str = "decode", pool: str = "Decode", graph: str = GRAPH) -> None:
+        """The planner needs the settings UP_AND_DOWN."""
+        self.assert_scales_up(role, pool, graph)
+        self.engines.set_load(role, "calm")
+        until(lambda: self.pool_status(pool, graph)["replicas"] == 1, f"{pool} scales down")
+
+    def wait_all_engines_report(self, planner: Planner) -> None:
+        until(lambda: {int(engine["worker_id"]) for engine in planner.state()["engines"]}
+              == {engine.worker_id for engine in list(self.engines.by_pod.values())}, "exactly the running engines report")
+
     def grant(self, rules: list[dict] | None = None) -> None:
         """Applies deploy/rbac.yaml, optionally with other rules, and waits until the last rule is in effect."""
         objects = shipped_rbac()
@@ -187,15 +205,15 @@ class ClusterCase(unittest.TestCase):
                "DYN_DISCOVERY_BACKEND": "kubernetes", "KUBECONFIG": self.kubeconfig()}
         return self.launch(["serve", *set_flags(SETTINGS | (settings or {}))], pod | (env or {}), **options)
 
-    def launch(self, arguments: list[str], env: dict, *, folder: pathlib.Path | None = None, wait: bool = True, **popen) -> Planner:
+    def launch(self, arguments: list[str], env: dict, *, folder: pathlib.Path | None = None, wait: bool = True, wrapper=()) -> Planner:
         """Starts the program with its API on a free port. Prometheus, NATS and etcd default to a loopback port that refuses connections."""
         port, closed = self.port(), f"127.0.0.1:{self.port()}"
         folder = folder or pathlib.Path(tempfile.mkdtemp(dir=self.folder))
         defaults = {"PROMETHEUS_ENDPOINT": f"http://{closed}", "ETCD_ENDPOINTS": f"http://{closed}", "HOME": folder,
                     "NATS_SERVER": f"nats://127.0.0.1:{self.engines.nats_port}" if self.engines.nats_port else f"nats://{closed}",
                     "TMPDIR": tempfile.mkdtemp(dir=self.folder)}
-        command = [self.dynaplan, *arguments, "--set", f"http.listen=127.0.0.1:{port}"]
-        planner = self.closing(Planner(command, defaults | env, folder, port, **popen))
+        command = [*wrapper, self.dynaplan, *arguments, "--set", f"http.listen=127.0.0.1:{port}"]
+        planner = self.closing(Planner(command, defaults | env, folder, port))
         self.planners.append(planner)
         if wait:
             planner.wait_listening()

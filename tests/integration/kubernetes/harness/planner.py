@@ -12,11 +12,11 @@ INHERITED = ("PATH", "LD_LIBRARY_PATH", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_O
 
 
 class Planner(live_programs.Planner):
-    def __init__(self, command: list[str], env: dict, folder: pathlib.Path, port: int, **popen):
+    def __init__(self, command: list[str], env: dict, folder: pathlib.Path, port: int):
         self.folder, self.listen, self.url = folder, f"127.0.0.1:{port}", f"http://127.0.0.1:{port}"
         env = {name: os.environ.get(name) for name in INHERITED} | env
         self.process = subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-                                        env={name: str(value) for name, value in env.items() if value is not None}, **popen)
+                                        env={name: str(value) for name, value in env.items() if value is not None})
         self.out, self.err = live_programs.Output(self.process.stdout), live_programs.Output(self.process.stderr)
 
     def wait_listening(self) -> None:

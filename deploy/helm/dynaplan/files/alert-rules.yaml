@@ -1,0 +1,1 @@
+../../../../tools/monitoring/alert-rules.yaml

@@ -1,0 +1,46 @@
+{{- if .Values.rbac.create }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ include "dynaplan.name" . }}
+  {{- include "dynaplan.metadata" . | nindent 2 }}
+rules:
+  - apiGroups: [nvidia.com]
+    resources: [dynamographdeployments]
+    verbs: [get, patch]
+  - apiGroups: [nvidia.com]
+    resources: [dynamographdeploymentscalingadapters/scale]
+    verbs: [patch]
+  - apiGroups: [nvidia.com]
+    resources: [dynamoworkermetadatas]
+    verbs: [list, watch]
+  {{- if eq (dig "kubernetes" "discovery_mode" "pod" (.Values.config | default dict)) "container" }}
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  {{- else }}
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
+  {{- end }}
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, create, update]
+  {{- with .Values.rbac.extraRules }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ include "dynaplan.name" . }}
+  {{- include "dynaplan.metadata" . | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ include "dynaplan.name" . }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "dynaplan.serviceAccount" . }}
+    namespace: {{ .Release.Namespace | quote }}
+{{- end }}

@@ -1,0 +1,114 @@
+"""The Helm chart, installed on the API server."""
+
+import json
+
+import yaml
+
+from harness.case import UP_AND_DOWN, shipped_rbac
+from harness.definitions import schemaless
+from harness.pods import PodCase
+from harness.support import ROOT, until
+
+CHART = "deploy/helm/dynaplan"
+REQUIRED = {"graph": "my-graph", "image": {"repository": "registry.invalid/dynaplan"}}
+
+
+def nested(settings: dict) -> dict:
+    result = {}
+    for name, value in settings.items():
+        section, _, key = name.rpartition(".")
+        (result.setdefault(section, {}) if section else result)[key] = value
+    return result
+
+
+class Chart(PodCase):
+    def helm(self, *command: str, check: bool = True, **values):
+        file = self.folder / "values.json"
+        file.write_text(json.dumps(REQUIRED | values))
+        return self.run_tool("helm", *command, "--values", file, check=check)
+
+    def install(self, chart=CHART, **values) -> None:
+        self.helm("upgrade", "--install", "dynaplan", chart, **values)
+
+    def test_the_pod_scales_a_graph_up_and_down(self):
+        self.create_graph()
+        self.install(config=nested(UP_AND_DOWN) | {"capabilities": {"decode": {"max_kv_tokens": 2000000}}})
+        self.assertEqual(self.api.get("roles", "dynaplan")["rules"], shipped_rbac()["Role"]["rules"])
+        self.run_pod(self.planner_pods()[0]).wait_ready()
+        self.assert_scales_up_and_down()
+
+    def test_two_replicas_are_ready_and_the_standby_takes_over(self):
+        self.create_graph()
+        self.install(replicas=2, config=nested(UP_AND_DOWN))
+        self.assertIn("leader_election: true", self.api.get("configmaps", "dynaplan")["data"]["planner.yaml"])
+        self.assertIsNotNone(self.api.get("poddisruptionbudgets", "dynaplan"))
+        first, second = self.planner_pods(2)
+        leader = self.run_pod(first)
+        leader.wait_ready()
+        self.assertFalse(self.run_pod(second).state()["leader"])
+        self.assertEqual(leader.stop(), 0)
+        self.assert_scales_up()
+        self.assertIn(second["metadata"]["name"], self.api.get("leases", "my-graph-dynaplan")["spec"]["holderIdentity"])
+
+    def test_a_changed_configuration_replaces_the_pod(self):
+        self.install()
+        before = self.planner_pods()[0]["metadata"]["name"]
+        self.install(config={"itl": 30})
+        until(lambda: self.planner_pods()[0]["metadata"]["name"] != before, "the pod is replaced")
+
+    def test_the_packaged_chart_installs_with_monitoring_and_a_volume(self):
+        self.cluster.define([schemaless(kind, ["v1"], {}, "monitoring.coreos.com") for kind in ("ServiceMonitor", "PrometheusRule")])
+        self.helm("lint", "--strict", CHART)
+        self.run_tool("helm", "package", CHART, "--destination", self.folder)
+        enabled = {"enabled": True, "labels": {"release": "prometheus"}}
+        self.install(next(self.folder.glob("*.tgz")), serviceMonitor=enabled, prometheusRule=enabled,
+                     persistence={"enabled": True, "storageClass": "fast", "size": "2Gi"})
+        rule, monitor, service, claim = (self.api.get(resource, "dynaplan")
+                                         for resource in ("prometheusrules", "servicemonitors", "services", "persistentvolumeclaims"))
+        (pod,) = self.planner_pods()
+        self.assertEqual(rule["spec"], yaml.safe_load((ROOT / "tools/monitoring/alert-rules.yaml").read_text()))
+        self.assertEqual({obj["metadata"]["labels"]["release"] for obj in (rule, monitor)}, {"prometheus"})
+        self.assertLessEqual(monitor["spec"]["selector"]["matchLabels"].items(), service["metadata"]["labels"].items())
+        self.assertEqual(monitor["spec"]["endpoints"][0]["port"], service["spec"]["ports"][0]["name"])
+        self.assertLessEqual(service["spec"]["selector"].items(), pod["metadata"]["labels"].items())
+        self.assertEqual((claim["spec"]["storageClassName"], claim["spec"]["resources"]["requests"]["storage"]), ("fast", "2Gi"))
+        self.assertIn({"name": "state", "persistentVolumeClaim": {"claimName": "dynaplan"}}, pod["spec"]["volumes"])
+        self.assertIn(pod["spec"]["containers"][0]["image"].rpartition(":")[2], self.run_tool(self.dynaplan, "--version").stdout)
+
+    def test_optional_values_reach_the_pod_and_the_role(self):
+        placement = {"imagePullSecrets": [{"name": "pull"}], "nodeSelector": {"pool": "cpu"}, "priorityClassName": "high",
+                     "tolerations": [{"operator": "Exists"}], "affinity": {"nodeAffinity": {}}}
+        rule = {"apiGroups": ["nvidia.com"], "resources": ["dynamographdeployments"], "verbs": ["list"]}
+        variable, mount = {"name": "A", "value": "b"}, {"name": "profile", "mountPath": "/profile"}
+        self.install(**placement, extraArgs=["--itl=30"], extraEnv=[variable], extraVolumeMounts=[mount], metrics={"port": 9100},
+                     extraVolumes=[{"name": "profile", "emptyDir": {}}], podLabels={"team": "a"}, podAnnotations={"note": "b"},
+                     serviceAccount={"create": False, "name": "default"}, rbac={"extraRules": [rule]},
+                     persistence={"enabled": True, "existingClaim": "mine"},
+                     config={"kubernetes": {"discovery_mode": "container"}, "journal": {"dir": None}})
+        template = self.api.get("deployments", "dynaplan")["spec"]["template"]
+        container = template["spec"]["containers"][0]
+        self.assertEqual({name: template["spec"][name] for name in placement}, placement)
+        self.assertEqual([container[name][-1] for name in ("args", "env", "volumeMounts")], ["--itl=30", variable, mount])
+        self.assertEqual((template["metadata"]["labels"]["team"], template["metadata"]["annotations"]["note"]), ("a", "b"))
+        self.assertIn({"name": "state", "persistentVolumeClaim": {"claimName": "mine"}}, template["spec"]["volumes"])
+        self.assertEqual(self.api.items("persistentvolumeclaims"), [])
+        self.assertEqual(self.api.get("rolebindings", "dynaplan")["subjects"][0]["name"], "default")
+        rules = self.api.get("roles", "dynaplan")["rules"]
+        self.assertIn(rule, rules)
+        self.assertIn(["pods"], [entry["resources"] for entry in rules])
+        config = yaml.safe_load(self.api.get("configmaps", "dynaplan")["data"]["planner.yaml"])
+        self.assertEqual((config["metric_reporting_prometheus_port"], container["ports"][0]["containerPort"]), (9100, 9100))
+        self.assertIsNone(config["journal"]["dir"])
+
+    def test_invalid_values_are_refused(self):
+        for values, message in (({"graph": ""}, "graph"), ({"image": {}}, "repository"), ({"replicas": 0}, "replicas"),
+                                ({"replicaCount": 2}, "replicaCount"), ({"serviceAccount": {"create": False}}, "serviceAccount.name"),
+                                ({"replicas": 2, "persistence": {"enabled": True}}, "ReadWriteMany"),
+                                ({"persistence": {"existingClaim": "mine"}}, "persistence.enabled"),
+                                ({"replicas": 2, "config": {"kubernetes": {"leader_election": False}}}, "requires leader election"),
+                                ({"config": {"kubernetes": {"graph": "other"}}}, "set graph instead"),
+                                ({"config": {"metric_reporting_prometheus_port": 9000}}, "metrics.port")):
+            with self.subTest(values):
+                result = self.helm("template", CHART, check=False, **values)
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn(message, result.stderr)
