@@ -8,7 +8,9 @@ namespace dynaplan::runtime {
 using Kind = port::FleetOutcome::Kind;
 
 FleetDriver::FleetDriver(Service& service, port::Fleet& fleet, Log log)
-    : service_{service}, fleet_{fleet}, log_{std::move(log)} {}
+    : service_{service}, fleet_{fleet}, log_{std::move(log)} {
+    for (const Role role : all_roles) costs_[role].gpus = service_.planner().config().gpus(role);
+}
 
 bool FleetDriver::active() const {
     return !stopped_ && service_.leading() && service_.coordinator().restored();
@@ -98,7 +100,7 @@ bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
         grows = grows || targets[role] > desired_[role];
         const auto replicas =
             static_cast<double>(targets[role].value_or(desired_[role].value_or(Replicas{0})).count());
-        const Gpus each = costs_[role].gpus.value_or(config.gpus(role).value_or(Gpus{0}));
+        const Gpus each = costs_[role].gpus.value_or(Gpus{0});
         gpus += replicas * static_cast<double>(each.count());
         watts += replicas * static_cast<double>(costs_[role].watts.value_or(0));
     }
@@ -116,7 +118,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     for (const Role role : all_roles) {
         if (!has_role(service_.planner().config().mode, role)) continue;
         if (!desired_[role]) return;  // the fleet has not been read yet
-        costs_known = costs_known && (admitted_.costs[role].gpus || !costs_[role].gpus);
+        costs_known = costs_known && (admitted_.costs[role].watts || !costs_[role].watts);
     }
     taken_ = id;
     unsettled_.reset();

@@ -106,6 +106,20 @@ TEST_CASE("fleet driver: an order carries the costs from the time of the decisio
     CHECK(rig.fleet.orders.at(0).costs.decode.watts == 300);
 }
 
+TEST_CASE("fleet driver: an order carries the configured GPUs when the fleet reports none") {
+    PlannerConfig config = decode_config();
+    config.decode_engine_num_gpu = 2;
+    Rig rig{config};
+    FakeFleet fleet;
+    FleetDriver driver{rig.service, fleet, [](bool, const std::string&) {}};
+    rig.service.start(true);
+    rig.service.take(BusChanged{true});
+    driver.observe({Role::decode, Replicas{0}, Replicas{0}, false});
+    rig.run(20.0, {}, 0);
+    driver.reconcile();
+    CHECK(fleet.orders.at(0).costs.decode.gpus == Gpus{2});
+}
+
 TEST_CASE("fleet driver: a refusal is logged once and ends with its cause") {
     DriverRig rig;
     rig.fleet.refuses = port::FleetRefusal{true, "not ready"};
