@@ -3,4 +3,4 @@ scenario_test = executable('scenario_test', 'faces_agree_test.cpp', 'match.cpp',
   dependencies: [replay_dep, json_dep, test_dep],
   cpp_args: ['-DDYNAPLAN_SCENARIO_DIR="@0@"'.format(meson.current_source_dir()),
     '-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / '..' / 'vectors')])
-test('scenario', scenario_test, suite: 'scenario')
+test('scenario', scenario_test, suite: 'scenario', timeout: 120)

@@ -51,7 +51,8 @@ FinalClamp::Course FinalClamp::proposal(const ClampInput& in, Role role) const {
     c.standing = facts.standing();
     c.wanted = c.standing;
     const bool pending = facts.standing() > facts.ready && (*in.restraint)[role].closed;
-    if (c.standing == Replicas{0} && in.arrivals) {
+    const bool unheard = (*in.restraint)[role].ready_unknown && facts.minimum > Replicas{0};
+    if (c.standing == Replicas{0} && in.arrivals && !unheard) {
         c.wanted = std::max(Replicas{1}, facts.minimum);
         c.source = Reason::scale_from_zero;
     } else if (in.idle && in.throughput->decided && throughput && !(load && *load > facts.ready)) {

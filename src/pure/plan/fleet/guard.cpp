@@ -125,6 +125,7 @@ void Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
 std::optional<Replicas> Guard::expected(Role role) const {
     const RoleFleet& replicas = fleet(role);
     const std::optional<Replicas> desired = replicas.desired();
+    if (!desired && always_ && replicas.ready() > roles_[role].ready) return replicas.ready();  // run unheard
     if (always_) return desired;
     if (replicas.inventory().expected || replicas.inventory().ready) return replicas.inventory().expected;
     // The reference rules wait while expected differs from ready.
@@ -203,7 +204,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
                  now - std::max(live_memory, s.fleet.startup().measured().value_or(Seconds{0.0}) / 2.0)),
              stays(s.grown_at, live_after_growth), stays(s.changed_at, live_memory)});
     }
-    if (always_ && s.grown_at && now < *s.grown_at + drain_time(s))
+    if (always_ && s.grown_at && s.changed_at <= s.grown_at && now < *s.grown_at + drain_time(s))
         r.load_growth_blocked = Reason::scaling_in_progress;
     if (tolerant_ && settling(now)) {
         const Replicas size =

@@ -81,7 +81,23 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         score_forecast(tick, config.forecast_quantile.value_or(
                                  std::min(0.5 + tick.caution * (tuning::error_quantile - 0.5), 1.0)));
     }
+    if (tick.restraint.overdue > Replicas{0} && !tick.survey.breach) forget_surge(tick, config);
     return arrivals;
+}
+
+// Once the load behind an overdue order has gone, its traces in the averages and margins must not keep the
+// order alive, or place it again.
+void DemandStage::forget_surge(const RoleTick& tick, const PlannerConfig& config) {
+    const double recent =
+        std::max(served_, series_.mean(series_.steps_in(config.policy.averages_window.count())));
+    const double remembered =
+        std::max(series_.level() + margin_, series_.mean(series_.steps_in(tuning::level_window_s)));
+    if (recent >= tuning::surge_over_share * std::min(remembered, tick.ready_engines())) return;
+    series_ = LoadSeries{step_s_};
+    while (static_cast<double>(series_.size()) < tuning::first_steps) series_.add(recent);
+    forecasts_.clear();
+    errors_.clear();
+    margin_ = 0.0;
 }
 
 // Engines that run flat out without reporting a queue have one somewhere else.

@@ -59,6 +59,7 @@ private:
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
     [[nodiscard]] double extrapolated(double seconds) const;
     [[nodiscard]] double expected(double seconds) const;
+    void forget_surge(const RoleTick&, const PlannerConfig&);
     void skip(double seconds);
     void score_forecast(const RoleTick&, double quantile);
     void detect_saturation(const Work&, const Cost&, const RoleTick&);

@@ -4,6 +4,17 @@
 
 namespace dynaplan::plan::pipeline {
 
+namespace {
+
+// A role takes GPUs from the other one for its present load, not for a margin or a guess.
+std::optional<Replicas> claim_of(const Course& c) {
+    if (!c.demand.measured || c.demand.traffic.floor || c.demand.basis == DemandBasis::saturation)
+        return c.recommended.needed;
+    return c.tick.replicas_for(c.capacity.engines_for(c.demand.load));
+}
+
+}  // namespace
+
 TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in) {
     TickResult result;
     PerRole<Course> courses = measure(in);
@@ -26,8 +37,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
-        wanted[role] = {&c.tick, c.held, c.recommended.needed, c.demand.traffic.idle,
-                        capabilities_[role].num_gpu};
+        wanted[role] = {&c.tick, c.held, claim_of(c), c.demand.traffic.idle, capabilities_[role].num_gpu};
     }
     PerRole<Limited> limited = limit(wanted, config_);
     for (const Role role : roles_) courses[role].limited = std::move(limited[role]);

@@ -110,7 +110,8 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
 
     if (const auto& floor = demand.traffic.floor)
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);
-    if (tick.standing == Replicas{0} && demand.traffic.arrivals)
+    const bool unheard = tick.restraint.ready_unknown && config.minimum(tick.role) > Replicas{0};
+    if (tick.standing == Replicas{0} && demand.traffic.arrivals && !unheard)
         result = {std::max(result.replicas, Replicas{1}), Reason::scale_from_zero};
     r.ready_suffice = r.needed && !tick.survey.breach && result.replicas <= tick.ready;
     return r;

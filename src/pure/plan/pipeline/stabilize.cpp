@@ -38,6 +38,10 @@ void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick) {
     if (*before == tick.desired()) return;
     const bool grew = tick.desired() > *before;
     const std::optional<TimePoint> opposite = std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt);
+    // A scale-down that failed, or a replacement for a lost replica, says nothing about the load.
+    const bool ordered = tick.ready < tick.standing || tick.restraint.load_growth_blocked;
+    if (grew && !ordered) return;
+    if (grew && tick.unavailable > Replicas{0}) return enough_.add(tick.now, tick.standing);
     (grew ? grew_at_ : shrank_at_) = tick.now;
     (grew ? enough_ : shrank_from_).add(tick.now, grew ? tick.standing : *before);
     if (!grew) shrank_at_load_ = demand.mean;
