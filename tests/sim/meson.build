@@ -8,3 +8,9 @@ test('make_recording', recording_test, suite: 'sim', depends: make_recording,
 shared_budget_test = executable('shared_budget_test', 'shared_budget_test.cpp', dependencies: [budget_dep, sim_dep, test_dep])
 test('shared budget', shared_budget_test, suite: 'sim', timeout: 120)
 test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long'], timeout: 900)
+liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
+  cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [plan_dep, decision_dep, wire_dep, test_dep])
+# A sanitized build is about 30 times slower.
+test('liveness', liveness_test, env: {'LIVENESS_SEEDS': get_option('b_sanitize') == 'none' ? '200' : '12'}, suite: 'sim', timeout: 300)
+test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 1800)

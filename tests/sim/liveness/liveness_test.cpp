@@ -1,0 +1,54 @@
+// LIVENESS_SEEDS sets the number of seeds, and LIVENESS_FIRST the first one.
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+
+#include <doctest/doctest.h>
+
+#include "run.hpp"
+
+using namespace dynaplan;
+
+namespace {
+
+std::uint64_t setting(const char* name, std::uint64_t fallback) {
+    const char* text = std::getenv(name);
+    return text != nullptr ? std::stoull(text) : fallback;
+}
+
+}  // namespace
+
+TEST_CASE("the planner makes progress under any mix of faults, and converges after them") {
+    const std::uint64_t first = setting("LIVENESS_FIRST", 0);
+    const std::uint64_t seeds = setting("LIVENESS_SEEDS", 200);
+    std::set<Reason> refusals;
+    std::int64_t overloaded_s = 0;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        liveness::Outcome faulty;
+        liveness::Outcome calm;
+        std::int64_t apart = 0;
+        // Most runs converge early. The policy's longest memory is 3 hours.
+        for (const int end_s : {2700, 5400, 18000}) {
+            faulty = liveness::run(seed, true, end_s);
+            calm = liveness::run(seed, false, end_s);
+            apart = std::max(std::abs(faulty.ready.prefill - calm.ready.prefill),
+                             std::abs(faulty.ready.decode - calm.ready.decode));
+            if (apart <= 1 || !faulty.violation.empty() || !calm.violation.empty()) break;
+        }
+        INFO("seed ", seed, "\n", faulty.log, "without faults:\n", calm.log);
+        const std::string violation = faulty.violation + calm.violation;
+        CHECK_MESSAGE(violation.empty(), "violated: ", violation);
+        if (violation.empty()) CHECK(apart <= 1);
+        refusals.insert(faulty.refusals.begin(), faulty.refusals.end());
+        overloaded_s += faulty.overloaded_s;
+    }
+    CHECK(overloaded_s > 0);
+
+    std::ifstream file{DYNAPLAN_SOURCE_ROOT "/tools/monitoring/alert-rules.yaml"};
+    const std::string rules{std::istreambuf_iterator<char>{file}, {}};
+    for (const Reason reason : refusals) {
+        const std::string name{to_string(reason)};
+        CHECK_MESSAGE(rules.find(name) != std::string::npos, "no alert rule names ", name);
+    }
+}

@@ -1,0 +1,24 @@
+// One seeded run of planner, coordinator and fleet under faults, and the properties that must hold in it.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "core/reasons.hpp"
+#include "core/role.hpp"
+
+namespace dynaplan::liveness {
+
+struct Outcome {
+    std::string violation;  // the first one, or empty
+    std::string log;        // faults and decisions
+    PerRole<std::int64_t> ready;
+    std::set<Reason> refusals;  // reasons of the holds that refused a scale-up
+    std::int64_t overloaded_s = 0;
+};
+
+// The set-up and the load depend on the seed alone.
+Outcome run(std::uint64_t seed, bool with_faults, int end_s);
+
+}  // namespace dynaplan::liveness
