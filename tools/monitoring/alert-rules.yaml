@@ -31,19 +31,40 @@ groups:
           summary: "Decisions cannot be written."
           description: "`/v1/state` has the reason under store."
       - alert: DynaplanNotReady
-        expr: "dynaplan_ready == 0"
+        expr: "dynaplan_ready == 0 and on(instance) dynaplan_leader == 1"
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The planner is not ready."
           description: "`/readyz` names what is missing."
       - alert: DynaplanHeldLong
-        expr: "dynaplan_hold{reason!=\"paused\"} == 1"
+        expr: "dynaplan_hold{reason!~\"paused|standby|gpu_budget_guard_hold\"} == 1"
         for: 45m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.role }} has been held for long: {{ $labels.reason }}."
           description: "docs/troubleshooting.md says what each reason waits for."
+      - alert: DynaplanScalingRefused
+        expr: "dynaplan_hold{reason=~\"fleet_not_ready|decision_refused|store_unavailable|growth_ineffective\"} == 1"
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The planner cannot scale {{ $labels.role }}: {{ $labels.reason }}."
+          description: "`/v1/state` shows the cause under fleet and store. docs/troubleshooting.md lists the remedies."
+      - alert: DynaplanPowerBudgetReached
+        expr: "dynaplan_hold{reason=~\"power_budget_clamped|power_budget_scale_up_suppressed|power_rebalance_staged\"} == 1"
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The power budget prevents a scale-up of {{ $labels.role }}."
+          description: "Raise total_gpu_power_limit, lower the GPUs' power cap, or finish the rolling update."
+      - alert: DynaplanReplicasUnavailable
+        expr: "dynaplan_unready_replicas{state=~\"lost|overdue\"} > 0"
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} {{ $labels.role }} replicas are {{ $labels.state }}."
+          description: "They count against the GPU budget and serve no requests. Look for Pending or crashing pods."
       - alert: DynaplanDecisionNotCarriedOut
         expr: "increase(dynaplan_decisions_total{state=~\"failed|timed_out\"}[30m]) > 0"
         for: 0m
