@@ -12,7 +12,7 @@ EventPlane::EventPlane(boost::asio::io_context& io, zmq::context_t& context, por
       links_{sink, counts},
       sockets_{io,
                context,
-               {.topics = {topic}, .receive_high_water = event_high_water, .counts = &counts},
+               {.topics = {topic}, .counts = &counts},
                directory == nullptr,
                [this](std::optional<Role> role, std::span<const std::string_view> frames) {
                    if (const auto* event = intake_.read(frames)) intake_.take(role, event->envelope);

@@ -10,7 +10,7 @@
 // is not connected (`readyz` says so), which is no outage.
 //
 // The loop's thread. Messages are handled at once, so that no backlog needs a bound here; ZeroMQ's own queue
-// holds 100,000 for each publisher, and what is lost beyond that shows as gaps of `counter_id`.
+// holds 1,000 for each publisher. A longer backlog waits at the publisher, whose drops show as gaps.
 #pragma once
 
 #include <map>
@@ -31,7 +31,7 @@
 
 namespace dynaplan::bus {
 
-// Messages of a publisher that may wait (event plane specification 5.5).
+// Messages of a broker that may wait (event plane specification 5.5).
 inline constexpr int event_high_water = 100'000;
 
 struct EventEndpoint {
