@@ -4,6 +4,7 @@ import json
 import shutil
 import signal
 import subprocess
+import sys
 
 from harness.case import slow
 from harness.support import ROOT, until
@@ -76,6 +77,13 @@ class Election(LeaseCase):
         for planner in [self.replica(2, {"mode": mode}) for mode in ("prefill", "decode")]:
             planner.wait_ready()
         self.assertEqual([lease["metadata"]["name"] for lease in self.api.items("leases")], [f"{LEASE}-decode", f"{LEASE}-prefill"])
+
+
+class Benchmark(LeaseCase):
+    @slow
+    def test_the_takeover_benchmark_prints_its_figures(self):
+        result = self.run_tool(sys.executable, "tests/integration/kubernetes/lease_takeover.py", self.dynaplan, "--rounds=1")
+        self.assertRegex(result.stdout, r"takeover median [0-9.]+ s, worst [0-9.]+ s")
 
 
 class StoredDecisions(LeaseCase):
