@@ -1,7 +1,15 @@
 default_preset_test = executable('default_preset_test', 'default_preset_faults_test.cpp', 'default_preset_test.cpp',
   dependencies: [trial_dep, test_dep])
-test('default preset', default_preset_test, suite: 'sim', timeout: 600)
-test('pipeline', executable('pipeline_test', 'pipeline_test.cpp', dependencies: [trial_dep, test_dep]), suite: 'sim', timeout: 600)
+pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', dependencies: [trial_dep, test_dep])
+# A sanitized build is about 30 times slower. It runs a sample of the closed loops, and all of them in suite long.
+sanitized = get_option('b_sanitize') != 'none'
+foreach loops : [['default preset', default_preset_test, '*never start*,*a crash*,*changes hands*'],
+                 ['pipeline', pipeline_test, '*long passes*,*no queue*,*slots*,*hot engine*']]
+  test(loops[0], loops[1], suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 600)
+  if sanitized
+    test(loops[0] + ', sample', loops[1], args: '--test-case=' + loops[2], suite: 'sim', timeout: 120)
+  endif
+endforeach
 recording_test = executable('recording_test', 'recording_test.cpp', dependencies: [wire_dep, test_dep])
 test('make_recording', recording_test, suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})
@@ -11,6 +19,5 @@ test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [plan_dep, decision_dep, wire_dep, test_dep])
-# A sanitized build is about 30 times slower.
-test('liveness', liveness_test, env: {'LIVENESS_SEEDS': get_option('b_sanitize') == 'none' ? '200' : '12'}, suite: 'sim', timeout: 300)
+test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '200'}, suite: 'sim', timeout: 300)
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 1800)

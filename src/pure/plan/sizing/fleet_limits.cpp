@@ -95,6 +95,15 @@ void release_overdue(Plans& plans, const Resource& resource, Replicas RolePlan::
     }
 }
 
+// A proportional split can leave GPUs that are too few for one role and enough for the other.
+void use_remainder(Plans& plans, const Resource& gpus) {
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        const Replicas grown = std::min(plan.wish, gpus.room(role, plans[other_of(role)].target));
+        if (plan.target == plan.current && grown > plan.current) set(plan, grown, Reason::budget_capped);
+    }
+}
+
 void keep_gpu_floor(Plans& plans, const Resource& gpus, double floor) {
     const double current = gpus.total(plans, &RolePlan::current);
     if (floor == gpus.limit && current <= gpus.limit) {
@@ -154,6 +163,7 @@ void limit_fleet(Plans& plans, const PlannerConfig& config) {
         release_overdue(plans, gpus, &RolePlan::wish, Reason::budget_capped);
         // A policy does not count replicas that it cannot hear.
         lower_growth(plans, gpus, Reason::budget_capped);
+        use_remainder(plans, gpus);
     }
     if (config.min_gpu_budget >= 0) keep_gpu_floor(plans, gpus, static_cast<double>(config.min_gpu_budget));
     if (config.enable_power_awareness && config.total_gpu_power_limit)

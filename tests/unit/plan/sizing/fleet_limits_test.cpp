@@ -71,6 +71,12 @@ TEST_CASE("fleet limits: starting replicas keep their GPUs until they are overdu
     CHECK(limited(plans, bounds(-1, -1, 4000)) == Counts{3, 5});
 }
 
+TEST_CASE("fleet limits: a GPU that one role cannot use goes to the other") {
+    PerRole<RolePlan> plans = plans_of({3, 6}, {8, 16}, {1, 2});
+    for (const Role role : all_roles) plans[role].target = plans[role].current;
+    CHECK(limited(plans, bounds(-1, 16)) == Counts{4, 6});
+}
+
 TEST_CASE("fleet limits: the power budget cuts growth first, and stages a swap") {
     const PlannerConfig power = bounds(-1, -1, 4000);
     CHECK(limited(plans_of({4, 2}, {4, 9}), power) == Counts{4, 4});
