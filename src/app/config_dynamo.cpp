@@ -207,8 +207,9 @@ std::vector<std::string> differing_defaults(const LoadedConfig& loaded) {
                              config.deployment.graph_name || is_dynamo_discovery(config.discovery.backend);
     std::vector<std::string> lines;
     if (!with_dynamo) return lines;
-    if (config.bus.endpoints.empty() && is_given(loaded, "bus.server") &&
-        !is_given(loaded, "bus.transport")) {
+    // With discovery, the transport follows the workers.
+    if (!is_dynamo_discovery(config.discovery.backend) && config.bus.endpoints.empty() &&
+        is_given(loaded, "bus.server") && !is_given(loaded, "bus.transport")) {
         lines.emplace_back(
             "bus.transport: defaults to zmq, so the NATS server is not used. If the workers publish on NATS, "
             "as Dynamo 1.1 does by default, set DYN_EVENT_PLANE=nats");

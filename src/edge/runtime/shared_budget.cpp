@@ -85,7 +85,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         const auto& wanted = role == Role::prefill ? scale.prefill : scale.decode;
         const Replicas standing =
             seat.ask && seat.ask->role[role] ? seat.ask->role[role]->target : Replicas{0};
-        targets[role] = wanted.value_or(standing);
+        targets[role] = wanted.value_or(std::max(standing, scale.observed[role].value_or(standing)));
         all = all + targets[role] * planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
     }
     const budget::Permission permission =

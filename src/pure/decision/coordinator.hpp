@@ -62,9 +62,9 @@ public:
     explicit Coordinator(DecisionStore& store, CoordinatorConfig config = {});
 
     // Reads the store and takes over: at a start, and when leadership is won. Answers DecisionRestored for
-    // the newest decision, if there is one, with its age in [0, timeout] by the wall clock, and its time-out
-    // if that has passed. Until it succeeded proposals are refused (store) and settlements are unavailable;
-    // see restored() and call again.
+    // the newest decision, if there is one, with its age by the wall clock (in [0, timeout] while it is
+    // open), and its time-out if that has passed. Until it succeeded proposals are refused (store) and
+    // settlements are unavailable; see restored() and call again.
     Events restore(TimePoint now, std::int64_t wall_ms);
     [[nodiscard]] bool restored() const { return restored_; }
     // The store owes an answer.

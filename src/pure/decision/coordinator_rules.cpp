@@ -205,7 +205,9 @@ void Coordinator::adopt(const StoredState& state, std::int64_t wall_ms, bool ann
     if (after) {
         if (!same || announce) published_at_ = now_ - age_of(*after, wall_ms);
         if (announce || !same || (is_over(before->state) && !is_over(after->state))) {
-            const Seconds age = std::clamp(now_ - published_at_, Seconds{0.0}, after->timeout);
+            const Seconds age = is_over(after->state)
+                                    ? age_of(*after, wall_ms)
+                                    : std::clamp(now_ - published_at_, Seconds{0.0}, after->timeout);
             emit(DecisionRestored{after->decision_id, after->prefill, after->decode, after->state, age});
         } else if (!is_over(before->state) && is_over(after->state)) {
             emit_outcome(after->decision_id, after->state);
@@ -250,6 +252,8 @@ void Coordinator::complete_records(StoredState& state) const {
 Seconds Coordinator::age_of(const DecisionRecord& record, std::int64_t wall_ms) const {
     if (!record.published_wall_ms) return Seconds{0.0};
     const Seconds age = Millis{static_cast<double>(wall_ms) - static_cast<double>(*record.published_wall_ms)};
+    // The planner compares the age of an applied decision with that of its inventory.
+    if (is_over(record.state)) return std::max(age, Seconds{0.0});
     return std::clamp(age, Seconds{0.0}, record.timeout);
 }
 

@@ -31,12 +31,15 @@ void Planner::apply_limits(const TickInput& input, TickResult& result) {
         RolePlan& plan = plans[role];
         plan.current = guard_.expected(role).value_or(replicas.ready());
         plan.ready = replicas.ready();
-        plan.overdue = restraint.overdue;
+        plan.overdue = restraint.overdue + std::min(restraint.lost, replicas.long_lost(now_));
         plan.minimum = std::max(config().minimum(role), std::min(plan.current, Replicas{1}));
         plan.target = config().paused[role] ? plan.current : target[role].value_or(plan.current);
-        plan.counted = !restraint.ready_unknown;
-        plan.wish = plan.counted ? result.without_budget[role].value_or(plan.target) : plan.target;
+        plan.counted = guard_.counted(role, now_);
+        plan.wish =
+            !restraint.ready_unknown ? result.without_budget[role].value_or(plan.target) : plan.target;
         plan.frozen = restraint.frozen && plan.target == plan.current;
+        plan.ordering =
+            plan.frozen && restraint.closed == Reason::decision_pending && plan.current > plan.ready;
         plan.rolling = replicas.inventory().rolling;
         plan.gpus = policy_->capabilities()[role].num_gpu;
         plan.watts = replicas.watts();
@@ -53,10 +56,12 @@ void Planner::apply_limits(const TickInput& input, TickResult& result) {
         if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
             hold = Reason::budget_capped;
         guard_.limited(role, hold, now_);
-        if (refused) guard_.fleet(role).write_off_unavailable(now_);
+        if (refused && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
         if (!plan.limited_by) continue;
         limited = true;
-        target[role] = stays ? std::nullopt : std::optional{plan.target};
+        target[role] = stays && config().policy.equal_decision == EqualDecision::suppress
+                           ? std::nullopt
+                           : std::optional{plan.target};
         explain(role, plan, *plan.limited_by, result);
     }
     if (!limited) return;

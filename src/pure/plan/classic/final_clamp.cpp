@@ -19,7 +19,8 @@ FinalClamp::FinalClamp(const PlannerConfig& c)
       step_max_{c.policy.decision_step_max},
       zero_allowed_{c.policy.scale_to_zero == ScaleToZero::with_minimum_zero},
       suppress_equal_{c.policy.equal_decision == EqualDecision::suppress},
-      shrink_only_{c.policy.budget_clamp == BudgetClamp::shrink_only} {}
+      shrink_only_{c.policy.budget_clamp == BudgetClamp::shrink_only},
+      scales_down_{c.load_scaling_down_sensitivity > 0} {}
 
 // Zero replicas are for traffic that is known to have stopped; any other time a minimum of zero means one.
 Replicas FinalClamp::minimum(const ClampInput& in, Role role) const {
@@ -121,7 +122,8 @@ void FinalClamp::guard(const ClampInput& in, Role role, Course& c) const {
     const auto vote = in.load->reason_of[role] ? in.load->reason_of[role] : in.load->reason;
     const bool calm = vote == Reason::no_change || vote == Reason::scale_down ||
                       vote == Reason::scale_down_refused_consolidation;
-    if (r.overdue > Replicas{0} && !r.closed && !r.shrink_blocked && calm && c.target <= c.standing) {
+    if (r.overdue > Replicas{0} && !r.closed && !r.shrink_blocked && scales_down_ && calm &&
+        c.target <= c.standing) {
         c.target = c.standing - r.overdue;
         c.source = Reason::scale_down;
         c.cancels = true;
@@ -181,7 +183,7 @@ PerRole<Replicas> FinalClamp::kept(const ClampInput& in, const PerRole<Course>& 
     const PerRole<Replicas> serving{roles.prefill.ready, roles.decode.ready};
     PerRole<Replicas> decided = serving;
     for (const Role role : all_roles) {
-        if ((*in.restraint)[role].closed) decided[role] = std::max(decided[role], course[role].standing);
+        decided[role] = std::max(decided[role], course[role].standing);
     }
     const PerRole<Replicas> fitted = budget_pair_shrink_only(*in.budget, decided, decided);
     return fitted.prefill == decided.prefill && fitted.decode == decided.decode ? decided : serving;

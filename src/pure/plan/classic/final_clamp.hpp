@@ -74,6 +74,7 @@ private:
     bool zero_allowed_;
     bool suppress_equal_;
     bool shrink_only_;
+    bool scales_down_;
 };
 
 }  // namespace dynaplan::plan

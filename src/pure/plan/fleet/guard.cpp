@@ -114,6 +114,8 @@ void Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     }
     s.looked = true;
     s.ready = ready;
+    if (s.fleet.long_lost(now) > Replicas{0} && counted(role, now) && !paused_[role])
+        s.fleet.write_off_unavailable(now);
     const bool missing = tolerant_ && workers.reported < ready;
     if (!missing) {
         s.missing_since.reset();
@@ -137,10 +139,15 @@ std::optional<Replicas> Guard::observed(Role role, TimePoint now) const {
     if (!always_ || !has_role(mode_, role)) return std::nullopt;
     if (replicas.desired()) return replicas.desired();
     // Silence must not become a target of 0.
-    const bool unheard = replicas.ready() == Replicas{0} && !replicas.inventory().ready;
-    return unheard && (paused_[role] || ready_unknown(replicas.inventory(), now))
-               ? std::nullopt
-               : std::optional{replicas.ready()};
+    if (replicas.ready() == Replicas{0} && !counted(role, now)) return std::nullopt;
+    return replicas.ready();
+}
+
+bool Guard::counted(Role role, TimePoint now) const {
+    const RoleState& s = roles_[role];
+    if (s.fleet.inventory().ready) return true;
+    if (!connected_ || unlisted() || settling(now)) return false;
+    return s.ready > Replicas{0} || (listed() && s.workers.joined == Replicas{0});
 }
 
 Restraint Guard::restraint(Role role, TimePoint now) const {
@@ -182,7 +189,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     }
     r.ready_unknown = ready_unknown(inventory, now);
     // If no worker is heard, the fault is more likely on the way to the planner.
-    if (inventory.ready || (!r.ready_unknown && s.ready > Replicas{0})) {
+    if (inventory.ready || (counted(role, now) && s.ready > Replicas{0})) {
         r.lost = s.fleet.lost();
         r.overdue = s.fleet.overdue(now);
     }

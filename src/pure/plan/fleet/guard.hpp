@@ -60,6 +60,8 @@ public:
     void look(Role, const WorkerCensus&, TimePoint now);
     [[nodiscard]] RoleFleet& fleet(Role role) { return roles_[role].fleet; }
     [[nodiscard]] const RoleFleet& fleet(Role role) const { return roles_[role].fleet; }
+    // False while more replicas may run than the planner can see.
+    [[nodiscard]] bool counted(Role, TimePoint now) const;
     // The count that the role stays at without a decision. Empty if it is not known.
     [[nodiscard]] std::optional<Replicas> observed(Role, TimePoint now) const;
     [[nodiscard]] std::optional<Replicas> expected(Role) const;

@@ -77,14 +77,30 @@ bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
     if (inventory_.expected && inventory_.at > accepted_at_ &&
         now >= accepted_at_ + std::min(inventory_lag, deadline()))
         accepted_.reset();
-    if (!ready_) ready_ = ready;
+    if (!ready_) {
+        ready_ = ready;
+        watched_since_ = now;
+    }
     follow_goal(now);
     const bool grew = follow_ready(complete ? ready : std::max(ready, this->ready()), now);
 
     rolling_since_ = inventory_.rolling ? std::optional{rolling_since_.value_or(now)} : std::nullopt;
-    if (!goal_ || ready_ <= goal_ || (draining_since_ && now >= *draining_since_ + deadline()))
+    // Extra workers may be draining or part of a surge. If they stay, someone else has scaled the role up.
+    if (!goal_ || ready_ <= goal_) {
         draining_since_.reset();
-    if (complete && lost_ > none && now >= lost_at_ + deadline()) write_off_unavailable(now);
+    } else if (!draining_since_ && accepted_) {
+        draining_since_ = now;
+    } else if (draining_since_ && now >= *draining_since_ + deadline()) {
+        draining_since_.reset();
+        if (accepted_) goal_ = accepted_ = ready_;
+    }
+    // An order that was due before the first observation was probably met, and its replicas lost since.
+    if (std::erase_if(starting_, [this](const auto& order) {
+            return order.second + deadline() <= watched_since_;
+        }) > 0) {
+        lost_ = lost_ + unaccounted();
+        lost_at_ = now;
+    }
 
     ready_peak_.forget_before(now - memory);
     ready_peak_.add(now, this->ready());
@@ -103,11 +119,6 @@ void RoleFleet::write_off_unavailable(TimePoint now) {
     if (accepted_ == none) goal_ = accepted_ = std::nullopt;
 }
 
-std::optional<Replicas> RoleFleet::settled() const {
-    if (!accepted_) return inventory_.expected;
-    return draining_since_ ? *accepted_ : std::max(*accepted_, ready());
-}
-
 Replicas RoleFleet::missing() const { return std::max(none, desired().value_or(none) - ready()); }
 
 // Replicas of the goal that are not ready, starting or lost. Negative if too many are listed.
@@ -119,7 +130,7 @@ Replicas RoleFleet::unaccounted() const {
 
 // A higher goal starts replicas. A lower one removes those that are not ready first, newest first.
 void RoleFleet::follow_goal(TimePoint at) {
-    const std::optional<Replicas> goal = std::max(open_, accepted_ ? accepted_ : inventory_.expected);
+    const std::optional<Replicas> goal = std::max(open_, settled());
     if (goal < goal_) startup_.ordered(std::min(goal.value_or(none), startup_.highest_order()), ready(), at);
     if (goal && goal < goal_ && ready_ > goal) draining_since_ = at;
     if (std::exchange(goal_, goal) != goal) goal_at_ = at;

@@ -2,7 +2,7 @@
 //
 // The desired count is, in this order: the target of an unacknowledged decision, an acknowledged target that
 // the inventory has not caught up with, and the inventory's expected count. Without an inventory, the
-// acknowledged target stands until the running workers contradict it.
+// acknowledged target stands until the running workers have contradicted it for a whole deadline.
 #pragma once
 
 #include <cstdint>
@@ -67,6 +67,10 @@ public:
     [[nodiscard]] Replicas starting(TimePoint now) const { return missing() - lost() - overdue(now); }
     [[nodiscard]] Replicas overdue(TimePoint now) const;
     [[nodiscard]] Replicas lost() const { return std::min(lost_, missing()); }
+    // The lost replicas, once they have been lost for longer than the deadline.
+    [[nodiscard]] Replicas long_lost(TimePoint now) const {
+        return now >= lost_at_ + deadline() ? lost() : Replicas{0};
+    }
     // When the oldest replica that has not started was ordered.
     [[nodiscard]] std::optional<TimePoint> starting_since() const;
     // When the newest change that is still in progress began.
@@ -87,11 +91,13 @@ public:
     void archive(Archive& a) {
         a(inventory_, gpus_, watts_, open_, open_confirmed_, accepted_, accepted_at_, goal_, goal_at_, ready_,
           starting_, lost_, lost_at_, draining_since_, rolling_since_, ready_peak_, served_, served_at_,
-          startup_);
+          startup_, watched_since_);
     }
 
 private:
-    [[nodiscard]] std::optional<Replicas> settled() const;
+    [[nodiscard]] std::optional<Replicas> settled() const {
+        return accepted_ ? accepted_ : inventory_.expected;
+    }
     [[nodiscard]] Replicas missing() const;
     [[nodiscard]] Replicas unaccounted() const;
     void follow_goal(TimePoint at);
@@ -118,6 +124,7 @@ private:
     Replicas served_{};
     TimePoint served_at_{};
     StartupMeter startup_;
+    TimePoint watched_since_{};
 };
 
 }  // namespace dynaplan::plan

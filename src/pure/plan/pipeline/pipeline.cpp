@@ -85,9 +85,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.now = in.now;
     tick.ready = counts.ready[role].value_or(Replicas{0});
     tick.expected = counts.expected[role];
-    tick.unavailable =
-        in.restraint[role].lost +
-        std::min(in.restraint[role].overdue, std::max(tick.ready, Replicas{tuning::replaced_overdue}));
+    tick.unavailable = std::min(in.restraint[role].lost + in.restraint[role].overdue,
+                                std::max(tick.ready, Replicas{tuning::replaced_most}));
     tick.standing = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
@@ -108,10 +107,12 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     *window_at_ += interval * std::floor((in.now - *window_at_) / interval);
     const Reading<Traffic> reading = in.traffic.value_or(Reading<Traffic>::unknown());
     if (scheduled.run_throughput) observe_traffic(reading, interval);
+    // A profile counts the GPUs of the engine, which exclude those of sidecars.
     PerRole<TrafficAdvisor::RoleInput> inputs;
     for (const Role role : all_roles)
-        inputs[role] = {has_role(config_.mode, role) ? &courses[role].tick : nullptr, &state(role).meter,
-                        std::max(Gpus{1}, capabilities_[role].num_gpu.value_or(Gpus{1}))};
+        inputs[role] = {
+            has_role(config_.mode, role) ? &courses[role].tick : nullptr, &state(role).meter,
+            std::max(Gpus{1}, config_.gpus(role).value_or(capabilities_[role].num_gpu.value_or(Gpus{1})))};
     traffic_.close(reading, inputs, config_, result);
     apply_targets();
     result.ttft_over_estimate = ttft_audit_.close(reading.is_known() ? reading.value().ttft : std::nullopt);

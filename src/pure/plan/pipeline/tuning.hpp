@@ -135,9 +135,9 @@ constexpr double most_replicas = 1e6;  // keeps absurd inputs far from integer o
 constexpr double short_factor = 1.15;  // a role this far below its share of the budget takes GPUs over
 // clang-format on
 
-// At most this many overdue replicas are replaced, or as many as are ready. More point to a full cluster,
+// At most this many unavailable replicas are replaced, or as many as are ready. More point to a full cluster,
 // where further orders only pile up.
-constexpr int replaced_overdue = 8;
+constexpr int replaced_most = 8;
 constexpr double surge_over_share = 0.75;  // of the earlier load and of the ready capacity; beyond noise
 
 }  // namespace dynaplan::plan::pipeline::tuning

@@ -104,9 +104,19 @@ void use_remainder(Plans& plans, const Resource& gpus) {
     }
 }
 
+// A decision that supersedes an open one repeats its order for the other role, which may no longer fit.
+void await_open_order(Plans& plans, const Resource& gpus) {
+    for (const Role role : all_roles) {
+        if (plans[other_of(role)].ordering && gpus.total(plans, &RolePlan::target) > gpus.limit)
+            set(plans[role], plans[role].current, Reason::budget_capped);
+    }
+}
+
 void keep_gpu_floor(Plans& plans, const Resource& gpus, double floor) {
     const double current = gpus.total(plans, &RolePlan::current);
-    if (floor == gpus.limit && current <= gpus.limit) {
+    const auto too_small = [](const RolePlan& plan) { return !plan.frozen && plan.current < plan.minimum; };
+    if (floor == gpus.limit && current <= gpus.limit && !too_small(plans.prefill) &&
+        !too_small(plans.decode)) {
         // With a fixed budget, a role gives up a working replica only by its own wish.
         Plans wished = plans;
         for (const Role role : all_roles) {
@@ -164,6 +174,7 @@ void limit_fleet(Plans& plans, const PlannerConfig& config) {
         // A policy does not count replicas that it cannot hear.
         lower_growth(plans, gpus, Reason::budget_capped);
         use_remainder(plans, gpus);
+        await_open_order(plans, gpus);
     }
     if (config.min_gpu_budget >= 0) keep_gpu_floor(plans, gpus, static_cast<double>(config.min_gpu_budget));
     if (config.enable_power_awareness && config.total_gpu_power_limit)

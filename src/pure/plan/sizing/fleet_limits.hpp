@@ -14,12 +14,13 @@ namespace dynaplan::plan {
 struct RolePlan {
     Replicas current{};  // desired before this tick
     Replicas ready{};
-    Replicas overdue{};
+    Replicas overdue{};  // or lost for as long
     Replicas minimum{};
     Replicas wish{};    // the policy's count without a GPU budget
     Replicas target{};  // the policy's count; limit_fleet() updates it
     bool frozen = true;
-    bool counted = true;  // false while more replicas than `current` may run
+    bool ordering = false;  // `current` is an unacknowledged scale-up
+    bool counted = true;    // false while more replicas than `current` may run
     bool rolling = false;
     std::optional<Gpus> gpus = Gpus{0};
     std::optional<std::int64_t> watts = 0;
