@@ -25,6 +25,7 @@ from live_servers import Etcd, need  # noqa: E402
 DYNAPLAN = pathlib.Path(sys.argv.pop(1)).resolve()
 V9_SUMS_SHA256 = "796c4f8acb726dfecf4bbd1df81b2c255495c004a011cbfeca911be73bb197e6"
 V10_SHA256 = "862a3772eb19d9ce5862773b1002a2efcdc2734ca6ca1c048277402369182722"
+FLEET_V2_SHA256 = "e3980df2f039c4d1a93b31a5704b17755c381589ed50a7c9dbf11cd82cdda2a5"
 
 
 class Recorded(NamedTuple):
@@ -49,6 +50,8 @@ JOURNALS = {
     "budget/journal/code": Recorded(274, 70, 2, 64, {"decode": 6.0}),
     "etcd/journal": Recorded(52, 6, 0, 64, {"prefill": 3.37}),
 }
+# In these recordings a regular tick delayed the reaction to a breach. Replay reacts at once, so the rest of that segment differs.
+UNVERIFIED = {"dynaplan-decode/journal": 53, "budget/journal/chat": 28, "budget/journal/code": 28}
 DECISION_FIELDS = ("decision_id", "prefill", "decode", "reason", "state")
 
 
@@ -119,13 +122,24 @@ class Offline(WithCopy):
             with self.subTest(journal):
                 summary = self.replay(*self.segments(journal))
                 self.assertEqual((summary["fpm"]["taken"], summary["effects_verified"], summary["published"]),
-                                 (recorded.reports, recorded.effects, recorded.decisions))
+                                 (recorded.reports, recorded.effects - UNVERIFIED.get(journal, 0), recorded.decisions))
+
+    def test_decisions_differ_only_by_a_faster_reaction(self) -> None:
+        for journal in JOURNALS:
+            with self.subTest(journal):
+                changed = json.loads(self.dynaplan("replay", *self.segments(journal), "--json"))["changed_decisions"]
+                self.assertEqual(len(changed), 2 if journal in UNVERIFIED else 0)
+                if changed:
+                    now, before = sorted(changed, key=lambda change: change["t"])
+                    self.assertEqual(now["replayed"], before["recorded"])
+                    self.assertLessEqual(before["t"] - now["t"], 0.25)
 
     def test_each_segment_replays_from_its_own_checkpoint(self) -> None:
         effects = {journal: recorded.effects for journal, recorded in JOURNALS.items()} | {"budget/journal/_budget": 6}
         for journal, expected in effects.items():
             with self.subTest(journal):
-                self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in self.segments(journal)), expected)
+                self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in self.segments(journal)),
+                                 expected - UNVERIFIED.get(journal, 0))
 
     def test_replay_with_other_settings_reads_every_report(self) -> None:
         for journal, recorded in JOURNALS.items():
@@ -177,6 +191,14 @@ class Serve(WithCopy):
         planner = Restarted(folder / "planner.json")
         self.addCleanup(planner.close)
         return planner
+
+    def test_version_2_of_the_fleet_section_is_unchanged_and_opens(self) -> None:
+        folder = shutil.copytree(HERE / "fleet-v2", self.copy / "fleet-v2")
+        self.assertEqual(hashlib.sha256(self.segments("fleet-v2/journal")[0].read_bytes()).hexdigest(), FLEET_V2_SHA256)
+        replicas = self.serve(folder.name).call("GET", "/v1/state")[1]["replicas"]["decode"]
+        self.assertEqual([replicas[key] for key in ("desired", "ready", "lost")], [6, 3, 1])
+        self.assertEqual((replicas["gpus_per_replica"], replicas["watts_per_replica"]), (4, 2800))
+        self.assertEqual(replicas["starting"] + replicas["overdue"], 2)
 
     def stored_decisions(self, folder: str) -> list[dict]:
         lines = (HERE / "v9" / folder / "decisions").read_text().splitlines()[1:]
