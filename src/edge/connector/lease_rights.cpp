@@ -15,8 +15,10 @@ namespace {
 constexpr unsigned ok = 200;
 constexpr unsigned forbidden = 403;
 constexpr unsigned not_found = 404;
+constexpr unsigned method_not_allowed = 405;
 constexpr unsigned conflict = 409;
 constexpr unsigned invalid = 422;
+constexpr unsigned not_implemented = 501;
 
 // Runs the loop until the request that `start` makes is over. A success has the status 200.
 template <class Start>
@@ -47,7 +49,10 @@ Result<std::string> try_verbs(boost::asio::io_context& io, net::KubeClient& clie
     if (last.status == ok || last.status == conflict) last = dry_run(update_lease(lease, body));
     // The server authorizes an update before it rejects the missing resourceVersion.
     if (last.status == ok || last.status == conflict || last.status == invalid) return std::string{};
-    if (last.status != forbidden && last.status != not_found) return failure(last.message);
+    // A proxy in front of the API server may refuse the method instead of the resource.
+    const bool denied = last.status == forbidden || last.status == not_found ||
+                        last.status == method_not_allowed || last.status == not_implemented;
+    if (!denied) return failure(last.message);
     return "allow get, create and update on leases.coordination.k8s.io in the namespace " + lease.name_space +
            ", or set kubernetes.leader_election: false (" + last.message + ')';
 }

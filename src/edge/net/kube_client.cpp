@@ -19,6 +19,7 @@ using std::chrono::milliseconds;
 constexpr unsigned unauthorized = 401;
 constexpr unsigned forbidden = 403;
 constexpr unsigned too_many = 429;
+constexpr unsigned not_implemented = 501;
 constexpr std::size_t answer_bytes_max = std::size_t{64} << 20U;
 // Longer than that nobody is made to wait by a header.
 constexpr milliseconds retry_after_max{10'000};
@@ -162,6 +163,7 @@ private:
     }
 
     static bool may_repeat(Call& call, const Result<HttpResponse>& answer) {
+        if (answer && answer->status == not_implemented) return false;
         if (!answer || answer->status == too_many || answer->status / 100 == 5) return true;
         return answer->status == unauthorized && !std::exchange(call.unauthorized_before, true);
     }

@@ -32,6 +32,13 @@ class ApiFaults(ClusterCase):
         self.assertEqual(self.planner(ALONE, folder=planner.folder).settled(0), "acknowledged")
         self.assertEqual(self.replicas("Decode"), 2)
 
+    def test_it_runs_alone_behind_a_proxy_that_passes_only_get_and_patch(self):
+        self.proxy.choose = lambda method, path: None if method in ("GET", "PATCH") else Fault(status=501)
+        self.engines.set_load("decode", "overloaded")
+        planner = self.planner({}, env=self.proxied)
+        self.assertEqual(planner.settled(0), "acknowledged")
+        planner.err.until("running without leader election")
+
     def test_errors_and_lost_responses_do_not_fail_a_decision(self):
         writes = [Fault(status=503), None, Fault(status=429), Fault(lose_response=True)]
         reads = itertools.cycle([None, None, None, None, Fault(status=503)])
