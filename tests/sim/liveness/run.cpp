@@ -38,6 +38,7 @@ struct Watch {
     std::int64_t promised = 0;
     std::int64_t ordered = 0;
     int promised_at = 0;
+    int met_for = 0;
     int relieved_at = 0;
     int capped_for = 0;
 };
@@ -304,9 +305,10 @@ private:
     void check_progress(Role role) {
         const Pool& pool = pools_[role];
         Watch& watch = watch_[role];
-        if ((pool.ready() >= watch.promised && t_ > watch.promised_at + 5) ||
-            t_ > watch.promised_at + deadline_s)
-            watch.promised = 0;
+        // A promise is kept once the planner has had the chance to see its replicas.
+        const bool visible = leader_ && (bus_ || inventory_) && pool.ready() >= watch.promised;
+        watch.met_for = visible && t_ > watch.promised_at ? watch.met_for + 1 : 0;
+        if (watch.met_for > 10 || t_ > watch.promised_at + deadline_s) watch.promised = 0;
         const auto too_few = [&](std::int64_t replicas) {
             return rate_ > 1.2 * pool.capacity() * static_cast<double>(replicas);
         };

@@ -30,6 +30,17 @@ TEST_CASE("decisions: an equal target is unchanged, whoever is pending, and writ
     CHECK(f.store.writes == writes);
 }
 
+TEST_CASE("decisions: observed counts take the place of the last decision's") {
+    Started f;
+    (void)f.propose(0, want(0, 3, 5));
+    ScaleTo again = want(1, 3, {});
+    again.observed = {Replicas{1}, Replicas{2}};
+    CHECK(f.propose(1, again) == Lines{"refused 1 unchanged"});
+    (void)f.complete(2, 0);
+    CHECK(f.propose(3, again) == Lines{"published 1 as 1"});
+    CHECK(f.stored() == "3/2 #1");
+}
+
 TEST_CASE("decisions: a role that was never set stays absent, one that was set is carried along") {
     Started f;
     CHECK(f.propose(0, want(0, 4, {})) == Lines{"published 0 as 0"});

@@ -171,6 +171,7 @@ TEST_CASE("weighted queries: lengths that no request of the window tells are tho
     Plan p;
     CHECK(p.why_unknown(without_averages(busy())) ==
           "no request has finished yet: the lengths are not known");
+    CHECK(p.read(without_averages(busy())).unmeasured_requests == 5400.0);
     CHECK(p.known(busy()).osl == 300.0);
     const Traffic stuck = p.known(with(busy(), {read(Asked::isl, 4000), nothing(Asked::osl)}));
     CHECK(stuck.isl == 4000.0);
