@@ -46,13 +46,14 @@ class Upgrade(unittest.TestCase):
         return planner.err.text
 
     def test_restarts_keep_the_learned_state_and_the_journal_replays_across_them(self) -> None:
+        before = self.replay()
         log = self.restart()
         self.assertIn("from classic to pipeline", log)
         self.assertRegex(log, r"kept: fleet, measured start-up time, decode model \(refitted from 64 samples\), forecasts")
         self.assertNotIn("kept:", self.restart())
         self.assertIn("not kept: nothing", self.restart("--set", "load_adjustment_interval=2"))
         self.assertIn("from pipeline to classic", self.restart(*CLASSIC))
-        self.assertNotIn("changed_decisions", self.replay())
+        self.assertEqual(self.replay()["changed_decisions"], before["changed_decisions"])
 
     def test_a_profile_is_applied_when_the_policy_or_its_folder_changes(self) -> None:
         for name in ("first", "second"):

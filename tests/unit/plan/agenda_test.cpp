@@ -97,10 +97,13 @@ TEST_SUITE("unit") {
         CHECK(a.next() == at_seconds(25.0));
     }
 
-    TEST_CASE("agenda: a pulled load tick keeps its distance to the last one, and the grid stays") {
+    TEST_CASE("agenda: a pulled load tick keeps its distance to the last pulled one, and the grid stays") {
         PlannerConfig c = config(180, 5);
         c.policy.reaction_min_interval = Seconds{0.25};
         Agenda a = started(c, 0.0);
+        (void)a.run_next(at_seconds(5.0));
+        a.pull_load(at_seconds(5.0));
+        CHECK(a.next() == at_seconds(5.0));
         (void)a.run_next(at_seconds(5.0));
         a.pull_load(at_seconds(5.1));
         CHECK(a.next() == at_seconds(5.25));
