@@ -588,13 +588,12 @@ components:
         ready: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         expected: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         rolling: {type: boolean, default: false}
-        gpus_per_replica: &replica_cost
+        gpus_per_replica:
           description: What one replica takes from the budget. If null or left out, the last value stays.
           type: integer
           minimum: 1
           maximum: 1000000
           nullable: true
-        watts_per_replica: *replica_cost
     InventoryTold:
       type: object
       description: Roles of the planner's mode only; in mode agg the role is decode.

@@ -84,7 +84,7 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
                 read.rolling = field.get<bool>();
                 continue;
             }
-            const bool cost = key == "gpus_per_replica" || key == "watts_per_replica";
+            const bool cost = key == "gpus_per_replica";
             if (key != "ready" && key != "expected" && !cost)
                 return failure("inventory." + name + ": unknown or mistyped " + shown(key) + ": " + shape);
             if (field.is_null()) continue;
@@ -99,7 +99,6 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
             if (key == "ready") read.ready = Replicas{count};
             if (key == "expected") read.expected = Replicas{count};
             if (key == "gpus_per_replica") read.gpus = Gpus{count};
-            if (key == "watts_per_replica") read.watts = count;
         }
         roles.push_back(read);
     }

@@ -249,16 +249,13 @@ class Budgets(Case):
         self.replayed_journal("_budget")
 
     def test_the_inventory_carries_the_cost_of_a_replica(self) -> None:
-        self.open(enable_power_awareness=True, total_gpu_power_limit=6000)
-        for name in ("gpus_per_replica", "watts_per_replica"):
-            for value in (0, 1.5, "4", 1_000_001):
-                self.assertIn(name, self.api.call("PUT", "/v1/inventory", {"decode": {name: value}})[1]["error"])
-        told = {"decode": {"ready": 2, "gpus_per_replica": 5, "watts_per_replica": 2800}}
-        self.assertEqual(self.api.call("PUT", "/v1/inventory", told)[0], 204)
-        for minimum, reason in ((4, "20 GPUs"), (3, "8400 W")):
-            self.assertIn(reason, self.api.call("PATCH", LIMITS, {"decode_min_endpoint": minimum})[1]["error"])
+        self.open()
+        for value in (0, 1.5, "4", 1_000_001):
+            self.assertIn("gpus_per_replica", self.api.call("PUT", "/v1/inventory", {"decode": {"gpus_per_replica": value}})[1]["error"])
+        self.assertEqual(self.api.call("PUT", "/v1/inventory", {"decode": {"ready": 2, "gpus_per_replica": 5}})[0], 204)
+        self.assertIn("20 GPUs", self.api.call("PATCH", LIMITS, {"decode_min_endpoint": 4})[1]["error"])
         self.assertEqual(self.api.call("PATCH", LIMITS, {"decode_min_endpoint": 2})[0], 200)
-        self.assertEqual(self.replayed_journal().count(b'"gpus_per_replica":5,"watts_per_replica":2800'), 1)
+        self.assertEqual(self.replayed_journal().count(b'"gpus_per_replica":5'), 1)
 
 
 if __name__ == "__main__":
