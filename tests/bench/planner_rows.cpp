@@ -99,7 +99,7 @@ std::function<Pass()> throughput_tick_with_everything(bool quick, LoadPredictor 
     config.ttft_percentile = config.itl_percentile = 95.0;
     const auto run = std::make_shared<FleetRun>(engines, config, quick ? 100 : 2'017);
     run->lengths = {{500.0, 1'000.0, 2'000.0, 4'000.0, 8'000.0, 32'000.0}, {150, 250, 300, 200, 80, 20}};
-    const Replicas grown{engines / 2};
+    const Replicas grown{engines / 2 + 1};
     const TimePoint now = run->planner.next_wake() - Seconds{1.0};
     static_cast<void>(run->planner.step({now, InventoryRead{Role::decode, grown - Replicas{1}, {}, false}}));
     static_cast<void>(run_tick(*run));  // only who has looked knows which of them are still to start

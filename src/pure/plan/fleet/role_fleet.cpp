@@ -57,6 +57,8 @@ void RoleFleet::accept(Replicas target, TimePoint at) {
         lost_ = lost_ + unaccounted();
         lost_at_ = served_at_;
     }
+    if (foreign && lost_ == none && starting_since() >= at && goal_ == target && served_at_ < at + deadline())
+        startup_.ordered(target, ready(), at);
 }
 
 void RoleFleet::reject(TimePoint now) {
