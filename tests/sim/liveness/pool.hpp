@@ -83,7 +83,7 @@ struct Pool {
         std::erase_if(pods, [](const Pod& pod) { return pod.outdated && !pod.ready; });
         if (rolling() && ready() > desired) pods.erase(std::ranges::find_if(pods, &Pod::outdated));
         const auto size = static_cast<std::size_t>(desired + (rolling() ? 1 : 0));
-        std::ranges::stable_partition(pods, &Pod::ready);
+        std::stable_partition(pods.begin(), pods.end(), [](const Pod& pod) { return pod.ready; });
         if (pods.size() > size) pods.resize(size);
         while (pods.size() < size) pods.push_back({++next_id, unschedulable ? never : now + startup_s});
     }
