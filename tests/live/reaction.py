@@ -156,6 +156,7 @@ def measure(arguments: argparse.Namespace, folder: pathlib.Path, store) -> dict:
                  str(arguments.rate)) as engines:
         with Planner(arguments.program, folder, engines.endpoints(arguments.publishers), f"load_adjustment_interval={arguments.tick_s}",
                      f"policy.reaction_min_interval_s={REACTION_MIN_S}", f"policy.guard_deadline_s={GUARD_S}",
+                     "load_scaling_down_sensitivity=0",  # ordered replicas never start here, and must not be taken back
                      *store.settings, *arguments.set) as planner:
             engines.started()
             planner.state_when("every engine's model is ready", lambda s: len(s["engines"]) == arguments.engines and
@@ -196,7 +197,7 @@ def measure(arguments: argparse.Namespace, folder: pathlib.Path, store) -> dict:
             poll.close()
             comparison.close()
             if targets != sorted(set(targets)):
-                raise Fault("targets did not grow with each breach")
+                raise Fault(f"targets did not grow with each breach: {targets}")
             dropped = planner.metric("dynaplan_journal_dropped_total")
             if dropped:
                 raise Fault(f"the journal dropped {dropped:g} records")
