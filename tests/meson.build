@@ -29,25 +29,25 @@ test('check_vectors', executable('check_vectors_test',
 subdir('scenario')
 subdir('reference')
 # Likewise: build/tests/make_recording.
-make_recording = executable('make_recording', 'support/make_recording.cpp', include_directories: include_directories('.'),
+make_recording = executable('make_recording', 'tools/make_recording.cpp', include_directories: include_directories('.'),
   dependencies: [trial_dep, wire_dep, cli_dep])
 # Likewise: build/tests/make_journal.
-make_journal = executable('make_journal', 'support/make_journal.cpp', include_directories: include_directories('.'),
+make_journal = executable('make_journal', 'tools/make_journal.cpp', include_directories: include_directories('.'),
   dependencies: [sim_dep, wire_dep, plan_dep, cli_dep])
 # Likewise: build/tests/sizing_table, which makes the tables of docs/sizing.md.
-executable('sizing_table', 'support/sizing_table.cpp', 'support/length_queues.cpp', include_directories: include_directories('.'),
+executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp', include_directories: include_directories('.'),
   dependencies: [model_dep])
 # Likewise: build/tests/decision_table, which makes the tables of docs/decision-quality.md.
-executable('decision_table', 'support/decision_loads.cpp', 'support/decision_table.cpp', include_directories: include_directories('.'),
-  dependencies: [app_simulate_dep, cli_dep, fmt_dep])
-live_fleet = executable('live_fleet', 'support/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
+executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp', include_directories: include_directories('.'),
+  dependencies: [app_dep, cli_dep, fmt_dep])
+live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
 foreach name : ['serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
     'examples_test', 'attached_test', 'traffic_program_test', 'control_program_test', 'monitoring_test',
     'watch_program_test', 'scale_requests_test', 'deployments_program_test', 'dynamo_config_test',
     'listeners_program_test', 'reconfiguration_program_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 300, depends: [dynaplan, make_recording],
-    args: [files('unit/app/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
+    args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
 endforeach
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
 live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wire_dep, zmq_dep, cli_dep])
@@ -69,7 +69,7 @@ bench = executable('bench',
 test('bench', bench, args: ['--quick'], suite: 'reference', timeout: 300)
 foreach name : ['report_program_test', 'simulate_program_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 120, depends: [dynaplan, make_journal],
-    args: [files('unit/app/' + name + '.py'), dynaplan, make_journal, meson.project_source_root()])
+    args: [files('program/' + name + '.py'), dynaplan, make_journal, meson.project_source_root()])
 endforeach
 subdir('browser')
 subdir('docs')

@@ -12,6 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -47,7 +48,33 @@ MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}
 MAY_USE["app"] = set(MAY_USE) | {"app"}
 
 # The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
+_BELOW_CLI = {"config", "input", "adapters", "watch", "serve"}
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
+    "app": {
+        "config": set(),
+        "input": {"config"},
+        "adapters": {"config"},
+        "watch": {"config", "input", "adapters"},
+        "serve": {"config", "input", "adapters", "watch"},
+        "cli": _BELOW_CLI,
+        **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
+    },
+    "wire": {
+        "base": set(),
+        **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics")},
+        "discovery": {"base", "plane"},
+        "kube": {"base", "plane", "discovery"},
+        "step": {"base", "fpm"},
+        "journal": {"step"},
+        "trace": {"base", "fpm"},
+    },
+    "core": {"fields": set()},
+    "forecast": {"base": set(), "prophet": {"base"}, "arima": {"base", "prophet"}},
+    "net": {"http": set(), "etcd": {"http"}, "kube": {"http"}},
+    "bus": {"nats": set(), "zmq": set()},
+    "connector": {"etcd": set(), "file": set(), "kube": set(), "global": set()},
+    "runtime": {"api": set()},
+    "observe": {"journal": set()},
     "plan": {
         "fleet": set(),
         "demand": set(),
@@ -56,8 +83,8 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         "pipeline": {"fleet", "demand", "sizing"},
     },
 }
-# The headers directly in such a layer that its subfolders may include.
-SHARED_WITH_SUBFOLDERS = {"plan/scaling_policy.hpp"}
+# Subfolders may include the headers directly in their layer. In these layers, they may include only the listed ones.
+SHARED_WITH_SUBFOLDERS: dict[str, set[str]] = {"plan": {"scaling_policy.hpp"}, "forecast": set()}
 
 # Pure code has no clock, no I/O, no threads, no log, no randomness, and nothing that depends on the locale.
 BANNED_INCLUDES = re.compile(
@@ -69,7 +96,7 @@ BANNED_CALLS = re.compile(
 # core/assert.hpp is the one place that writes to stderr: a broken invariant names its place before it ends the process.
 MAY_CALL = {"src/pure/core/assert.hpp"}
 # Slow to compile, and an implementation detail: these stay in few .cpp files, and in headers that only .cpp files of
-# their own folder include.
+# their own layer include.
 SLOW_LIBRARY = re.compile(r"#\s*include\s*<(nlohmann/|simdjson|yaml-cpp/|msgpack|CLI/|boost/beast)")
 UNSTEADY_FLAGS = re.compile(r"-ffast-math|-march=native|-Ofast|-funsafe-math")
 
@@ -81,6 +108,7 @@ REGISTRY = re.compile(r"https?://[^\s/\"'<>)]*(?:mirro[r]|registr[y]|artifactor[
 
 LINES_MAX = 500
 LINES_NOTED = 400
+FOLDER_FILES_MAX = 40
 
 
 @dataclass(frozen=True, order=True)
@@ -200,15 +228,18 @@ def subfolder_uses(tree: Tree) -> Iterator[Finding]:
         layer = file.layer
         if file.parts[0] != "src" or layer not in SUBFOLDER_USES:
             continue
-        folder, *below = file.parts[file.parts.index(layer) + 1:]
-        if not below:
+        folder = "/".join(file.parts[file.parts.index(layer) + 1:-1])
+        if not folder:
             continue
         if folder not in SUBFOLDER_USES[layer]:
             yield Finding(file.path, 1, "layers", f"unknown subfolder '{layer}/{folder}': add it to SUBFOLDER_USES in tools/tidy.py")
             continue
-        allowed = tuple(f"{layer}/{name}/" for name in SUBFOLDER_USES[layer][folder] | {folder})
         for number, include in includes(file):
-            if include.startswith((f"{layer}/", "../")) and not include.startswith(allowed) and include not in SHARED_WITH_SUBFOLDERS:
+            if not include.startswith((f"{layer}/", "../")):
+                continue
+            used, _, name = include.removeprefix(f"{layer}/").rpartition("/")
+            allowed = used in SUBFOLDER_USES[layer][folder] | {folder} if used else name in SHARED_WITH_SUBFOLDERS.get(layer, {name})
+            if not allowed:
                 yield Finding(file.path, number, "layers", f"{layer}/{folder} may not use {include}")
 
 
@@ -250,7 +281,7 @@ def headers(tree: Tree) -> Iterator[Finding]:
                 yield Finding(file.path, number, "headers", "no using namespace in a header")
             if file.parts[0] == "src" and SLOW_LIBRARY.search(line):
                 for user in users.get(file.path, []):
-                    if user.is_header or user.parts[:-1] != file.parts[:-1]:
+                    if user.is_header or user.layer != file.layer:
                         yield Finding(file.path, number, "headers", f"{user.path} gets {line.strip()} from here: keep it in .cpp files")
 
 
@@ -281,6 +312,12 @@ def file_length(tree: Tree) -> Iterator[Finding]:
         if is_program(file) and len(file.lines) > LINES_MAX:
             yield Finding(file.path, len(file.lines), "length",
                           f"{len(file.lines)} lines, {LINES_MAX} at most: look for the second idea")
+
+
+def folder_size(tree: Tree) -> Iterator[Finding]:
+    for folder, count in Counter(os.path.dirname(file.path) for file in tree.cpp if file.parts[0] == "src").items():
+        if count > FOLDER_FILES_MAX:
+            yield Finding(folder, 1, "length", f"{count} files, {FOLDER_FILES_MAX} at most: add a subfolder")
 
 
 def long_files(tree: Tree) -> Iterator[str]:
@@ -350,7 +387,8 @@ def set_up(tree: Tree) -> Iterator[Finding]:
                     yield Finding(file.path, number, "set-up", f"tools/setup has no line 'library {name} ...'")
 
 
-RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length, words, steady_flags, documents, set_up)
+RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length, folder_size,
+         words, steady_flags, documents, set_up)
 
 
 def findings(tree: Tree) -> list[Finding]:

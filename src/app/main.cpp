@@ -7,18 +7,18 @@
 #include <string>
 #include <vector>
 
-#include "app/command_config.hpp"
-#include "app/command_control.hpp"
-#include "app/command_decisions.hpp"
-#include "app/command_forecast.hpp"
-#include "app/command_profile.hpp"
-#include "app/command_publish.hpp"
-#include "app/command_record.hpp"
-#include "app/command_replay.hpp"
-#include "app/command_report.hpp"
-#include "app/command_serve.hpp"
-#include "app/command_simulate.hpp"
-#include "app/command_step.hpp"
+#include "app/cli/command_config.hpp"
+#include "app/cli/decisions/command_control.hpp"
+#include "app/cli/decisions/command_decisions.hpp"
+#include "app/cli/forecast/command_forecast.hpp"
+#include "app/cli/live/command_publish.hpp"
+#include "app/cli/live/command_record.hpp"
+#include "app/cli/live/command_serve.hpp"
+#include "app/cli/profile/command_profile.hpp"
+#include "app/cli/replay/command_replay.hpp"
+#include "app/cli/replay/command_report.hpp"
+#include "app/cli/replay/command_step.hpp"
+#include "app/cli/simulate/command_simulate.hpp"
 #include "app/version.hpp"
 
 namespace {

@@ -1,44 +1,52 @@
-app_config_src = files('command_config.cpp', 'config_app_fields.cpp', 'config_deployments.cpp', 'config_document.cpp', 'config_dynamo.cpp', 'config_flags.cpp',
-  'config_gather.cpp', 'config_json.cpp', 'config_kubernetes_fields.cpp', 'config_later_fields.cpp', 'config_lists.cpp', 'config_load.cpp', 'config_login.cpp',
-  'config_reference.cpp', 'config_schema.cpp', 'config_show.cpp', 'config_table.cpp', 'config_words.cpp',
-  'config_yaml.cpp')
-app_config_lib = static_library('app_config', app_config_src,
-  include_directories: [pure, include_directories('..')], implicit_include_directories: false,
-  dependencies: [core_dep, json_dep, yaml_dep, cli_dep])
-app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: include_directories('..'),
-  dependencies: [core_dep])
+app_root = include_directories('..')
+app_settings = {'include_directories': app_root, 'implicit_include_directories': false,
+  'cpp_args': '-DDYNAPLAN_VERSION="' + meson.project_version() + '"'}
 
-app_replay_lib = static_library('app_replay',
-  files('command_replay.cpp', 'command_replay_core.cpp', 'command_replay_journal.cpp', 'command_replay_json.cpp', 'command_replay_sizing.cpp',
-    'command_replay_steps.cpp', 'command_replay_text.cpp', 'command_replay_trace.cpp', 'command_report.cpp', 'command_step.cpp', 'files.cpp', 'journal_files.cpp', 'profile_files.cpp', 'report_files.cpp',
-    'request_files.cpp', 'trace_files.cpp', 'traffic_history.cpp', 'warm_up.cpp'),
-  include_directories: include_directories('..'), implicit_include_directories: false,
-  cpp_args: '-DDYNAPLAN_VERSION="' + meson.project_version() + '"',
-  dependencies: [app_config_dep, observe_dep, replay_dep, report_dep, json_dep, cli_dep, fmt_dep])
-app_replay_dep = declare_dependency(link_with: app_replay_lib, include_directories: include_directories('..'),
-  dependencies: [app_config_dep, replay_dep])
-app_serve_lib = static_library('app_serve', files('config_preflight.cpp'),
-  files('command_publish.cpp', 'command_record.cpp', 'command_serve.cpp', 'deployment_routes.cpp', 'dynamo_metrics.cpp', 'engine_metrics.cpp', 'kube_access.cpp', 'kube_start.cpp', 'live_etcd.cpp', 'live_global_store.cpp', 'live_http.cpp', 'live_kubernetes.cpp', 'live_lease.cpp', 'live_log.cpp', 'live_scale_requests.cpp', 'live_sources.cpp', 'live_store.cpp', 'live_traffic.cpp', 'publish_outlet.cpp', 'run_pictures.cpp', 'run_watch.cpp', 'runtime_trace.cpp', 'serve.cpp', 'serve_budget.cpp', 'serve_folders.cpp', 'serve_journal.cpp', 'serve_metrics.cpp', 'serve_parts.cpp', 'served_deployment.cpp', 'source_parts.cpp'),
-  include_directories: include_directories('..'), implicit_include_directories: false,
-  cpp_args: '-DDYNAPLAN_VERSION="' + meson.project_version() + '"', link_with: app_replay_lib,
-  dependencies: [app_config_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep, report_dep, runtime_dep, traffic_dep, spdlog_dep, zmq_dep, boost_dep, json_dep, yaml_dep, cli_dep])
-app_decisions_lib = static_library('app_decisions',
-  files('command_control.cpp', 'command_decisions.cpp', 'command_decisions_etcd.cpp', 'command_decisions_follow.cpp', 'command_decisions_http.cpp', 'command_decisions_once.cpp',
-    'command_decisions_place.cpp', 'command_decisions_shell.cpp', 'command_decisions_text.cpp'),
-  include_directories: include_directories('..'), implicit_include_directories: false, link_with: app_replay_lib,
-  dependencies: [app_config_dep, net_dep, boost_dep, json_dep, cli_dep])
-app_profile_lib = static_library('app_profile',
-  files('command_forecast.cpp', 'forecast_page.cpp', 'command_profile.cpp', 'command_profile_json.cpp', 'command_profile_text.cpp'),
-  include_directories: include_directories('..'), implicit_include_directories: false, link_with: app_replay_lib,
-  dependencies: [core_dep, wire_dep, forecast_dep, observe_dep, profile_dep, json_dep, cli_dep, fmt_dep])
-app_simulate_lib = static_library('app_simulate',
-  files('command_simulate.cpp', 'fleet_flags.cpp', 'simulate_json.cpp', 'simulate_runs.cpp', 'simulate_setup.cpp', 'simulate_summary.cpp', 'simulated_recording.cpp',
-    'simulated_engine.cpp', 'simulated_workload.cpp'),
-  include_directories: include_directories('..'), implicit_include_directories: false, link_with: app_replay_lib,
-  dependencies: [app_config_dep, trial_dep, wire_dep, observe_dep, json_dep, cli_dep, fmt_dep, dependency('threads')])
-app_simulate_dep = declare_dependency(link_with: app_simulate_lib, include_directories: include_directories('..'),
-  dependencies: [app_replay_dep, trial_dep, observe_dep])
-dynaplan = executable('dynaplan', 'main.cpp',
-  include_directories: include_directories('..'), implicit_include_directories: false,
-  cpp_args: '-DDYNAPLAN_VERSION="' + meson.project_version() + '"',
-  link_with: [app_decisions_lib, app_profile_lib, app_serve_lib, app_simulate_lib, app_replay_lib], dependencies: [app_config_dep, replay_dep, cli_dep], install: true)
+# A library of its own, so that the fuzz targets need no edge code.
+app_config_src = files(
+  'config/config_app_fields.cpp', 'config/config_deployments.cpp', 'config/config_document.cpp', 'config/config_dynamo.cpp',
+  'config/config_gather.cpp', 'config/config_json.cpp', 'config/config_kubernetes_fields.cpp', 'config/config_later_fields.cpp',
+  'config/config_lists.cpp', 'config/config_load.cpp', 'config/config_login.cpp', 'config/config_reference.cpp',
+  'config/config_schema.cpp', 'config/config_show.cpp', 'config/config_table.cpp', 'config/config_words.cpp',
+  'config/config_yaml.cpp',
+)
+app_config_lib = static_library('app_config', app_config_src, kwargs: app_settings, dependencies: [core_dep, json_dep, yaml_dep])
+app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep])
+
+app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
+  runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
+app_serve_src = files(
+  'input/files.cpp', 'input/journal_files.cpp', 'input/profile_files.cpp', 'input/request_files.cpp', 'input/runtime_trace.cpp',
+  'input/trace_files.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp',
+  'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
+  'adapters/live_global_store.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
+  'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
+  'adapters/source_parts.cpp',
+  'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp', 'watch/run_watch.cpp',
+  'watch/serve_metrics.cpp',
+  'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
+  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/serve_parts.cpp', 'serve/served_deployment.cpp',
+)
+app_serve_lib = static_library('app_serve', app_serve_src, kwargs: app_settings, dependencies: app_uses)
+
+app_cli_src = files(
+  'cli/command_config.cpp', 'cli/config_flags.cpp',
+  'cli/decisions/command_control.cpp', 'cli/decisions/command_decisions.cpp', 'cli/decisions/command_decisions_etcd.cpp',
+  'cli/decisions/command_decisions_follow.cpp', 'cli/decisions/command_decisions_http.cpp',
+  'cli/decisions/command_decisions_once.cpp', 'cli/decisions/command_decisions_place.cpp',
+  'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',
+  'cli/forecast/command_forecast.cpp', 'cli/forecast/forecast_page.cpp',
+  'cli/live/command_publish.cpp', 'cli/live/command_record.cpp', 'cli/live/command_serve.cpp', 'cli/live/publish_outlet.cpp',
+  'cli/profile/command_profile.cpp', 'cli/profile/command_profile_json.cpp', 'cli/profile/command_profile_text.cpp',
+  'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',
+  'cli/replay/command_replay_json.cpp', 'cli/replay/command_replay_sizing.cpp', 'cli/replay/command_replay_steps.cpp',
+  'cli/replay/command_replay_text.cpp', 'cli/replay/command_replay_trace.cpp', 'cli/replay/command_report.cpp',
+  'cli/replay/command_step.cpp', 'cli/replay/report_files.cpp',
+  'cli/simulate/command_simulate.cpp', 'cli/simulate/fleet_flags.cpp', 'cli/simulate/simulate_json.cpp',
+  'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',
+  'cli/simulate/simulated_engine.cpp', 'cli/simulate/simulated_recording.cpp', 'cli/simulate/simulated_workload.cpp',
+)
+app_cli_lib = static_library('app_cli', app_cli_src, kwargs: app_settings, dependencies: [app_uses, cli_dep])
+app_dep = declare_dependency(link_with: [app_cli_lib, app_serve_lib], dependencies: [app_uses, cli_dep])
+
+dynaplan = executable('dynaplan', 'main.cpp', kwargs: app_settings, dependencies: app_dep, install: true)

@@ -5,10 +5,10 @@
 #include <boost/asio/io_context.hpp>
 
 #include "bench/bus_rates.hpp"
-#include "bus/nats_adapter.hpp"
+#include "bus/nats/nats_adapter.hpp"
 #include "core/assert.hpp"
-#include "wire/envelope.hpp"
-#include "wire/nats_subject.hpp"
+#include "wire/plane/envelope.hpp"
+#include "wire/plane/nats_subject.hpp"
 
 namespace dynaplan::bench {
 

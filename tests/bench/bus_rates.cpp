@@ -1,7 +1,7 @@
 #include "bench/bus_rates.hpp"
 
 #include "bench/samples.hpp"
-#include "wire/fpm_encode.hpp"
+#include "wire/fpm/fpm_encode.hpp"
 
 namespace dynaplan::bench {
 

@@ -6,10 +6,10 @@
 #include <zmq.hpp>
 
 #include "bench/bus_rates.hpp"
-#include "bus/event_plane.hpp"
+#include "bus/zmq/event_plane.hpp"
 #include "core/assert.hpp"
 #include "port/bus_counts.hpp"
-#include "wire/zmq_frames.hpp"
+#include "wire/plane/zmq_frames.hpp"
 
 namespace dynaplan::bench {
 

@@ -7,8 +7,8 @@
 
 #include "bench/row.hpp"
 #include "bench/samples.hpp"
-#include "forecast/arima.hpp"
-#include "forecast/prophet.hpp"
+#include "forecast/arima/arima.hpp"
+#include "forecast/prophet/prophet.hpp"
 
 namespace dynaplan::bench {
 

@@ -9,8 +9,8 @@
 #include "bench/fleet.hpp"
 #include "bench/row.hpp"
 #include "core/assert.hpp"
-#include "wire/explanation.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/explanation.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::bench {
 

@@ -5,7 +5,7 @@
 #include "bench/row.hpp"
 #include "bench/samples.hpp"
 #include "core/assert.hpp"
-#include "forecast/predictor.hpp"
+#include "forecast/base/predictor.hpp"
 #include "model/capacity.hpp"
 #include "model/engine_model.hpp"
 #include "model/percentile_capacity.hpp"

@@ -6,10 +6,10 @@
 #include "bench/row.hpp"
 #include "core/assert.hpp"
 #include "replay/session.hpp"
-#include "wire/journal_reader.hpp"
-#include "wire/journal_writer.hpp"
-#include "wire/json_effect.hpp"
-#include "wire/json_event.hpp"
+#include "wire/journal/journal_reader.hpp"
+#include "wire/journal/journal_writer.hpp"
+#include "wire/step/json_effect.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::bench {
 

@@ -2,9 +2,9 @@
 #include "bench/row.hpp"
 #include "bench/samples.hpp"
 #include "core/assert.hpp"
-#include "wire/fpm_admit.hpp"
-#include "wire/fpm_decode.hpp"
-#include "wire/fpm_encode.hpp"
+#include "wire/fpm/fpm_admit.hpp"
+#include "wire/fpm/fpm_decode.hpp"
+#include "wire/fpm/fpm_encode.hpp"
 
 namespace dynaplan::bench {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/policy.hpp"
-#include "forecast/arima_search.hpp"
+#include "forecast/arima/arima_search.hpp"
 #include "support/dense_arma.hpp"
 
 namespace dynaplan::check_vectors {

@@ -11,11 +11,11 @@
 
 #include "check_vectors/kinds.hpp"
 #include "decision/wanted_counts.hpp"
-#include "wire/endpoint_name.hpp"
-#include "wire/graph_facts.hpp"
-#include "wire/graph_pools.hpp"
-#include "wire/graph_scaling.hpp"
-#include "wire/graph_state.hpp"
+#include "wire/kube/graph_facts.hpp"
+#include "wire/kube/graph_pools.hpp"
+#include "wire/kube/graph_scaling.hpp"
+#include "wire/kube/graph_state.hpp"
+#include "wire/plane/endpoint_name.hpp"
 
 namespace dynaplan::check_vectors {
 

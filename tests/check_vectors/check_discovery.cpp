@@ -7,12 +7,12 @@
 
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
-#include "wire/discovery_key.hpp"
-#include "wire/discovery_record.hpp"
-#include "wire/envelope.hpp"
-#include "wire/instance_id.hpp"
-#include "wire/kube_metadata.hpp"
-#include "wire/worker_cards.hpp"
+#include "wire/discovery/discovery_key.hpp"
+#include "wire/discovery/discovery_record.hpp"
+#include "wire/discovery/instance_id.hpp"
+#include "wire/discovery/worker_cards.hpp"
+#include "wire/kube/kube_metadata.hpp"
+#include "wire/plane/envelope.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -6,10 +6,10 @@
 
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
-#include "wire/envelope.hpp"
-#include "wire/envelope_json.hpp"
-#include "wire/nats_subject.hpp"
-#include "wire/zmq_frames.hpp"
+#include "wire/plane/envelope.hpp"
+#include "wire/plane/envelope_json.hpp"
+#include "wire/plane/nats_subject.hpp"
+#include "wire/plane/zmq_frames.hpp"
 
 namespace dynaplan::check_vectors {
 

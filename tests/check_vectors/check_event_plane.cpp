@@ -10,12 +10,12 @@
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
 #include "check_vectors/kinds.hpp"
-#include "wire/fpm_admit.hpp"
-#include "wire/fpm_decode.hpp"
-#include "wire/fpm_trace.hpp"
-#include "wire/fpm_trace_path.hpp"
-#include "wire/fpm_trace_reader.hpp"
-#include "wire/gzip.hpp"
+#include "wire/base/gzip.hpp"
+#include "wire/fpm/fpm_admit.hpp"
+#include "wire/fpm/fpm_decode.hpp"
+#include "wire/trace/fpm_trace.hpp"
+#include "wire/trace/fpm_trace_path.hpp"
+#include "wire/trace/fpm_trace_reader.hpp"
 
 namespace dynaplan::check_vectors {
 

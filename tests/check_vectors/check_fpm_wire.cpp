@@ -3,8 +3,8 @@
 
 #include "check_vectors/fpm_json.hpp"
 #include "check_vectors/kinds.hpp"
-#include "wire/fpm_decode.hpp"
-#include "wire/fpm_fields.hpp"
+#include "wire/fpm/fpm_decode.hpp"
+#include "wire/fpm/fpm_fields.hpp"
 
 namespace dynaplan::check_vectors {
 

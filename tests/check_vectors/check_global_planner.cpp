@@ -10,7 +10,7 @@
 #include "check_vectors/kinds.hpp"
 #include "global/caller.hpp"
 #include "global/global_planner.hpp"
-#include "wire/scale_request_json.hpp"
+#include "wire/kube/scale_request_json.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/config.hpp"
+#include "forecast/base/predictor.hpp"
 #include "forecast/kalman.hpp"
-#include "forecast/predictor.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -15,9 +15,9 @@
 
 #include "check_vectors/kinds.hpp"
 #include "check_vectors/report.hpp"
-#include "forecast/prophet.hpp"
-#include "forecast/prophet_fit.hpp"
-#include "forecast/prophet_terms.hpp"
+#include "forecast/prophet/prophet.hpp"
+#include "forecast/prophet/prophet_fit.hpp"
+#include "forecast/prophet/prophet_terms.hpp"
 
 namespace dynaplan::check_vectors {
 

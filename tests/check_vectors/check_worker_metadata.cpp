@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "check_vectors/kinds.hpp"
-#include "wire/discovery_key.hpp"
-#include "wire/endpoint_name.hpp"
-#include "wire/graph_pools.hpp"
-#include "wire/kube_metadata.hpp"
-#include "wire/model_card.hpp"
-#include "wire/worker_info.hpp"
+#include "wire/discovery/discovery_key.hpp"
+#include "wire/discovery/model_card.hpp"
+#include "wire/kube/graph_pools.hpp"
+#include "wire/kube/kube_metadata.hpp"
+#include "wire/kube/worker_info.hpp"
+#include "wire/plane/endpoint_name.hpp"
 
 namespace dynaplan::check_vectors {
 

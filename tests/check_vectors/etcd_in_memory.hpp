@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "net/etcd_message.hpp"
+#include "net/etcd/etcd_message.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -1,7 +1,7 @@
 #include "check_vectors/etcd_keys_store.hpp"
 
-#include "connector/etcd_commit.hpp"
-#include "connector/etcd_store.hpp"
+#include "connector/etcd/etcd_commit.hpp"
+#include "connector/etcd/etcd_store.hpp"
 
 namespace dynaplan::check_vectors {
 

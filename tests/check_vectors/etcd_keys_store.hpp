@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "check_vectors/etcd_in_memory.hpp"
-#include "connector/etcd_keys.hpp"
-#include "connector/etcd_picture.hpp"
+#include "connector/etcd/etcd_keys.hpp"
+#include "connector/etcd/etcd_picture.hpp"
 #include "port/decision_store.hpp"
 
 namespace dynaplan::check_vectors {

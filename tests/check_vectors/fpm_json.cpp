@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "check_vectors/compare.hpp"
-#include "wire/fpm_fields.hpp"
+#include "wire/fpm/fpm_fields.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "wire/fpm_decode.hpp"
+#include "wire/fpm/fpm_decode.hpp"
 
 namespace dynaplan::check_vectors {
 

@@ -15,7 +15,7 @@
 
 #include "check_vectors/etcd_in_memory.hpp"
 #include "check_vectors/etcd_keys_store.hpp"
-#include "connector/etcd_keys.hpp"
+#include "connector/etcd/etcd_keys.hpp"
 #include "decision/coordinator.hpp"
 #include "decision/wanted_counts.hpp"
 

@@ -11,7 +11,7 @@
 #include "model/capacity.hpp"
 #include "model/engine_model.hpp"
 #include "model/estimate.hpp"
-#include "wire/fpm_trace.hpp"
+#include "wire/trace/fpm_trace.hpp"
 
 namespace dynaplan {
 

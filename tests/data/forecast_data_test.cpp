@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "app/traffic_history.hpp"
+#include "app/input/traffic_history.hpp"
 #include "data_files.hpp"
 #include "forecast/backtest.hpp"
 

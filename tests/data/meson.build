@@ -3,5 +3,5 @@ data_test = executable('data_test', 'data_files.cpp', 'data_test.cpp', 'forecast
   'profile_data_test.cpp', 'real_passes_test.cpp', 'recorded_engine_test.cpp', 'request_traces_test.cpp', 'simulated_engine_test.cpp',
   include_directories: include_directories('.'),
   cpp_args: ['-DDYNAPLAN_DATA_DEFAULT="@0@"'.format(meson.project_source_root() / '..' / 'shared' / 'data')],
-  dependencies: [sim_dep, model_dep, forecast_dep, profile_dep, wire_dep, json_dep, traffic_dep, app_replay_dep, doctest_dep])
+  dependencies: [sim_dep, model_dep, forecast_dep, profile_dep, wire_dep, json_dep, traffic_dep, app_dep, doctest_dep])
 test('data', data_test, suite: 'data', timeout: 120)

@@ -13,8 +13,8 @@
 #include "data_files.hpp"
 #include "profile/decode_interpolator.hpp"
 #include "profile/prefill_interpolator.hpp"
-#include "wire/npz.hpp"
-#include "wire/profile_columns.hpp"
+#include "wire/profile/npz.hpp"
+#include "wire/profile/profile_columns.hpp"
 
 namespace dynaplan {
 

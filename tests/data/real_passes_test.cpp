@@ -11,7 +11,7 @@
 #include "data_files.hpp"
 #include "plan/planner.hpp"
 #include "replay/sizing_run.hpp"
-#include "wire/fpm_trace_reader.hpp"
+#include "wire/trace/fpm_trace_reader.hpp"
 
 using namespace dynaplan;
 

@@ -8,7 +8,7 @@
 
 #include "data_files.hpp"
 #include "sim/recorded_passes.hpp"
-#include "wire/fpm_trace_reader.hpp"
+#include "wire/trace/fpm_trace_reader.hpp"
 
 using namespace dynaplan;
 

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <string>
 
-#include "app/traffic_history.hpp"
+#include "app/input/traffic_history.hpp"
 #include "data_files.hpp"
 
 namespace dynaplan {

@@ -20,7 +20,7 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 COMMAND = re.compile(r"^\s+(?:\$ )?((?:build/src/app/)?dynaplan\s.*)$")
 CURL = re.compile(r"^\s+(curl\s.*)$")
 # These go on until they are told to stop, which is no failure; what they print when they have begun. Here nobody answers the watch;
-# tests/unit/app/examples_test.py runs it with a planner.
+# tests/program/examples_test.py runs it with a planner.
 LIVE = {"serve": r"(http://[0-9.]+:[0-9]+)", "record": r"(recording)", "decisions": r"(http://)"}
 
 
@@ -45,7 +45,7 @@ class ShownCommands(unittest.TestCase):
         for name, text in sample_traces():
             (folder / name).write_text(text)
         (folder / "steps.jsonl").write_text(step_lines())
-        subprocess.run([sys.executable, str(ROOT / "tests" / "support" / "profile_files.py"), str(folder)], check=True)
+        subprocess.run([sys.executable, str(ROOT / "tests" / "tools" / "profile_files.py"), str(folder)], check=True)
         cls.run_in(folder, [DYNAPLAN, "replay", "fpm-trace.jsonl.gz", "--journal", "run.journal"])
 
     @classmethod

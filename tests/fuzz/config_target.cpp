@@ -3,12 +3,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "app/config_describe.hpp"
-#include "app/config_load.hpp"
-#include "app/config_node.hpp"
+#include "app/config/config_describe.hpp"
+#include "app/config/config_load.hpp"
+#include "app/config/config_node.hpp"
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/json_writer.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::fuzz {
 

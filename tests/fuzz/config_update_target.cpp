@@ -3,8 +3,8 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/config_update.hpp"
-#include "wire/json_writer.hpp"
+#include "wire/base/json_writer.hpp"
+#include "wire/step/config_update.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -11,8 +11,8 @@
 #include "core/fpm.hpp"
 #include "fuzz/generator.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/fpm_trace.hpp"
-#include "wire/gzip.hpp"
+#include "wire/base/gzip.hpp"
+#include "wire/trace/fpm_trace.hpp"
 
 namespace dynaplan::fuzz {
 namespace {

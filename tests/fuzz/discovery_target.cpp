@@ -6,16 +6,16 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/broker_url.hpp"
-#include "wire/discovery_key.hpp"
-#include "wire/discovery_record.hpp"
-#include "wire/endpoint_name.hpp"
-#include "wire/graph_cost.hpp"
-#include "wire/graph_names.hpp"
-#include "wire/graph_pools.hpp"
-#include "wire/kube_metadata.hpp"
-#include "wire/nats_subject.hpp"
-#include "wire/worker_cards.hpp"
+#include "wire/discovery/discovery_key.hpp"
+#include "wire/discovery/discovery_record.hpp"
+#include "wire/discovery/worker_cards.hpp"
+#include "wire/kube/graph_cost.hpp"
+#include "wire/kube/graph_names.hpp"
+#include "wire/kube/graph_pools.hpp"
+#include "wire/kube/kube_metadata.hpp"
+#include "wire/plane/broker_url.hpp"
+#include "wire/plane/endpoint_name.hpp"
+#include "wire/plane/nats_subject.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "fuzz/targets.hpp"
-#include "wire/nats_subject.hpp"
-#include "wire/zmq_frames.hpp"
+#include "wire/plane/nats_subject.hpp"
+#include "wire/plane/zmq_frames.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -3,7 +3,7 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "net/kube_exec_credential.hpp"
+#include "net/kube/kube_exec_credential.hpp"
 
 namespace dynaplan::fuzz {
 

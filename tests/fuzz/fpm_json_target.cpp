@@ -1,6 +1,6 @@
 #include "fuzz/targets.hpp"
-#include "wire/fpm_admit.hpp"
-#include "wire/fpm_json.hpp"
+#include "wire/fpm/fpm_admit.hpp"
+#include "wire/fpm/fpm_json.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -4,10 +4,10 @@
 
 #include "fuzz/msgpack_twin.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/fpm_admit.hpp"
-#include "wire/fpm_decode.hpp"
-#include "wire/fpm_encode.hpp"
-#include "wire/fpm_json.hpp"
+#include "wire/fpm/fpm_admit.hpp"
+#include "wire/fpm/fpm_decode.hpp"
+#include "wire/fpm/fpm_encode.hpp"
+#include "wire/fpm/fpm_json.hpp"
 
 namespace dynaplan::fuzz {
 

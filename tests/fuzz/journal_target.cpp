@@ -5,9 +5,9 @@
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
 #include "support/sealed_journal.hpp"
-#include "wire/journal_bytes.hpp"
-#include "wire/journal_reader.hpp"
-#include "wire/journal_writer.hpp"
+#include "wire/journal/journal_bytes.hpp"
+#include "wire/journal/journal_reader.hpp"
+#include "wire/journal/journal_writer.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -1,7 +1,7 @@
 // A Lease and its decision survive a renewal, and errors are one line.
 #include <string>
 
-#include "connector/lease_record.hpp"
+#include "connector/kube/lease_record.hpp"
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
 

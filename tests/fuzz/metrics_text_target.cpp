@@ -8,7 +8,7 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/metrics_text.hpp"
+#include "wire/metrics/metrics_text.hpp"
 
 namespace dynaplan::fuzz {
 

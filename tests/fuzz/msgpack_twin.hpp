@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "wire/fpm_decode.hpp"
+#include "wire/fpm/fpm_decode.hpp"
 
 namespace dynaplan::fuzz {
 

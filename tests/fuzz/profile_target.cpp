@@ -2,10 +2,10 @@
 #include "fuzz/targets.hpp"
 #include "profile/sweep.hpp"
 #include "support/npz_bytes.hpp"
-#include "wire/npy.hpp"
-#include "wire/npz.hpp"
-#include "wire/pre_swept.hpp"
-#include "wire/profile_columns.hpp"
+#include "wire/profile/npy.hpp"
+#include "wire/profile/npz.hpp"
+#include "wire/profile/pre_swept.hpp"
+#include "wire/profile/profile_columns.hpp"
 
 namespace dynaplan::fuzz {
 

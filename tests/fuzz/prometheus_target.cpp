@@ -6,8 +6,8 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/metric_value.hpp"
-#include "wire/prometheus_answer.hpp"
+#include "wire/metrics/metric_value.hpp"
+#include "wire/metrics/prometheus_answer.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "fuzz/targets.hpp"
-#include "wire/request_trace_reader.hpp"
-#include "wire/traffic_windows.hpp"
+#include "wire/trace/request_trace_reader.hpp"
+#include "wire/trace/traffic_windows.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -2,8 +2,8 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/fpm_admit.hpp"
-#include "wire/json_event.hpp"
+#include "wire/fpm/fpm_admit.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -2,7 +2,7 @@
 #include <numeric>
 
 #include "fuzz/targets.hpp"
-#include "wire/fpm_trace_reader.hpp"
+#include "wire/trace/fpm_trace_reader.hpp"
 
 namespace dynaplan::fuzz {
 

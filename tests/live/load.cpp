@@ -28,7 +28,7 @@
 
 #include "live/load_outlet.hpp"
 #include "support/processor_time.hpp"
-#include "wire/fpm_encode.hpp"
+#include "wire/fpm/fpm_encode.hpp"
 
 namespace {
 

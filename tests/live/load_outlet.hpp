@@ -9,9 +9,9 @@
 #include <string_view>
 #include <utility>
 
-#include "bus/event_publisher.hpp"
-#include "bus/nats_publisher.hpp"
-#include "bus/zmq_publisher.hpp"
+#include "bus/nats/nats_publisher.hpp"
+#include "bus/zmq/event_publisher.hpp"
+#include "bus/zmq/zmq_publisher.hpp"
 #include "core/result.hpp"
 
 namespace dynaplan::live {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 
 namespace dynaplan::reference {
 

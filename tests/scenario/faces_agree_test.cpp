@@ -13,9 +13,9 @@
 #include <nlohmann/json.hpp>
 
 #include "check_vectors/observation.hpp"
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "plan/planner.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 using namespace dynaplan;
 using check_vectors::number;

@@ -3,13 +3,13 @@
 #include <memory>
 #include <optional>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "profile/sweep.hpp"
 #include "replay/session.hpp"
 #include "scenario/match.hpp"
-#include "wire/json_effect.hpp"
-#include "wire/json_event.hpp"
-#include "wire/profile_columns.hpp"
+#include "wire/profile/profile_columns.hpp"
+#include "wire/step/json_effect.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::scenario {
 

@@ -11,8 +11,8 @@
 
 #include <doctest/doctest.h>
 
-#include "wire/fpm_trace_reader.hpp"
-#include "wire/json_event.hpp"
+#include "wire/step/json_event.hpp"
+#include "wire/trace/fpm_trace_reader.hpp"
 
 using namespace dynaplan;
 

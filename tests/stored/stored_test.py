@@ -16,7 +16,7 @@ import unittest
 from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / part) for part in ("lint", "unit/app", "live")]
+sys.path[:0] = [str(HERE.parent / part) for part in ("lint", "program", "live")]
 
 import case_runner  # noqa: E402
 from live_programs import BOUND_S, Planner, Program, until  # noqa: E402

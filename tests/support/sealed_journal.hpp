@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "wire/journal.hpp"
-#include "wire/journal_bytes.hpp"
+#include "wire/journal/journal.hpp"
+#include "wire/journal/journal_bytes.hpp"
 
 namespace dynaplan::support {
 

@@ -13,8 +13,8 @@
 #include "bus/fpm_intake.hpp"
 #include "core/role.hpp"
 #include "port/bus_counts.hpp"
-#include "wire/envelope.hpp"
-#include "wire/zmq_frames.hpp"
+#include "wire/plane/envelope.hpp"
+#include "wire/plane/zmq_frames.hpp"
 
 namespace dynaplan::bus {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "wire/fpm_admit.hpp"
+#include "wire/fpm/fpm_admit.hpp"
 
 namespace dynaplan::bus {
 

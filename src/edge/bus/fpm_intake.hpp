@@ -16,7 +16,7 @@
 #include "port/bus_counts.hpp"
 #include "port/event_sink.hpp"
 #include "port/workers.hpp"
-#include "wire/fpm_decode.hpp"
+#include "wire/fpm/fpm_decode.hpp"
 
 namespace dynaplan::bus {
 

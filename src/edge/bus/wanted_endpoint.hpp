@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "core/role.hpp"
-#include "wire/event_scope.hpp"
+#include "wire/plane/event_scope.hpp"
 
 namespace dynaplan::bus {
 

@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "port/decision_store.hpp"
-#include "wire/json_writer.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::connector {
 

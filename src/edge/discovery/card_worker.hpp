@@ -12,7 +12,7 @@
 #include "core/role.hpp"
 #include "discovery/scope.hpp"
 #include "discovery/worker_table.hpp"
-#include "wire/model_card.hpp"
+#include "wire/discovery/model_card.hpp"
 
 namespace dynaplan::discovery {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "port/channels.hpp"
-#include "wire/discovery_record.hpp"
+#include "wire/discovery/discovery_record.hpp"
 
 namespace dynaplan::discovery {
 

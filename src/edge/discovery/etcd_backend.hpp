@@ -1,9 +1,9 @@
 // Workers out of etcd: keeps a roster up to date with what is registered in its namespace.
 //
 // Each prefix is listed, then watched; after any break it is listed again and the roster reconciled with the
-// whole listing (net/etcd_watch.hpp says why a watch is never resumed). Until then it is stale, says why, and
-// the last known workers stay: that a store is away says nothing about engines. A worker whose process dies
-// goes when its lease ends.
+// whole listing (net/etcd/etcd_watch.hpp says why a watch is never resumed). Until then it is stale, says
+// why, and the last known workers stay: that a store is away says nothing about engines. A worker whose
+// process dies goes when its lease ends.
 //
 // Where nobody is found, the other namespaces are listed too, so that the roster can name them.
 //
@@ -22,9 +22,9 @@
 
 #include "discovery/roster.hpp"
 #include "discovery/source_state.hpp"
-#include "net/etcd_client.hpp"
-#include "net/etcd_watch.hpp"
-#include "net/retry.hpp"
+#include "net/etcd/etcd_client.hpp"
+#include "net/etcd/etcd_watch.hpp"
+#include "net/http/retry.hpp"
 
 namespace dynaplan::discovery {
 

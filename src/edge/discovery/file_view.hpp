@@ -25,7 +25,7 @@
 
 #include "core/result.hpp"
 #include "discovery/roster.hpp"
-#include "wire/discovery_key.hpp"
+#include "wire/discovery/discovery_key.hpp"
 
 namespace dynaplan::discovery {
 

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "wire/kube_api.hpp"
+#include "wire/kube/kube_api.hpp"
 
 namespace dynaplan::discovery {
 

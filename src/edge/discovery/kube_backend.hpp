@@ -3,8 +3,8 @@
 //
 // A worker counts while its object exists and its pod is ready by the namespace's EndpointSlices; or, where
 // each container is a worker of its own (DYN_KUBE_DISCOVERY_MODE=container), while that container is. Both
-// are listed and watched (net/kube_watch.hpp). While the API server cannot tell, discovery is stale, says
-// why, and the last known workers stay.
+// are listed and watched (net/kube/kube_watch.hpp). While the API server cannot tell, discovery is stale,
+// says why, and the last known workers stay.
 //
 // It only reads. The loop's thread; client and roster must outlive it. It must not be destroyed by what its
 // roster calls.
@@ -22,9 +22,9 @@
 
 #include "discovery/roster.hpp"
 #include "discovery/source_state.hpp"
-#include "net/kube_client.hpp"
-#include "net/kube_watch.hpp"
-#include "wire/kube_entries.hpp"
+#include "net/kube/kube_client.hpp"
+#include "net/kube/kube_watch.hpp"
+#include "wire/kube/kube_entries.hpp"
 
 namespace dynaplan::discovery {
 

@@ -7,9 +7,9 @@
 
 #include "core/assert.hpp"
 #include "discovery/card_worker.hpp"
-#include "wire/discovery_record.hpp"
-#include "wire/envelope.hpp"
-#include "wire/instance_id.hpp"
+#include "wire/discovery/discovery_record.hpp"
+#include "wire/discovery/instance_id.hpp"
+#include "wire/plane/envelope.hpp"
 
 namespace dynaplan::discovery {
 

@@ -28,8 +28,8 @@
 #include "discovery/scope.hpp"
 #include "discovery/worker_table.hpp"
 #include "port/workers.hpp"
-#include "wire/discovery_key.hpp"
-#include "wire/worker_cards.hpp"
+#include "wire/discovery/discovery_key.hpp"
+#include "wire/discovery/worker_cards.hpp"
 
 namespace dynaplan::discovery {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "wire/discovery_key.hpp"
-#include "wire/endpoint_name.hpp"
-#include "wire/era.hpp"
-#include "wire/percent.hpp"
+#include "wire/base/percent.hpp"
+#include "wire/discovery/discovery_key.hpp"
+#include "wire/plane/endpoint_name.hpp"
+#include "wire/plane/era.hpp"
 
 namespace dynaplan::discovery {
 

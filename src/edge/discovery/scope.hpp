@@ -11,7 +11,7 @@
 
 #include "core/result.hpp"
 #include "core/role.hpp"
-#include "wire/event_scope.hpp"
+#include "wire/plane/event_scope.hpp"
 
 namespace dynaplan::discovery {
 

@@ -4,8 +4,8 @@ page_parts_src = custom_target('page_parts', output: 'page_parts.cpp', depfile: 
   command: [find_program('python3'), files('page/embed.py'), meson.current_source_dir() / 'page',
     meson.project_build_root() / 'npm' / 'node_modules', '@OUTPUT@', '@DEPFILE@'])
 observe_lib = static_library('observe',
-  files('exposition.cpp', 'journal_folder.cpp', 'journal_worker.cpp', 'newest_checkpoint.cpp', 'report_page.cpp', 'segment_names.cpp',
-    'segment_writer.cpp'), page_parts_src,
+  files('exposition.cpp', 'journal/journal_folder.cpp', 'journal/journal_worker.cpp', 'journal/newest_checkpoint.cpp', 'report_page.cpp', 'journal/segment_names.cpp',
+    'journal/segment_writer.cpp'), page_parts_src,
   include_directories: edge, implicit_include_directories: false,
   dependencies: [core_dep, wire_dep, port_dep, boost_dep, prometheus_dep, dependency('threads')])
 observe_dep = declare_dependency(link_with: observe_lib, include_directories: edge,

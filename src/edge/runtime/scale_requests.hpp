@@ -1,5 +1,5 @@
 // The global planner at work: takes the scale requests of other planners, decides on one at a time, and has
-// the graphs scaled (connectors specification 3.2). HTTP in front of it: runtime/scale_api.hpp.
+// the graphs scaled (connectors specification 3.2). HTTP in front of it: runtime/api/scale_api.hpp.
 //
 // While a request is decided and carried out the next ones wait, so that each is judged by what the one
 // before has left; waiting for replicas to run (`blocking`) keeps nobody up. A step that fails ends the

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::runtime {
 

@@ -17,8 +17,8 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "core/result.hpp"
-#include "net/http_client.hpp"
-#include "net/retry.hpp"
+#include "net/http/http_client.hpp"
+#include "net/http/retry.hpp"
 
 namespace dynaplan::traffic {
 

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <map>
 
-#include "wire/metric_value.hpp"
+#include "wire/metrics/metric_value.hpp"
 
 namespace dynaplan::traffic {
 

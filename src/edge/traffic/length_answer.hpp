@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/traffic.hpp"
-#include "wire/prometheus_answer.hpp"
+#include "wire/metrics/prometheus_answer.hpp"
 
 namespace dynaplan::traffic {
 

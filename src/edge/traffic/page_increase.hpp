@@ -7,7 +7,7 @@
 // Arithmetic only.
 #pragma once
 
-#include "wire/metrics_text.hpp"
+#include "wire/metrics/metrics_text.hpp"
 
 namespace dynaplan::traffic {
 

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/http_client.hpp"
-#include "net/url.hpp"
+#include "net/http/http_client.hpp"
+#include "net/http/url.hpp"
 #include "port/posix_disk.hpp"
 #include "traffic/fetch_round.hpp"
 

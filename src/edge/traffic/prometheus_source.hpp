@@ -13,8 +13,8 @@
 #include <boost/asio/io_context.hpp>
 
 #include "core/result.hpp"
-#include "net/http_message.hpp"
-#include "net/transport.hpp"
+#include "net/http/http_message.hpp"
+#include "net/http/transport.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
 #include "traffic/metric_names.hpp"

@@ -14,7 +14,7 @@
 
 #include "port/traffic_source.hpp"
 #include "traffic/metric_names.hpp"
-#include "wire/prometheus_answer.hpp"
+#include "wire/metrics/prometheus_answer.hpp"
 
 namespace dynaplan::traffic {
 

@@ -22,7 +22,7 @@
 #include "traffic/metric_names.hpp"
 #include "traffic/self_check.hpp"
 #include "traffic/series_selector.hpp"
-#include "wire/metrics_text.hpp"
+#include "wire/metrics/metrics_text.hpp"
 
 namespace dynaplan::traffic {
 

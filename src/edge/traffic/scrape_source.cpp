@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "net/http_client.hpp"
-#include "net/url.hpp"
+#include "net/http/http_client.hpp"
+#include "net/http/url.hpp"
 #include "traffic/fetch_round.hpp"
 #include "traffic/scrape_history.hpp"
 

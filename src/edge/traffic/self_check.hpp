@@ -10,7 +10,7 @@
 
 #include "traffic/metric_names.hpp"
 #include "traffic/series_selector.hpp"
-#include "wire/metric_labels.hpp"
+#include "wire/metrics/metric_labels.hpp"
 
 namespace dynaplan::traffic {
 

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "wire/metric_labels.hpp"
+#include "wire/metrics/metric_labels.hpp"
 
 namespace dynaplan::traffic {
 

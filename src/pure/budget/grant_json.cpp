@@ -1,6 +1,6 @@
 #include "budget/grant_json.hpp"
 
-#include "wire/json_writer.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::budget {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 
 namespace dynaplan {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 
 namespace dynaplan {
 

@@ -1,5 +1,5 @@
 // The policy: every point where the default preset departs from the reference planner, one field each.
-// DESIGN 5.2 gives the reason of each; core/policy_fields.cpp carries name, values and help for the
+// DESIGN 5.2 gives the reason of each; core/fields/policy_fields.cpp carries name, values and help for the
 // configuration. A field is read in one place, at construction of the part that it shapes.
 #pragma once
 
@@ -76,7 +76,7 @@ struct Policy {
     ForecastHorizon forecast_horizon = ForecastHorizon::startup;
     ForecastStudy forecast_study = ForecastStudy::apart;
     KalmanWarmup kalman_warmup = KalmanWarmup::last_value;
-    WarmupTrace warmup_trace = WarmupTrace::whole;  // read by app/warm_up
+    WarmupTrace warmup_trace = WarmupTrace::whole;  // read by app/input/warm_up
     HitRate hit_rate = HitRate::last_value;
     ArimaSearch arima_search = ArimaSearch::strict;
     LastClamp last_clamp = LastClamp::always;

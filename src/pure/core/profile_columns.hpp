@@ -1,6 +1,6 @@
 // What a profiling sweep measured, as its files hold it: columns of numbers with one entry per measured
-// point. Nothing is checked yet: wire/profile_columns fills them, profile/sweep makes a sweep of them or says
-// all that is wrong. They stand here because neither of those two layers may know the other.
+// point. Nothing is checked yet: wire/profile/profile_columns fills them, profile/sweep makes a sweep of them
+// or says all that is wrong. They stand here because neither of those two layers may know the other.
 #pragma once
 
 #include <string>

@@ -24,9 +24,9 @@
 #include <vector>
 
 #include "forecast/backtest.hpp"
+#include "forecast/base/predictor.hpp"
+#include "forecast/base/recent_values.hpp"
 #include "forecast/outlook.hpp"
-#include "forecast/predictor.hpp"
-#include "forecast/recent_values.hpp"
 
 namespace dynaplan::forecast {
 

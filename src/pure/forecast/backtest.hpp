@@ -17,8 +17,8 @@
 #include <memory>
 #include <vector>
 
+#include "forecast/base/predictor.hpp"
 #include "forecast/outlook.hpp"
-#include "forecast/predictor.hpp"
 
 namespace dynaplan::forecast {
 

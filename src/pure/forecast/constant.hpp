@@ -1,7 +1,7 @@
 // The last value is the forecast (specification, traffic and profiles 4.2). log1p does not concern it.
 #pragma once
 
-#include "forecast/predictor.hpp"
+#include "forecast/base/predictor.hpp"
 
 namespace dynaplan::forecast {
 

@@ -13,7 +13,7 @@
 #include <array>
 #include <cstdint>
 
-#include "forecast/predictor.hpp"
+#include "forecast/base/predictor.hpp"
 
 namespace dynaplan::forecast {
 

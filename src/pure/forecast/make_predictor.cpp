@@ -3,12 +3,12 @@
 #include <vector>
 
 #include "core/assert.hpp"
-#include "forecast/arima.hpp"
+#include "forecast/arima/arima.hpp"
+#include "forecast/arima/seasonal_arima.hpp"
 #include "forecast/auto.hpp"
 #include "forecast/constant.hpp"
 #include "forecast/kalman.hpp"
-#include "forecast/prophet.hpp"
-#include "forecast/seasonal_arima.hpp"
+#include "forecast/prophet/prophet.hpp"
 
 namespace dynaplan::forecast {
 

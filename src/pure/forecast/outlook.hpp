@@ -23,8 +23,8 @@
 #include <vector>
 
 #include "core/archive.hpp"
-#include "forecast/predictor.hpp"
-#include "forecast/recent_values.hpp"
+#include "forecast/base/predictor.hpp"
+#include "forecast/base/recent_values.hpp"
 
 namespace dynaplan::forecast {
 

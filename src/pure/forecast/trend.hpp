@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "forecast/predictor.hpp"
+#include "forecast/base/predictor.hpp"
 
 namespace dynaplan::forecast {
 

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "core/algorithm_choice.hpp"
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "plan/classic/rules.hpp"
 #include "plan/fleet/dialect.hpp"
 #include "plan/fleet/roster.hpp"

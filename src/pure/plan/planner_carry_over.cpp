@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "plan/planner_state.hpp"
 
 namespace dynaplan::plan {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 
 namespace dynaplan::plan {
 

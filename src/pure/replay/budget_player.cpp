@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "budget/call.hpp"
-#include "wire/journal_reader.hpp"
+#include "wire/journal/journal_reader.hpp"
 
 namespace dynaplan::replay {
 

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "replay/json_at.hpp"
 
 namespace dynaplan::replay {

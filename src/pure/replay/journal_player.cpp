@@ -6,9 +6,9 @@
 
 #include "plan/planner_state.hpp"
 #include "replay/time_gate.hpp"
-#include "wire/json_effect.hpp"
-#include "wire/json_effect_compare.hpp"
-#include "wire/json_event.hpp"
+#include "wire/step/json_effect.hpp"
+#include "wire/step/json_effect_compare.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::replay {
 

@@ -27,7 +27,7 @@
 #include "plan/planner.hpp"
 #include "replay/run_report.hpp"
 #include "replay/shadow_run.hpp"
-#include "wire/journal_reader.hpp"
+#include "wire/journal/journal_reader.hpp"
 
 namespace dynaplan::replay {
 

@@ -17,8 +17,8 @@
 #include "core/event.hpp"
 #include "core/fpm.hpp"
 #include "replay/refusals.hpp"
-#include "wire/fpm_trace.hpp"
-#include "wire/json_event.hpp"
+#include "wire/step/json_event.hpp"
+#include "wire/trace/fpm_trace.hpp"
 
 namespace dynaplan::replay {
 

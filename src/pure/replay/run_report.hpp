@@ -12,7 +12,7 @@
 #include "core/event.hpp"
 #include "core/reasons.hpp"
 #include "replay/session.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
 

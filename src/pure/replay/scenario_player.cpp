@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
 

@@ -30,7 +30,7 @@
 #include "replay/run_report.hpp"
 #include "replay/session.hpp"
 #include "replay/tape.hpp"
-#include "wire/json_event.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::replay {
 

@@ -23,7 +23,7 @@
 #include "decision/coordinator.hpp"
 #include "decision/memory_store.hpp"
 #include "plan/planner.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
 

@@ -10,7 +10,7 @@
 #include "core/tick.hpp"
 #include "plan/planner.hpp"
 #include "replay/run_report.hpp"
-#include "wire/json_effect_reader.hpp"
+#include "wire/step/json_effect_reader.hpp"
 
 namespace dynaplan::replay {
 

@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "replay/time_gate.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
 

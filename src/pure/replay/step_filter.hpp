@@ -16,7 +16,7 @@
 #include "decision/coordinator.hpp"
 #include "replay/refusals.hpp"
 #include "replay/session.hpp"
-#include "wire/json_event.hpp"
+#include "wire/step/json_event.hpp"
 
 namespace dynaplan::replay {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "replay/session.hpp"
-#include "wire/journal_writer.hpp"
+#include "wire/journal/journal_writer.hpp"
 
 namespace dynaplan::replay {
 

@@ -19,8 +19,8 @@
 #include "plan/planner.hpp"
 #include "report/collector.hpp"
 #include "report/model_picture.hpp"
-#include "wire/journal_reader.hpp"
-#include "wire/json_effect_reader.hpp"
+#include "wire/journal/journal_reader.hpp"
+#include "wire/step/json_effect_reader.hpp"
 
 namespace dynaplan::report {
 

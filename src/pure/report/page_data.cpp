@@ -4,8 +4,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "wire/json_units.hpp"
-#include "wire/json_writer.hpp"
+#include "wire/base/json_units.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::report {
 

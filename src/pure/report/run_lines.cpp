@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "wire/json_units.hpp"
-#include "wire/json_writer.hpp"
+#include "wire/base/json_units.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::report {
 

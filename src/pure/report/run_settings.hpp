@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/capabilities.hpp"
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "core/role.hpp"
 #include "core/units.hpp"
 

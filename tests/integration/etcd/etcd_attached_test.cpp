@@ -2,7 +2,7 @@
 // reference do, and come back with the next one.
 #include <doctest/doctest.h>
 
-#include "connector/etcd_leader.hpp"
+#include "connector/etcd/etcd_leader.hpp"
 #include "etcd_desk.hpp"
 
 namespace dynaplan::connector {

@@ -10,10 +10,10 @@
 
 #include <doctest/doctest.h>
 
-#include "connector/etcd_keys.hpp"
-#include "connector/etcd_store.hpp"
+#include "connector/etcd/etcd_keys.hpp"
+#include "connector/etcd/etcd_store.hpp"
 #include "decision/coordinator.hpp"
-#include "net/etcd_host.hpp"
+#include "net/etcd/etcd_host.hpp"
 
 namespace dynaplan::connector {
 

@@ -1,5 +1,5 @@
 // Who may write: one leader at a time, a quick take-over, and a store that refuses what an old leader sends.
-#include "connector/etcd_leader.hpp"
+#include "connector/etcd/etcd_leader.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 // fence. One etcd serves them all; each host has a namespace of its own.
 #include <utility>
 
-#include "connector/etcd_leader.hpp"
+#include "connector/etcd/etcd_leader.hpp"
 #include "etcd_desk.hpp"
 #include "store_host.hpp"
 

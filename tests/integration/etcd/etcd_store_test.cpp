@@ -1,9 +1,9 @@
 // What only the etcd store has to do: the keys of existing clients, and a store that others write too.
-#include "connector/etcd_store.hpp"
+#include "connector/etcd/etcd_store.hpp"
 
 #include <doctest/doctest.h>
 
-#include "connector/etcd_picture.hpp"
+#include "connector/etcd/etcd_picture.hpp"
 #include "etcd_desk.hpp"
 
 namespace dynaplan::connector {

@@ -9,7 +9,7 @@ from harness.definitions import schemaless
 from harness.pods import PodCase
 from harness.support import ROOT, until
 
-CHART = "deploy/helm/dynaplan"
+CHART = "tools/deploy/helm/dynaplan"
 REQUIRED = {"graph": "my-graph", "image": {"repository": "registry.invalid/dynaplan"}}
 
 

@@ -1,4 +1,4 @@
-"""deploy/Dockerfile installs the libraries that the program asks for, and no others: `image_test.py DYNAPLAN`."""
+"""tools/deploy/Dockerfile installs the libraries that the program asks for, and no others: `image_test.py DYNAPLAN`."""
 
 import re
 import shutil
@@ -9,7 +9,7 @@ import unittest
 import foreign
 
 DYNAPLAN = sys.argv.pop(1) if len(sys.argv) > 1 else "dynaplan"
-RECIPE = (foreign.HERE.parents[2] / "deploy" / "Dockerfile").read_text()
+RECIPE = (foreign.HERE.parents[2] / "tools/deploy" / "Dockerfile").read_text()
 IN_EVERY_IMAGE = {"libc6", "libgcc-s1"}
 OF_SANITIZERS = re.compile(r"lib(a|l|t|ub)san\.")
 

@@ -24,7 +24,7 @@ class PlainManifests(PodCase):
         if self.era == "april":
             self.use_nats()
         self.create_graph(name="qwen3-0.6b")
-        self.assertEqual(self.run_tool("kubectl", "apply", "--validate=strict", "-f", "deploy/").stderr, "")
+        self.assertEqual(self.run_tool("kubectl", "apply", "--validate=strict", "-f", "tools/deploy/").stderr, "")
         (pod,) = self.planner_pods()
         next(v for v in pod["spec"]["containers"][0]["env"] if v["name"] == "DYN_PARENT_DGD_K8S_NAME")["value"] = "qwen3-0.6b"
         service = self.api.get("services", "dynaplan")["spec"]

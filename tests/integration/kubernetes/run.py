@@ -15,7 +15,7 @@ import unittest
 import foreign
 
 foreign.need_modules("yaml", "zmq", "msgpack")
-sys.path.append(str(foreign.HERE.parents[1] / "unit/app"))
+sys.path.append(str(foreign.HERE.parents[1] / "program"))
 
 from harness.case import ClusterCase  # noqa: E402
 from harness.control_plane import ControlPlane  # noqa: E402

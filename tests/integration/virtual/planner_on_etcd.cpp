@@ -16,8 +16,8 @@
 
 #include <unistd.h>
 
-#include "connector/etcd_leader.hpp"
-#include "connector/etcd_store.hpp"
+#include "connector/etcd/etcd_leader.hpp"
+#include "connector/etcd/etcd_store.hpp"
 #include "decision/coordinator.hpp"
 
 namespace {

@@ -8,7 +8,7 @@
 
 #include "pool.hpp"
 #include "process.hpp"
-#include "wire/explanation.hpp"
+#include "wire/step/explanation.hpp"
 
 namespace dynaplan::liveness {
 

@@ -14,7 +14,7 @@
 #include "port/bus_counts.hpp"
 #include "port/event_sink.hpp"
 #include "port/workers.hpp"
-#include "wire/fpm_encode.hpp"
+#include "wire/fpm/fpm_encode.hpp"
 
 namespace dynaplan::bus::testing {
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 
 using namespace dynaplan;
 

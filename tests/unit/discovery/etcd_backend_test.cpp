@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "net/etcd_host.hpp"
+#include "net/etcd/etcd_host.hpp"
 #include "seen.hpp"
 
 using namespace dynaplan;

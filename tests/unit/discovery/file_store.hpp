@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "support/temp_folder.hpp"
-#include "wire/discovery_key.hpp"
+#include "wire/discovery/discovery_key.hpp"
 
 namespace dynaplan::discovery {
 

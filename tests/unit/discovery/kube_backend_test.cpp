@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "discovery/seen.hpp"
-#include "net/kube_host.hpp"
+#include "net/kube/kube_host.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::discovery;

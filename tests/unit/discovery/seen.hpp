@@ -13,7 +13,7 @@
 #include "discovery/roster.hpp"
 #include "port/channels.hpp"
 #include "port/event_sink.hpp"
-#include "wire/instance_id.hpp"
+#include "wire/discovery/instance_id.hpp"
 
 namespace dynaplan::discovery {
 

@@ -4,9 +4,9 @@
 #include <cstdlib>
 #include <new>
 
-#include "forecast/arima.hpp"
-#include "forecast/predictor.hpp"
-#include "forecast/prophet.hpp"
+#include "forecast/arima/arima.hpp"
+#include "forecast/base/predictor.hpp"
+#include "forecast/prophet/prophet.hpp"
 
 namespace {
 long allocations = 0;

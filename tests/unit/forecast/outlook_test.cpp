@@ -11,7 +11,7 @@
 
 #include "forecast/constant.hpp"
 #include "forecast/kalman.hpp"
-#include "forecast/prophet.hpp"
+#include "forecast/prophet/prophet.hpp"
 #include "series.hpp"
 
 namespace dynaplan::forecast {

@@ -13,12 +13,12 @@
 
 #include <doctest/doctest.h>
 
-#include "observe/journal_folder.hpp"
-#include "observe/segment_names.hpp"
+#include "observe/journal/journal_folder.hpp"
+#include "observe/journal/segment_names.hpp"
 #include "support/fake_disk.hpp"
 #include "support/fake_loop.hpp"
 #include "support/temp_folder.hpp"
-#include "wire/journal_reader.hpp"
+#include "wire/journal/journal_reader.hpp"
 
 namespace dynaplan::observe {
 

@@ -1,8 +1,8 @@
 observe_test = executable('observe_test',
-  files('journal_folder_test.cpp', 'journal_trouble_test.cpp', 'newest_checkpoint_test.cpp', 'report_page_test.cpp'),
+  files('journal/journal_folder_test.cpp', 'journal/journal_trouble_test.cpp', 'journal/newest_checkpoint_test.cpp', 'report_page_test.cpp'),
   include_directories: include_directories('../..'), dependencies: [observe_dep, test_dep])
 test('observe', observe_test, suite: 'unit', timeout: 60)
-record_folder = executable('record_folder', files('../../support/record_folder.cpp'), include_directories: include_directories('../..'),
+record_folder = executable('record_folder', files('../../tools/record_folder.cpp'), include_directories: include_directories('../..'),
   dependencies: [observe_dep, replay_dep])
 # A journal folder as the program reads it.
 test('folder_replay_test', find_program('python3'),

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/config_field.hpp"
+#include "core/fields/config_field.hpp"
 #include "support/trained_planner.hpp"
 
 using namespace dynaplan;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "budget/call.hpp"
-#include "wire/journal_writer.hpp"
+#include "wire/journal/journal_writer.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::replay;

@@ -9,7 +9,7 @@
 #include "replay/event_feed.hpp"
 #include "replay/journal_player.hpp"
 #include "trace_samples.hpp"
-#include "wire/journal_writer.hpp"
+#include "wire/journal/journal_writer.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::replay;

@@ -3,8 +3,8 @@
 #include "plan/planner_state.hpp"
 #include "replay/journal_player.hpp"
 #include "trace_samples.hpp"
-#include "wire/journal_writer.hpp"
-#include "wire/json_effect_compare.hpp"
+#include "wire/journal/journal_writer.hpp"
+#include "wire/step/json_effect_compare.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::replay;

@@ -11,7 +11,7 @@
 #include "report/run_lines.hpp"
 #include "support/coarse_fleet.hpp"
 #include "support/sealed_journal.hpp"
-#include "wire/journal_writer.hpp"
+#include "wire/journal/journal_writer.hpp"
 
 namespace dynaplan::report {
 

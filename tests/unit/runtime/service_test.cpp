@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "runtime/fixtures.hpp"
-#include "wire/json_effect.hpp"
+#include "wire/step/json_effect.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::runtime;

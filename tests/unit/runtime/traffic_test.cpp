@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "runtime/api/state_json.hpp"
 #include "runtime/fixtures.hpp"
-#include "runtime/state_json.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::runtime;

@@ -3,7 +3,7 @@
 // until the answer is the one that has to come.
 #include <doctest/doctest.h>
 
-#include "net/http_server.hpp"
+#include "net/http/http_server.hpp"
 #include "prometheus_server.hpp"
 #include "rig.hpp"
 #include "traffic/prometheus_source.hpp"

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "net/http_server.hpp"
+#include "net/http/http_server.hpp"
 #include "rig.hpp"
 #include "support/temp_folder.hpp"
 #include "traffic/reference_queries.hpp"

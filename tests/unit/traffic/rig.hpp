@@ -10,7 +10,7 @@
 #include <doctest/doctest.h>
 #include <boost/asio/io_context.hpp>
 
-#include "net/loopback.hpp"
+#include "net/http/loopback.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
 

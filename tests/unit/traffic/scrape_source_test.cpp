@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "net/http_server.hpp"
+#include "net/http/http_server.hpp"
 #include "rig.hpp"
 
 using namespace dynaplan;

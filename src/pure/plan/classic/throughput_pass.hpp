@@ -12,7 +12,7 @@
 #include "core/config.hpp"
 #include "core/reading.hpp"
 #include "core/tick.hpp"
-#include "forecast/predictor.hpp"
+#include "forecast/base/predictor.hpp"
 #include "plan/classic/live_need.hpp"
 #include "plan/classic/load_pass.hpp"
 #include "plan/demand/demand_forecast.hpp"

@@ -4,11 +4,11 @@
 // `forecast_quantile` asks for the number of requests that is not exceeded with that probability; lengths
 // stay at their most likely values, since all three at once would add up to a window that hardly ever comes.
 //
-// Studies (forecast/predictor.hpp) are done apart under `policy.forecast_study: apart`: studies_due() names
-// the series that want one, whoever runs the planner has it done on state_of() by study(), in another thread
-// if he likes, hands the result to hand_in() and then feeds SeriesStudied. Where there is no result, or the
-// predictor has moved on since, studied() does the work itself: a study follows from its predictor's state
-// alone, so that a replay, which has only the event, ends in the same state.
+// Studies (forecast/base/predictor.hpp) are done apart under `policy.forecast_study: apart`: studies_due()
+// names the series that want one, whoever runs the planner has it done on state_of() by study(), in another
+// thread if he likes, hands the result to hand_in() and then feeds SeriesStudied. Where there is no result,
+// or the predictor has moved on since, studied() does the work itself: a study follows from its predictor's
+// state alone, so that a replay, which has only the event, ends in the same state.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ def slow(test):
 
 
 def shipped_rbac() -> dict[str, dict]:
-    return {obj["kind"]: obj for obj in yaml.safe_load_all((ROOT / "deploy/rbac.yaml").read_text())}
+    return {obj["kind"]: obj for obj in yaml.safe_load_all((ROOT / "tools/deploy/rbac.yaml").read_text())}
 
 
 def set_flags(settings: dict) -> list[str]:
@@ -163,7 +163,7 @@ class ClusterCase(unittest.TestCase):
               == {engine.worker_id for engine in list(self.engines.by_pod.values())}, "exactly the running engines report")
 
     def grant(self, rules: list[dict] | None = None) -> None:
-        """Applies deploy/rbac.yaml, optionally with other rules, and waits until the last rule is in effect."""
+        """Applies tools/deploy/rbac.yaml, optionally with other rules, and waits until the last rule is in effect."""
         objects = shipped_rbac()
         rules = objects["Role"]["rules"] = rules or objects["Role"]["rules"]
         if self.api.get("roles", "dynaplan"):

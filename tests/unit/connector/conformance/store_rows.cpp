@@ -1,9 +1,9 @@
 // The stores that need no server.
 #include <utility>
 
-#include "connector/file_store.hpp"
-#include "connector/file_store_thread.hpp"
-#include "net/loopback.hpp"
+#include "connector/file/file_store.hpp"
+#include "connector/file/file_store_thread.hpp"
+#include "net/http/loopback.hpp"
 #include "port/memory_store.hpp"
 #include "store_host.hpp"
 #include "support/temp_folder.hpp"

@@ -1,1 +1,0 @@
-../../../../tools/monitoring/alert-rules.yaml

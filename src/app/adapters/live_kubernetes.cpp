@@ -1,0 +1,125 @@
+#include "app/adapters/live_kubernetes.hpp"
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "app/adapters/kube_access.hpp"
+#include "connector/gated_store.hpp"
+#include "runtime/fleet_driver.hpp"
+#include "wire/kube/graph_names.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+using connector::KubeFleet;
+
+connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era,
+                                          const wire::GraphAddress& graph) {
+    connector::KubeFleetOptions options;
+    options.graph = graph;
+    options.pools = wanted_pools(config, era);
+    for (const Role role : all_roles) options.costs[role] = cost_rules(config, role);
+    const bool standard = config.planner.preset == Preset::dynaplan;
+    options.grow_when_not_ready = standard;
+    options.shrink_when_not_ready = config.kubernetes.shrink_when_not_ready.value_or(standard);
+    options.poll_every = std::chrono::ceil<std::chrono::milliseconds>(config.kubernetes.poll_interval);
+    return options;
+}
+
+void log_line(bool warning, const std::string& line) {
+    spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "kubernetes: {}", line);
+}
+
+class Live final : public LiveKubernetes {
+public:
+    Live(boost::asio::io_context& io, const AppConfig& config, const DeploymentFacts& facts,
+         net::KubeClient client, const wire::GraphAddress& graph, decision::DecisionStore& store)
+        : base_name_space_{facts.runtime_name_space},
+          own_pod_{config.deployment.pod_name.value_or("")},
+          warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
+          place_{graph.name_space + '/' + graph.name},
+          client_{std::move(client)},
+          fleet_{io, client_, fleet_options(config, facts.era, graph), callbacks()},
+          store_{store, [this](const decision::Transaction& t) {
+                     return driver_ ? driver_->admit(t) : decision::CommitResult::not_ready;
+                 }} {}
+
+    decision::DecisionStore& store() override { return store_; }
+    void start(runtime::Service& service, OnNamespaces on_namespaces) override {
+        driver_.emplace(service, fleet_, log_line);
+        on_namespaces_ = std::move(on_namespaces);
+        fleet_.start();
+    }
+    void stop() override {
+        if (driver_) driver_->stop();
+        on_namespaces_ = nullptr;
+    }
+    void look() override {
+        if (driver_) driver_->reconcile();
+    }
+
+    [[nodiscard]] runtime::FleetView view() const override {
+        const std::string reason =
+            driver_ && fleet_.trouble().empty() ? driver_->refusal() : fleet_.trouble();
+        return {"kubernetes", place_, reason, driver_ ? driver_->last_outcome() : ""};
+    }
+    [[nodiscard]] const KubeFleet& fleet() const override { return fleet_; }
+    [[nodiscard]] const net::KubeCounts& requests() const override { return client_.counts(); }
+
+private:
+    KubeFleet::Callbacks callbacks() {
+        KubeFleet::Callbacks callbacks;
+        callbacks.on_inventory = [this](const InventoryRead& read) { driver_->observe(read); };
+        callbacks.on_graph = [this](const wire::WorkerGraph& graph) {
+            const auto names = wire::worker_namespaces(graph, base_name_space_);
+            if (on_namespaces_ && !names.empty()) on_namespaces_(names);
+            if (warns_of_planners_) warn_of_planners(graph);
+        };
+        callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
+        return callbacks;
+    }
+
+    void warn_of_planners(const wire::WorkerGraph& graph) {
+        const auto before = std::exchange(other_planners_, wire::other_planner_pools(graph, own_pod_));
+        if (before == other_planners_) return;
+        for (const std::string& pool : other_planners_) {
+            log_line(true, "the pool '" + pool + "' of " + place_ +
+                               " runs another planner, and both will scale the graph: keep the pool in the "
+                               "manifest with replicas: 0");
+        }
+    }
+
+    std::string base_name_space_;
+    std::string own_pod_;
+    bool warns_of_planners_;
+    std::string place_;
+    net::KubeClient client_;
+    KubeFleet fleet_;
+    connector::GatedStore store_;
+    std::optional<runtime::FleetDriver> driver_;  // from start() on
+    OnNamespaces on_namespaces_;
+    std::vector<std::string> other_planners_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<LiveKubernetes>> LiveKubernetes::open(boost::asio::io_context& io,
+                                                             const AppConfig& config,
+                                                             const DeploymentFacts& facts,
+                                                             const Environment& environment,
+                                                             LiveStore& store) {
+    const auto access = kube_access(config.kubernetes, environment);
+    if (!access) return tl::unexpected{access.error()};
+    net::KubeClientOptions options = kube_client_options(config.kubernetes);
+    options.may_write = [&store] { return store.may_act(); };
+    auto client = net::KubeClient::create(io, *access, std::move(options));
+    if (!client) return failure("kubernetes: " + client.error().message);
+    return std::unique_ptr<LiveKubernetes>{std::make_unique<Live>(
+        io, config, facts, std::move(*client), graph_address(config, *access), store.store())};
+}
+
+}  // namespace dynaplan::app

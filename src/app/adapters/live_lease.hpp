@@ -1,0 +1,22 @@
+// Leader election on Kubernetes, around a file or memory store (docs/guides/high-availability.md).
+//
+// A decision counts once it is in the Lease. The wrapped store gets a copy and keeps the history. Only the
+// holder of that store's lock is a candidate, so replicas on one volume never split the lock and the Lease.
+#pragma once
+
+#include <memory>
+
+#include <boost/asio/io_context.hpp>
+
+#include "app/adapters/live_store.hpp"
+#include "app/config/config_app.hpp"
+#include "core/result.hpp"
+
+namespace dynaplan::app {
+
+// Blocks while it checks the rights on the Lease, so call it before the loop runs. Fails if they are missing
+// and kubernetes.leader_election is true.
+Result<std::unique_ptr<LiveStore>> with_lease(boost::asio::io_context&, const AppConfig&,
+                                              std::unique_ptr<LiveStore> local);
+
+}  // namespace dynaplan::app

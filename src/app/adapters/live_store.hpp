@@ -1,0 +1,73 @@
+// The store of decisions as `serve` runs it: which one, and whether this process may write to it now. Who may
+// not stands by, says why, shows what the leader writes, and takes over by itself.
+//
+// The loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <boost/asio/io_context.hpp>
+
+#include "app/config/config_app.hpp"
+#include "core/result.hpp"
+#include "core/scale_request.hpp"
+#include "decision/store.hpp"
+
+namespace dynaplan::app {
+
+struct StoreCallbacks {
+    std::function<void(bool leads)> on_lead;
+    // Of a store that answers later.
+    std::function<void(const decision::ReadAnswer&)> on_read;
+    std::function<void(const decision::CommitAnswer&)> on_commit;
+    // What others wrote.
+    std::function<void(const decision::StoredState&)> on_seen;
+    // The fleet has been told of this decision; nobody else will acknowledge it.
+    std::function<void(DecisionId)> on_carried_out;
+    // The last forecast, for whoever shares the GPUs.
+    std::function<std::optional<PredictedLoad>()> predicted_load;
+    // The current value of the setting `advisory`, which can change at run time.
+    std::function<bool()> advisory;
+};
+
+class LiveStore {
+public:
+    LiveStore() = default;
+    virtual ~LiveStore() = default;
+    LiveStore(const LiveStore&) = delete;
+    LiveStore& operator=(const LiveStore&) = delete;
+
+    [[nodiscard]] virtual decision::DecisionStore& store() = 0;
+    [[nodiscard]] virtual std::string_view kind() const = 0;
+    // Why it cannot be used now, or why this process stands by; empty when all is well.
+    [[nodiscard]] virtual std::string reason() const = 0;
+    // The store is unreachable or refuses writes, as far as is known. False for a healthy standby.
+    [[nodiscard]] virtual bool takes_nothing() const = 0;
+    // Whether this process may change the fleet at this instant. After a pause of the process it can be false
+    // before `on_lead` reports the loss.
+    [[nodiscard]] virtual bool may_act() const { return true; }
+    // As far as is known; just after the start that may be nothing yet.
+    [[nodiscard]] virtual bool another_leads() const { return false; }
+    // What is known of it may be old: what others wrote is not heard of now.
+    [[nodiscard]] virtual bool stale() const { return false; }
+    // Acknowledgements of decisions that had not been published, where the store cannot refuse them.
+    [[nodiscard]] virtual std::uint64_t acknowledged_ahead() const { return 0; }
+    // Answers of the global planner by what they meant; empty without one.
+    [[nodiscard]] virtual std::map<std::string, std::uint64_t, std::less<>> consents() const { return {}; }
+    // Strives for the right to write from now on; `on_lead` may be called before this returns.
+    virtual void start(StoreCallbacks) = 0;
+    // Lets the next process write. `done` is called when that is known to all, or after some moments.
+    virtual void stop(std::function<void()> done) = 0;
+};
+
+// `identity`: who we are, for those who stand by.
+[[nodiscard]] Result<std::unique_ptr<LiveStore>> make_store(boost::asio::io_context&, const AppConfig&,
+                                                            const std::string& identity);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,214 @@
+#include "app/adapters/live_traffic.hpp"
+
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include <openssl/evp.h>
+#include <spdlog/spdlog.h>
+
+#include "app/adapters/jitter.hpp"
+#include "app/adapters/source_parts.hpp"
+#include "net/http/http_client.hpp"
+#include "net/http/url.hpp"
+#include "traffic/prometheus_source.hpp"
+#include "traffic/reference_queries.hpp"
+#include "traffic/scrape_source.hpp"
+#include "traffic/weighted_queries.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+using traffic::MetricsOf;
+
+// Hands questions on, and tells the log of an answer that differs from the one before.
+class LoggedTraffic final : public port::TrafficSource {
+public:
+    explicit LoggedTraffic(std::unique_ptr<port::TrafficSource> source) : source_{std::move(source)} {}
+
+    void ask(const port::TrafficQuestion& question, Done done) override {
+        source_->ask(question, [this, done = std::move(done)](const port::TrafficAnswer& answer) {
+            note(answer);
+            done(answer);
+        });
+    }
+    [[nodiscard]] std::string description() const override { return source_->description(); }
+    [[nodiscard]] const port::TrafficCounts& counts() const override { return source_->counts(); }
+
+private:
+    void note(const port::TrafficAnswer& answer) {
+        const Knowledge now = answer.traffic.knowledge();
+        if (answer.traffic.is_unknown() && answer.reason != reason_) {
+            spdlog::warn("traffic: unknown: {}", answer.reason);
+        } else if (answer.traffic.is_known() && known_ != now) {
+            const Traffic& t = answer.traffic.value();
+            spdlog::info("traffic: {:.4g} requests/s, {:.4g} tokens in and {:.4g} out each",
+                         t.num_req / t.duration.count(), t.isl, t.osl);
+        } else if (answer.traffic.is_idle() && known_ != now) {
+            spdlog::info("traffic: idle");
+        }
+        known_ = now;
+        reason_ = answer.reason;
+        for (const std::string& remark : answer.remarks) {
+            if (remarks_.size() < remarks_most && remarks_.insert(remark).second)
+                spdlog::warn("traffic: {}", remark);
+        }
+        for (const std::string& field : counts().never_matched) {
+            if (remarks_.insert(field).second)
+                spdlog::error("{}: has not matched a single series yet: {}", field, answer.reason);
+        }
+    }
+
+    static constexpr std::size_t remarks_most = 100;  // each is told once; more are not worth remembering
+    std::unique_ptr<port::TrafficSource> source_;
+    std::optional<Knowledge> known_;
+    std::string reason_;
+    std::set<std::string> remarks_;
+};
+
+std::chrono::milliseconds in_ms(Seconds time) { return std::chrono::ceil<std::chrono::milliseconds>(time); }
+
+net::TlsOptions tls_of(const MetricsConfig& c) {
+    net::TlsOptions tls;
+    tls.certificate_authority = c.pulling_ca_bundle.value_or("");
+    tls.insecure = !c.pulling_ssl_verify && !c.pulling_ca_bundle;
+    return tls;
+}
+
+net::Headers headers_of(const TrafficConfig& c) {
+    net::Headers headers;
+    for (const auto& [name, value] : c.headers) headers.push_back({name, value});
+    if (!c.username) return headers;
+    const std::string login = *c.username + ':' + c.password.value_or("");
+    const std::vector<unsigned char> bytes(login.begin(), login.end());
+    std::vector<unsigned char> base64((bytes.size() + 2) / 3 * 4 + 1);
+    const int size = ::EVP_EncodeBlock(base64.data(), bytes.data(), static_cast<int>(bytes.size()));
+    headers.push_back({"Authorization", "Basic " + std::string(base64.begin(), base64.begin() + size)});
+    return headers;
+}
+
+bool reads_traffic(const LoadedConfig& loaded) {
+    return !loaded.config.traffic.scrape_urls.empty() ||
+           loaded.origins.contains("metric_pulling_prometheus_endpoint") ||
+           loaded.config.planner.enable_throughput_scaling;
+}
+
+std::optional<traffic::EngineMetrics> engines_of(const AppConfig& c) {
+    using Engine = traffic::EngineMetrics::Engine;
+    const auto scope = discovery_scope(c);
+    if (!c.traffic.accept_length || !scope || c.deployment.backend == Backend::mocker) return std::nullopt;
+    traffic::EngineMetrics engines;
+    engines.engine = c.deployment.backend == Backend::vllm     ? Engine::vllm
+                     : c.deployment.backend == Backend::sglang ? Engine::sglang
+                                                               : Engine::trtllm;
+    for (const discovery::WorkerEndpoint& e : scope->endpoints[Role::decode])
+        engines.components.push_back(e.component);
+    return engines.components.empty() ? std::nullopt : std::optional{std::move(engines)};
+}
+
+std::unique_ptr<traffic::QueryPlan> queries_of(const AppConfig& c, MetricsOf of,
+                                               const traffic::SeriesSelector::Wanted& series) {
+    if (c.planner.preset == Preset::dynamo)
+        return traffic::reference_queries(of, series.name_space, series.model);
+    traffic::WeightedSettings settings;
+    settings.of = of;
+    settings.series = series;
+    settings.range_min = c.planner.throughput_adjustment_interval;
+    settings.self_check_windows = c.traffic.self_check_windows;
+    settings.engines = engines_of(c);
+    return traffic::weighted_queries(std::move(settings));
+}
+
+Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, const LoadedConfig& loaded,
+                                                  const port::Clock& clock) {
+    const AppConfig& c = loaded.config;
+    const auto of =
+        c.metrics.throughput_source == TrafficMetrics::frontend ? MetricsOf::frontend : MetricsOf::router;
+    const traffic::SeriesSelector::Wanted series{c.deployment.dynamo_namespace,
+                                                 loaded.origins.contains("namespace"),
+                                                 c.deployment.model_name.value_or("")};
+    if (!c.traffic.scrape_urls.empty()) {
+        traffic::ScrapeOptions options;
+        options.urls = c.traffic.scrape_urls;
+        options.of = of;
+        options.series = series;
+        options.series.namespace_written = false;  // the pages have no such label, and their address says it
+        options.patience = c.traffic.self_check_windows;
+        options.tls = tls_of(c.metrics);
+        options.headers = headers_of(c.traffic);
+        options.request_timeout = in_ms(c.traffic.query_timeout);
+        options.random = random_part;
+        return traffic::open_scrape(io, clock, std::move(options));
+    }
+    traffic::PrometheusOptions options;
+    options.endpoint = c.metrics.pulling_endpoint;
+    options.of = of;
+    options.tls = tls_of(c.metrics);
+    options.headers = headers_of(c.traffic);
+    options.token = c.metrics.pulling_token.value_or("");
+    options.token_file = c.metrics.pulling_token_file.value_or("");
+    options.query_parameters = c.metrics.pulling_query_params;
+    options.query_timeout = in_ms(c.traffic.query_timeout);
+    options.random = random_part;
+    options.on_remark = [](const std::string& remark) { spdlog::warn("traffic: {}", remark); };
+    return traffic::open_prometheus(io, clock, std::move(options), queries_of(c, of, series));
+}
+
+}  // namespace
+
+std::vector<std::string> traffic_problems(const AppConfig& c) {
+    std::vector<std::string> problems;
+    for (const std::string& url : c.traffic.scrape_urls) {
+        if (const auto parsed = net::parse_url(url); !parsed)
+            problems.push_back("traffic.scrape_urls: " + parsed.error().message);
+    }
+    if (const auto parsed = net::parse_url(c.metrics.pulling_endpoint); !parsed)
+        problems.push_back("metric_pulling_prometheus_endpoint: " + parsed.error().message);
+    if (!c.traffic.accept_length) return problems;
+    if (c.planner.preset == Preset::dynamo) {
+        problems.emplace_back(
+            "traffic.accept_length: preset dynamo asks as Dynamo's planner of April 2026, which does not "
+            "know it");
+    } else if (!c.traffic.scrape_urls.empty()) {
+        problems.emplace_back(
+            "traffic.accept_length: only Prometheus has the engines' metrics; name it in "
+            "metric_pulling_prometheus_endpoint instead of traffic.scrape_urls");
+    } else if (c.deployment.backend == Backend::mocker) {
+        problems.emplace_back("traffic.accept_length: backend mocker does not speculate");
+    }
+    return problems;
+}
+
+Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
+    const AppConfig& c = loaded.config;
+    if (!reads_traffic(loaded) || !c.metrics.pulling_ca_bundle) return {};
+    std::vector<std::string> urls = c.traffic.scrape_urls;
+    if (urls.empty()) urls.push_back(c.metrics.pulling_endpoint);
+    boost::asio::io_context never_run;
+    for (const std::string& url : urls) {
+        if (!net::parse_url(url)) continue;  // traffic_problems() reports it
+        const auto client = net::HttpClient::create(never_run, {.base_url = url, .tls = tls_of(c.metrics)});
+        if (!client) return failure("traffic: " + client.error().message);
+    }
+    return {};
+}
+
+Result<std::unique_ptr<port::TrafficSource>> open_traffic(boost::asio::io_context& io,
+                                                          const LoadedConfig& loaded,
+                                                          const port::Clock& clock) {
+    if (!reads_traffic(loaded)) return std::unique_ptr<port::TrafficSource>{};
+    auto source = open(io, loaded, clock);
+    if (!source) return failure("traffic: " + source.error().message);
+    return std::unique_ptr<port::TrafficSource>{std::make_unique<LoggedTraffic>(std::move(*source))};
+}
+
+void say_source(const port::TrafficSource* source) {
+    if (source != nullptr) {
+        spdlog::info("traffic: {}", source->description());
+    } else {
+        spdlog::info("traffic: no source is given; the engines' reports decide alone");
+    }
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,160 @@
+#include "app/adapters/source_parts.hpp"
+
+#include <filesystem>
+#include <utility>
+
+#include "wire/plane/broker_url.hpp"
+
+namespace dynaplan::app {
+
+std::string_view backend_word(Backend backend) {
+    switch (backend) {
+        case Backend::vllm: return "vllm";
+        case Backend::sglang: return "sglang";
+        case Backend::trtllm: return "trtllm";
+        case Backend::mocker: return "mocker";
+    }
+    return "";
+}
+
+namespace {
+
+std::vector<bus::WantedEndpoint> wanted(const discovery::Scope& scope) {
+    std::vector<bus::WantedEndpoint> endpoints;
+    for (const Role role : all_roles) {
+        for (const discovery::WorkerEndpoint& e : scope.endpoints[role])
+            endpoints.push_back({{scope.name_space, e.component, e.endpoint}, role});
+    }
+    return endpoints;
+}
+
+}  // namespace
+
+std::optional<Role> role_of(std::optional<Role> written, Mode mode) {
+    if (written) return written;
+    if (mode == Mode::disagg) return std::nullopt;
+    return mode == Mode::prefill ? Role::prefill : Role::decode;
+}
+
+BusKind bus_kind(const AppConfig& c) {
+    if (c.bus.transport == Transport::nats) return BusKind::nats;
+    if (c.bus.plane == Plane::engine) return BusKind::engine_hop;
+    return c.bus.broker || c.bus.broker_enabled ? BusKind::event_broker : BusKind::event_direct;
+}
+
+std::string_view to_string(BusKind kind) {
+    switch (kind) {
+        case BusKind::engine_hop: return "zmq engine";
+        case BusKind::event_direct: return "zmq event";
+        case BusKind::event_broker: return "zmq broker";
+        case BusKind::nats: return "nats";
+    }
+    return "";
+}
+
+std::string_view discovery_word(DiscoveryBackend backend) {
+    switch (backend) {
+        case DiscoveryBackend::engines: return "engines";
+        case DiscoveryBackend::static_list: return "static";
+        case DiscoveryBackend::file: return "file";
+        case DiscoveryBackend::etcd: return "etcd";
+        case DiscoveryBackend::kubernetes: return "kubernetes";
+    }
+    return "";
+}
+
+std::vector<bus::HopEndpoint> hop_endpoints(const AppConfig& c) {
+    std::vector<bus::HopEndpoint> endpoints;
+    for (const BusEndpoint& endpoint : c.bus.endpoints)
+        endpoints.push_back(
+            {endpoint.url, role_of(endpoint.role, c.planner.mode), endpoint.worker_id.value_or("")});
+    return endpoints;
+}
+
+std::vector<bus::EventEndpoint> event_endpoints(const AppConfig& c) {
+    std::vector<bus::EventEndpoint> endpoints;
+    for (const BusEndpoint& endpoint : c.bus.endpoints)
+        endpoints.push_back({endpoint.url, role_of(endpoint.role, c.planner.mode)});
+    return endpoints;
+}
+
+Result<std::vector<std::string>> broker_urls(const AppConfig& c) {
+    if (!c.bus.broker) return std::vector<std::string>{};
+    auto urls = wire::parse_broker_url(*c.bus.broker);
+    if (!urls) return failure("bus.broker: " + urls.error().message);
+    return std::move(urls->xpub);
+}
+
+Result<bus::BrokerOptions> broker_options(const AppConfig& c, const std::vector<std::string>& xpub_urls) {
+    auto scope = discovery_scope(c);
+    if (!scope) return tl::unexpected{scope.error()};
+    bus::BrokerOptions options;
+    options.xpub_urls = xpub_urls;
+    options.drop_repeats = c.bus.broker_drop_repeats;
+    options.endpoints = wanted(*scope);
+    return options;
+}
+
+Result<bus::NatsPlane> nats_plane(const AppConfig& c) {
+    auto scope = discovery_scope(c);
+    if (!scope) return tl::unexpected{scope.error()};
+    bus::NatsPlane plane;
+    plane.connection.server = c.bus.server;
+    plane.connection.login = {c.bus.username, c.bus.password, c.bus.token, c.bus.nkey,
+                              c.bus.credentials_file};
+    plane.connection.tls_ca_path = c.bus.tls_ca;
+    plane.connection.tls_client_cert_path = c.bus.tls_client_cert;
+    plane.connection.tls_client_key_path = c.bus.tls_client_key;
+    plane.connection.tls_insecure = c.bus.tls_insecure;
+    plane.endpoints = wanted(*scope);
+    return plane;
+}
+
+Result<discovery::Scope> discovery_scope(const AppConfig& c) {
+    const DeploymentConfig& d = c.deployment;
+    auto scope = discovery::default_scope(d.worker_namespace.value_or(d.dynamo_namespace),
+                                          backend_word(d.backend), c.planner.mode);
+    if (!scope) return failure("namespace: " + scope.error().message);
+    for (const Role role : all_roles) {
+        const auto& written = c.discovery.components[role];
+        if (!written) continue;
+        auto place = discovery::parse_worker_endpoint(*written);
+        if (!place) {
+            return failure("discovery.components." + std::string{to_string(role)} + ": " +
+                           place.error().message);
+        }
+        if (has_role(c.planner.mode, role)) scope->endpoints[role] = {std::move(*place)};
+    }
+    return scope;
+}
+
+std::string discovery_root(const AppConfig& c) {
+    std::error_code error;
+    std::string temporary = std::filesystem::temp_directory_path(error).string();
+    if (error) temporary = "/tmp";
+    return discovery::file_store_root(c.discovery.path, temporary);
+}
+
+std::vector<discovery::StaticWorker> static_workers(const AppConfig& c) {
+    std::vector<discovery::StaticWorker> workers;
+    for (const ListedWorker& listed : c.discovery.workers) {
+        discovery::StaticWorker worker;
+        worker.role = role_of(listed.role, c.planner.mode).value_or(Role::decode);
+        worker.worker_id = listed.worker_id;
+        worker.rank_first = listed.rank_first;
+        worker.rank_count = listed.ranks;
+        worker.capabilities = listed.capabilities;
+        workers.push_back(std::move(worker));
+    }
+    if (!workers.empty()) return workers;
+    for (const BusEndpoint& endpoint : c.bus.endpoints) {
+        discovery::StaticWorker worker;
+        worker.role = role_of(endpoint.role, c.planner.mode).value_or(Role::decode);
+        worker.worker_id = endpoint.worker_id;
+        worker.url = endpoint.url;
+        workers.push_back(std::move(worker));
+    }
+    return workers;
+}
+
+}  // namespace dynaplan::app

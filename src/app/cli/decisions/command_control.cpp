@@ -1,0 +1,126 @@
+#include "app/cli/decisions/command_control.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <nlohmann/json.hpp>
+
+#include "app/cli/decisions/command_decisions_http.hpp"
+#include "app/cli/decisions/command_decisions_place.hpp"
+#include "net/http/http_client.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+using nlohmann::ordered_json;
+
+constexpr int done = 0;
+constexpr int failed = 1;
+constexpr int wrong_usage = 2;
+
+struct Options {
+    PlaceOptions place;
+    std::vector<std::string> changes;  // FIELD=VALUE
+    bool explain = false;
+};
+
+int refuse(int code, const std::string& why) {
+    std::fprintf(stderr, "control: %s\n", why.c_str());
+    return code;
+}
+
+// A value as JSON where it is some, else as a text: 400, true, null, disagg.
+ordered_json value_of(const std::string& text) {
+    ordered_json value = ordered_json::parse(text, nullptr, false);
+    return value.is_discarded() ? ordered_json(text) : value;
+}
+
+std::string shown(const ordered_json& answer, bool explain) {
+    std::string out;
+    if (explain) {
+        const ordered_json roles = answer.value("roles", ordered_json::object());
+        for (const auto& [role, about] : roles.items()) out += role + ": " + about.value("text", "") + "\n";
+        return out;
+    }
+    for (const auto& [name, value] : answer.items()) out += name + "=" + value.dump() + "\n";
+    return out;
+}
+
+int run(const Options& options) {
+    ordered_json changes = ordered_json::object();
+    for (const std::string& change : options.changes) {
+        const std::size_t equals = change.find('=');
+        if (equals == 0 || equals == std::string::npos)
+            return refuse(wrong_usage, "'" + change + "': expected FIELD=VALUE, as ttft=400");
+        changes[change.substr(0, equals)] = value_of(change.substr(equals + 1));
+    }
+    const auto place = planner_place(options.place);
+    if (!place) return refuse(wrong_usage, place.error().message);
+    boost::asio::io_context loop{1};
+    net::HttpClientOptions http;
+    http.base_url = place->url;
+    auto client = net::HttpClient::create(loop, std::move(http));
+    if (!client) return refuse(wrong_usage, "--url: " + client.error().message);
+    if (place->token) client->set_bearer(place->token());
+
+    net::ClientRequest request;
+    request.target = options.explain ? "/v1/explain" : "/v1/config";
+    if (!changes.empty()) {
+        request.method = "PATCH";
+        request.body = changes.dump();
+    }
+    int code = failed;
+    client->request(std::move(request), [&](const Result<net::HttpResponse>& answer) {
+        loop.stop();
+        if (!answer) {
+            code = refuse(failed, answer.error().message + ": is `dynaplan serve` running there?");
+            return;
+        }
+        const ordered_json body = ordered_json::parse(answer->body, nullptr, false);
+        if (answer->status != 200 || !body.is_object()) {
+            const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
+                                        ? body["error"].get<std::string>()
+                                        : "the planner answered " + std::to_string(answer->status);
+            code = refuse(failed, why + (answer->status == 401 ? "; give --token-file" : ""));
+            return;
+        }
+        const std::string text = shown(body, options.explain);
+        std::fwrite(text.data(), 1, text.size(), stdout);
+        code = done;
+    });
+    loop.run();
+    return code;
+}
+
+}  // namespace
+
+void add_control_command(CLI::App& app, int& exit_code) {
+    CLI::App* control =
+        app.add_subcommand("control", "Show and change a running planner's targets, bounds and pauses");
+    const auto options = std::make_shared<Options>();
+    options->place.add_planner_to(*control);
+    control->add_option("CHANGE", options->changes, "FIELD=VALUE; all are taken, or none");
+    control->add_flag("--explain", options->explain, "Why the last tick did, or did not, change something")
+        ->excludes("CHANGE");
+    control->footer(
+        "Without a change, the fields that may change while the planner runs. Changes stand in its journal; "
+        "a new "
+        "start\n"
+        "without its state takes the configuration file's values again.\n"
+        "Exit codes: 0 done, 1 refused or unreachable, 2 wrong usage.\n"
+        "Examples:\n"
+        "  dynaplan control                          what holds now\n"
+        "  dynaplan control ttft=400 min_endpoint=2  new target and minimum\n"
+        "  dynaplan control pause_decode=true        leave decode alone, whatever happens\n"
+        "  dynaplan control advisory=true            go on deciding, hand nothing out\n"
+        "  dynaplan control --explain");
+    control->callback([options, &exit_code] { exit_code = run(*options); });
+}
+
+}  // namespace dynaplan::app

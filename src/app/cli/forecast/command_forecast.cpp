@@ -1,0 +1,214 @@
+#include "app/cli/forecast/command_forecast.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <ctime>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/cli/forecast/forecast_page.hpp"
+#include "app/input/files.hpp"
+#include "app/input/traffic_history.hpp"
+#include "core/fields/config_field.hpp"
+#include "forecast/backtest.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+const std::vector<std::string> predictors{"constant", "kalman", "arima", "prophet", "auto"};
+
+struct Arguments {
+    std::string trace;
+    std::string predictor = "all";
+    std::string series = "num_req";
+    double interval_s = PlannerConfig{}.throughput_adjustment_interval.count();
+    std::int64_t horizon = 1;
+    double quantile = 0.9;
+    bool json = false;
+    std::optional<std::string> html;
+};
+
+std::vector<double> values_of(const std::vector<Traffic>& windows, const std::string& series) {
+    std::vector<double> values;
+    for (const Traffic& t : windows) {
+        // As the planner takes them: lengths have no value where nobody came.
+        if (series == "num_req") {
+            values.push_back(t.num_req);
+        } else if (t.num_req > 0.0) {
+            values.push_back(series == "isl" ? t.isl : t.osl);
+        }
+    }
+    return values;
+}
+
+PlannerConfig config_for(const std::string& predictor, const Arguments& a) {
+    PlannerConfig config = config_of(Preset::dynaplan);
+    config.throughput_adjustment_interval = Seconds{a.interval_s};
+    config.policy.forecast_study = ForecastStudy::when_asked;
+    find_field("load_predictor")->set(config, predictor);
+    return config;
+}
+
+// The first quarter is only learnt from.
+ForecastTrial try_predictor(const std::string& predictor, const std::vector<double>& values,
+                            const Arguments& a, Progress& progress) {
+    const PlannerConfig config = config_for(predictor, a);
+    const auto make = [&config](forecast::Studies) { return forecast::make_predictor(config); };
+    forecast::Backtest test{values,
+                            make,
+                            {.horizon = a.horizon,
+                             .quantile = a.quantile,
+                             .first = static_cast<std::int64_t>(values.size()) / 4}};
+    const std::clock_t begun = std::clock();  // of the processor: what neighbours take does not count
+    std::vector<forecast::Backtest::Told> told;
+    while (!test.done() && !interrupted()) {
+        test.step();
+        if (a.html) told.push_back(test.told());
+        progress.show(predictor, static_cast<std::uint64_t>(test.steps_done()),
+                      static_cast<std::uint64_t>(test.steps()));
+    }
+    const double took_ms = 1000.0 * static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC;
+    const auto steps = static_cast<double>(std::max<std::int64_t>(test.steps_done(), 1));
+    return {predictor, test.score(), took_ms / steps, test.outlook().predictor().reason(), std::move(told)};
+}
+
+Result<void> write_page(const std::vector<ForecastTrial>& rows, const std::vector<double>& values,
+                        const Arguments& a) {
+    auto file = OutputFile::create(*a.html);
+    if (!file) return tl::unexpected{file.error()};
+    const std::string about = fmt::format("{} of {}, {} window{} of {:g} s ahead", a.series, a.trace,
+                                          a.horizon, a.horizon == 1 ? "" : "s", a.interval_s);
+    const std::string page = forecast_page(
+        {values, a.interval_s, a.quantile, about, a.series == "num_req" ? "requests" : "tokens"}, rows);
+    if (const auto written = file->write(page); !written) return written;
+    return file->close();
+}
+
+std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
+    const auto best =
+        std::ranges::min_element(rows, {}, [](const ForecastTrial& r) { return r.score.pinball(); });
+    std::string out =
+        fmt::format("{:<10} {:>8} {:>12} {:>9} {:>10} {:>10} {:>12}\n", "predictor", "MAPE",
+                    fmt::format("P{:g} loss", a.quantile * 100.0), "covered", "over", "under", "ms/forecast");
+    for (const ForecastTrial& r : rows) {
+        out += fmt::format("{:<10} {:>6.1f} % {:>12.4g} {:>7.1f} % {:>10.4g} {:>10.4g} {:>12.3f}{}\n",
+                           r.predictor, r.score.mape * 100.0, r.score.pinball(), r.score.coverage * 100.0,
+                           r.score.surplus, r.score.shortage, r.ms_per_forecast,
+                           r.predictor == best->predictor && rows.size() > 1 ? "  <- least loss" : "");
+    }
+    out += fmt::format("{} forecasts of {}, {} window{} of {:g} s ahead\n", rows.front().score.evaluated,
+                       a.series, a.horizon, a.horizon == 1 ? "" : "s", a.interval_s);
+    for (const ForecastTrial& r : rows) {
+        if (!r.reason.empty()) out += fmt::format("{} at the end: {}\n", r.predictor, r.reason);
+    }
+    return out;
+}
+
+std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a) {
+    nlohmann::ordered_json out{{"series", a.series},
+                               {"interval_s", a.interval_s},
+                               {"horizon", a.horizon},
+                               {"quantile", a.quantile},
+                               {"evaluated", rows.front().score.evaluated}};
+    for (const ForecastTrial& r : rows) {
+        out["predictors"].push_back({{"predictor", r.predictor},
+                                     {"mape", r.score.mape},
+                                     {"pinball_loss", r.score.pinball()},
+                                     {"covered", r.score.coverage},
+                                     {"over", r.score.surplus},
+                                     {"under", r.score.shortage},
+                                     {"failed", r.score.failed},
+                                     {"ms_per_forecast", r.ms_per_forecast},
+                                     {"reason", r.reason}});
+    }
+    return out.dump() + "\n";
+}
+
+int run(const Arguments& a) {
+    constexpr int failed = 1;
+    constexpr int stopped = 130;
+    const auto history = read_traffic_history(a.trace, Seconds{a.interval_s}, {});
+    if (!history) {
+        std::fprintf(stderr, "forecast: %s\n", history.error().message.c_str());
+        return failed;
+    }
+    for (const std::string& remark : history->remarks())
+        std::fprintf(stderr, "warning: %s\n", remark.c_str());
+    std::fprintf(stderr, "%s\n", history->summary().c_str());
+    const std::vector<double> values = values_of(history->traffic.windows, a.series);
+    constexpr std::size_t values_least = 16;
+    if (values.size() < values_least) {
+        std::fprintf(stderr,
+                     "forecast: %zu windows are too few to try a forecast on, %zu are needed: give a longer "
+                     "trace, or a shorter --interval\n",
+                     values.size(), values_least);
+        return failed;
+    }
+    watch_interrupt();
+    Progress progress;
+    std::vector<ForecastTrial> rows;
+    for (const std::string& name : predictors) {
+        if (a.predictor == "all" || a.predictor == name)
+            rows.push_back(try_predictor(name, values, a, progress));
+        if (interrupted()) return stopped;
+    }
+    progress.clear();
+    if (a.html) {
+        if (const auto written = write_page(rows, values, a); !written) {
+            std::fprintf(stderr, "forecast: %s\n", written.error().message.c_str());
+            return failed;
+        }
+    }
+    const std::string answer = a.json ? json(rows, a) : text(rows, a);
+    std::fwrite(answer.data(), 1, answer.size(), stdout);
+    return 0;
+}
+
+}  // namespace
+
+void add_forecast_command(CLI::App& app, int& exit_code) {
+    CLI::App* forecast =
+        app.add_subcommand("forecast", "Try the predictors on traffic of the past (backtest)");
+    const auto a = std::make_shared<Arguments>();
+    std::vector<std::string> names = predictors;
+    names.emplace_back("all");
+    forecast->add_option("TRACE", a->trace, "Trace of requests: a file, a glob or a folder (docs/traces.md)")
+        ->required();
+    forecast->add_option("--predictor", a->predictor, "load_predictor, or all")
+        ->check(CLI::IsMember(names))
+        ->capture_default_str();
+    forecast->add_option("--series", a->series, "What is forecast")
+        ->check(CLI::IsMember({"num_req", "isl", "osl"}))
+        ->capture_default_str();
+    forecast->add_option("--interval", a->interval_s, "throughput_adjustment_interval, s")
+        ->check(CLI::Range(1.0, 86'400.0))
+        ->capture_default_str();
+    forecast->add_option("--horizon", a->horizon, "Windows ahead")
+        ->check(CLI::Range(std::int64_t{1}, std::int64_t{100}))
+        ->capture_default_str();
+    forecast->add_option("--quantile", a->quantile, "Whose forecast is provisioned for")
+        ->check(CLI::Range(0.01, 0.999))
+        ->capture_default_str();
+    forecast->add_flag("--json", a->json, "As JSON");
+    forecast->add_option("--html", a->html, "Also a page that shows what came beside what was forecast")
+        ->type_name("FILE");
+    forecast->footer(
+        "Every predictor gets the windows one after the other, as it would have live, and is asked each "
+        "time.\n"
+        "The first quarter is only learnt from. docs/forecasting.md explains the columns.\n"
+        "Exit codes: 0 done, 1 the trace cannot be used, 2 wrong usage, 130 interrupted.\n"
+        "Examples:\n"
+        "  dynaplan forecast requests.csv --interval 60\n"
+        "  dynaplan forecast requests.csv --html forecast.html\n"
+        "  dynaplan forecast 'logs/**/*.jsonl.gz' --predictor auto --horizon 3 --json");
+    forecast->callback([a, &exit_code] { exit_code = run(*a); });
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,135 @@
+#include "app/cli/profile/command_profile.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "app/cli/profile/command_profile_query.hpp"
+#include "core/config.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+struct Arguments {
+    std::string where;
+    bool json = false;
+    double isl = 0.0;
+    double osl = 0.0;
+    double ttft_ms = PlannerConfig{}.ttft.count();
+    double itl_ms = PlannerConfig{}.itl.count();
+    std::int64_t prefill_gpus = 1;
+    std::int64_t decode_gpus = 1;
+    std::optional<double> rate;
+    std::string preset = "dynaplan";
+
+    [[nodiscard]] ProfileQuery query() const {
+        ProfileQuery q{isl, osl, Millis{ttft_ms}, Millis{itl_ms}, {Gpus{prefill_gpus}, Gpus{decode_gpus}},
+                       rate};
+        if (preset == "dynamo") q.best_load = profile::BestLoad::highest_usage;
+        return q;
+    }
+};
+
+// What can be answered is answered, what cannot be read is said: exit code 1 then.
+int run(const Arguments& a, const auto& print) {
+    ReadyProfile ready{load_profile(a.where), {}, {}};
+    LoadedProfile& loaded = ready.loaded;
+    if (loaded.prefill.sweep) ready.prefill.emplace(*loaded.prefill.sweep);
+    if (loaded.decode.sweep) {
+        auto made = profile::DecodeInterpolator::make(*loaded.decode.sweep);
+        if (made) {
+            ready.decode.emplace(std::move(*made));
+        } else {
+            loaded.problems.push_back(loaded.decode.file + ": " + made.error().message);
+        }
+    }
+    if (ready.prefill || ready.decode) {
+        const std::string text = print(ready);
+        std::fwrite(text.data(), 1, text.size(), stdout);
+        std::fflush(stdout);
+    }
+    for (const std::string& note : loaded.notes) std::fprintf(stderr, "note: %s\n", note.c_str());
+    for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
+    return loaded.problems.empty() ? 0 : 1;
+}
+
+void add_where(CLI::App& command, Arguments& a) {
+    command
+        .add_option("DIR", a.where,
+                    "Folder of a sweep (profile_results_dir), or the name of a pre-swept configuration")
+        ->required();
+    command.add_flag("--json", a.json, "As JSON");
+}
+
+void add_show(CLI::App& profile, int& exit_code) {
+    CLI::App* show =
+        profile.add_subcommand("show", "What was measured: ranges, units, latency and throughput by load");
+    const auto a = std::make_shared<Arguments>();
+    add_where(*show, *a);
+    show->callback([a, &exit_code] {
+        exit_code =
+            run(*a, [&](const ReadyProfile& p) { return a->json ? profile_json(p) : profile_text(p); });
+    });
+}
+
+void add_query(CLI::App& profile, int& exit_code) {
+    CLI::App* query = profile.add_subcommand(
+        "query", "What an engine gives for requests of some length, and how many replicas a rate needs");
+    const auto a = std::make_shared<Arguments>();
+    add_where(*query, *a);
+    const CLI::Range tokens{1.0, 1e9};
+    const CLI::Range positive{1e-6, 1e9};
+    const CLI::Range gpus{std::int64_t{1}, std::int64_t{100'000}};
+    query->add_option("--isl", a->isl, "Prompt length, tokens")->required()->check(tokens)->type_name("N");
+    query->add_option("--osl", a->osl, "Output length, tokens")->required()->check(tokens)->type_name("N");
+    query->add_option("--ttft", a->ttft_ms, "Target, ms")
+        ->check(positive)
+        ->capture_default_str()
+        ->type_name("MS");
+    query->add_option("--itl", a->itl_ms, "Target, ms")
+        ->check(positive)
+        ->capture_default_str()
+        ->type_name("MS");
+    query->add_option("--rate", a->rate, "Requests per second")->check(positive)->type_name("R");
+    query->add_option("--prefill-gpus", a->prefill_gpus, "GPUs of a prefill replica")
+        ->check(gpus)
+        ->capture_default_str()
+        ->type_name("N");
+    query->add_option("--decode-gpus", a->decode_gpus, "GPUs of a decode replica")
+        ->check(gpus)
+        ->capture_default_str()
+        ->type_name("N");
+    query
+        ->add_option("--preset", a->preset,
+                     "dynamo: choose the load of a decode engine as Dynamo's planner does")
+        ->check(CLI::IsMember({"dynaplan", "dynamo"}))
+        ->capture_default_str();
+    query->callback([a, &exit_code] {
+        exit_code = run(*a, [&](const ReadyProfile& p) {
+            return a->json ? answer_json(p, a->query()) : answer_text(p, a->query());
+        });
+    });
+}
+
+}  // namespace
+
+void add_profile_command(CLI::App& app, int& exit_code) {
+    CLI::App* profile = app.add_subcommand("profile", "What a profiling sweep says of an engine");
+    profile->require_subcommand(1);
+    profile->footer(
+        "A sweep is what Dynamo's profiler leaves: NPZ files, their JSON form, or pre-swept results.\n"
+        "Exit codes: 0 done, 1 something could not be read, 2 wrong usage.\n"
+        "Examples:\n"
+        "  dynaplan profile show profiling_results\n"
+        "  dynaplan profile query profiling_results --isl 3000 --osl 300 --itl 20 --rate 30\n"
+        "  dynaplan profile show "
+        "pre_swept_results/use-pre-swept-results:h200_sxm:nvidia/Llama-3.1-8B-Instruct-FP8:vllm");
+    add_show(*profile, exit_code);
+    add_query(*profile, exit_code);
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,48 @@
+// What the two subcommands of `dynaplan profile` say, as text and as JSON.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "app/input/profile_files.hpp"
+#include "core/role.hpp"
+#include "core/units.hpp"
+#include "profile/decode_interpolator.hpp"
+#include "profile/need.hpp"
+#include "profile/prefill_interpolator.hpp"
+
+namespace dynaplan::app {
+
+// A profile that can be asked; a role without a sweep is empty.
+struct ReadyProfile {
+    LoadedProfile loaded;
+    std::optional<profile::PrefillInterpolator> prefill;
+    std::optional<profile::DecodeInterpolator> decode;
+};
+
+struct ProfileQuery {
+    double isl = 0.0;  // tokens
+    double osl = 0.0;
+    Millis ttft_target{0.0};
+    Millis itl_target{0.0};
+    PerRole<Gpus> gpus;          // of a replica
+    std::optional<double> rate;  // requests per second
+    profile::BestLoad best_load = profile::BestLoad::highest_throughput;
+};
+
+struct ProfileAnswer {
+    std::optional<profile::Need> prefill;
+    std::optional<profile::Need> decode;
+    double context_length = 0.0;  // tokens
+    profile::DecodeLoad load;     // behind `decode`
+    double concurrency = 0.0;     // requests on one decode engine at that load
+};
+ProfileAnswer answer(const ReadyProfile&, const ProfileQuery&);
+
+std::string profile_text(const ReadyProfile&);
+std::string profile_json(const ReadyProfile&);
+std::string answer_text(const ReadyProfile&, const ProfileQuery&);
+std::string answer_json(const ReadyProfile&, const ProfileQuery&);
+
+}  // namespace dynaplan::app

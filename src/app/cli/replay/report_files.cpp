@@ -1,0 +1,131 @@
+#include "app/cli/replay/report_files.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/input/files.hpp"
+#include "app/input/journal_files.hpp"
+#include "observe/report_page.hpp"
+#include "report/journal_run.hpp"
+#include "report/page_data.hpp"
+#include "report/run_lines.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int done = 0;
+constexpr int failed = 1;
+constexpr int wrong_usage = 2;
+constexpr int stopped = 130;
+
+constexpr std::size_t records_between_looks = 65'536;
+
+int complain(int code, const std::string& message) {
+    std::fprintf(stderr, "report: %s\n", message.c_str());
+    return code;
+}
+
+// False: something in it could not be read.
+bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& run, Progress& progress) {
+    auto input = InputFile::open(segment.path);
+    auto bytes = input ? input->read_all(journal_segment_bytes_max) : tl::unexpected{input.error()};
+    if (!bytes) {
+        complain(failed, bytes.error().message);
+        return false;
+    }
+    if (const auto opened = run.open(*bytes, last); !opened) {
+        complain(failed, segment.path + ": " + opened.error().message);
+        return false;
+    }
+    using Status = report::JournalRun::Status;
+    Status status = Status::more;
+    while (status == Status::more && !interrupted()) {
+        status = run.read(records_between_looks);
+        progress.show("reading " + segment.path, run.offset(), bytes->size());
+    }
+    if (status != Status::damaged) return true;
+    complain(failed, segment.path + ": " + run.problem() + "; the report lacks what follows in this segment");
+    return false;
+}
+
+Result<void> write_tables(const std::string& folder, const report::RunPicture& run) {
+    std::error_code error;
+    fs::create_directories(folder, error);
+    if (error) return failure(folder + ": cannot be made: " + error.message());
+    for (const report::Table& table : report::csv_tables(run)) {
+        const std::string path = (fs::path{folder} / (std::string{table.name} + ".csv")).string();
+        if (const auto written = write_whole(path, table.text); !written) return written;
+    }
+    return {};
+}
+
+Result<void> write_all(const ReportRequest& a, const report::RunPicture& run) {
+    if (a.csv) {
+        if (const auto written = write_tables(*a.csv, run); !written) return written;
+    }
+    if (a.jsonl) {
+        if (const auto written = write_whole(*a.jsonl, report::json_lines(run)); !written) return written;
+    }
+    if (!a.out) return {};
+    const std::string page = observe::report_page(report::page_data(run));
+    if (const auto written = write_whole(*a.out, page); !written) return written;
+    if (a.quiet) return {};
+    constexpr double mega = 1e6;
+    const std::string size = fmt::format("{:.1f} MB", static_cast<double>(page.size()) / mega);
+    std::printf("%s: %s, opens in any browser, offline\n", a.out->c_str(), size.c_str());
+    return {};
+}
+
+// An output that is one of the inputs would be gone before it is read.
+std::string overwritten(const ReportRequest& a, const std::vector<JournalSegment>& segments) {
+    for (const auto& out : {a.out, a.jsonl}) {
+        for (const JournalSegment& segment : segments) {
+            std::error_code ignored;
+            if (out && fs::equivalent(*out, segment.path, ignored)) return *out;
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+int write_report(const ReportRequest& a) {
+    const auto segments = find_journal(a.journals);
+    if (!segments) return complain(failed, segments.error().message);
+    if (const std::string path = overwritten(a, *segments); !path.empty())
+        return complain(wrong_usage, path + ": is an input and cannot be written to");
+
+    watch_interrupt();
+    Progress progress;
+    report::JournalRun journal;
+    bool whole = true;
+    for (const JournalSegment& segment : *segments) {
+        whole = read_segment(segment, &segment == &segments->back(), journal, progress) && whole;
+        if (interrupted()) return stopped;
+    }
+    progress.clear();
+    if (journal.collector() == nullptr) return failed;
+    if (journal.collector()->empty())
+        std::fprintf(stderr, "warning: the journal holds no event: the report says so\n");
+
+    std::vector<std::string> notes = journal.notes();
+    for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
+    if (!whole) notes.emplace_back("A part of the journal could not be read and is missing here.");
+    const report::RunPicture picture{*journal.collector(), journal.models(), journal.program_version(),
+                                     journal.unix_offset(), std::move(notes)};
+    if (const auto written = write_all(a, picture); !written)
+        return complain(failed, written.error().message);
+    return whole ? done : failed;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,206 @@
+#include "app/cli/simulate/fleet_flags.hpp"
+
+#include <charconv>
+#include <cstddef>
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+
+#include <CLI/CLI.hpp>
+
+namespace dynaplan::app {
+
+namespace {
+
+constexpr const char* group = "Fleet";
+constexpr const char* fault_group = "What goes wrong";
+
+template <class Value, class Limit>
+void add_between(CLI::App& app, const char* name, Value& value, const char* help, Limit least, Limit most,
+                 const char* of_group = group) {
+    app.add_option(name, value, help)->check(CLI::Range(least, most))->group(of_group);
+}
+
+sim::Departure departure_of(std::string_view name) {
+    if (name == "requeue") return sim::Departure::requeue;
+    return name == "abrupt" ? sim::Departure::abrupt : sim::Departure::drain;
+}
+
+std::optional<sim::Fault::Kind> fault_named(std::string_view name) {
+    using Kind = sim::Fault::Kind;
+    if (name == "slow") return Kind::slow;
+    if (name == "silent") return Kind::silent;
+    if (name == "stuck") return Kind::stuck;
+    if (name == "crash") return Kind::crash;
+    return std::nullopt;
+}
+
+template <class Number>
+bool read_number(const std::string& text, Number& to) {
+    const char* end = text.data() + text.size();
+    const auto [stopped, error] = std::from_chars(text.data(), end, to);
+    return error == std::errc{} && stopped == end;
+}
+
+bool read_skew(const std::string& text, sim::RouterSkew& to) {
+    const std::size_t comma = text.find(',');
+    double from = 0.0;
+    if (comma != std::string::npos && !read_number(text.substr(comma + 1), from)) return false;
+    to.from = Seconds{from};
+    return read_number(text.substr(0, comma), to.share) && to.share >= 0.0 && to.share <= 1.0 && from >= 0.0;
+}
+
+}  // namespace
+
+void FleetFlags::add_to(CLI::App& simulate) {
+    add_between(simulate, "--startup", said_.startup_s,
+                "Seconds from a decision until a replica serves, 60 by default, or as recorded", 0.0,
+                86'400.0);
+    add_between(simulate, "--startup-spread", said_.startup_spread,
+                "Deviation of the logarithm of start-up times", 0.0, 3.0);
+    simulate
+        .add_option("--engine", said_.engine,
+                    "Profile whose pass times the engines have; default: profile_results_dir")
+        ->type_name("DIR")
+        ->group(group);
+    simulate
+        .add_option(
+            "--pass-time", pass_time_,
+            "Milliseconds of each pass, then microseconds for each token of prompts, each answer and each "
+            "token of their contexts; default: 6,29,20,0.1")
+        ->type_name("PASS,PROMPT,ANSWER,CONTEXT")
+        ->delimiter(',')
+        ->expected(4)
+        ->check(CLI::Range(0.0, 1e6))
+        ->group(group);
+    add_between(simulate, "--prefill", said_.replicas.prefill,
+                "Prefill replicas at the start; default: what the beginning needs", std::int64_t{0},
+                std::int64_t{10'000});
+    add_between(simulate, "--decode", said_.replicas.decode, "Decode (or aggregated) replicas at the start",
+                std::int64_t{0}, std::int64_t{10'000});
+    add_between(simulate, "--noise", said_.noise, "Deviation of pass times", 0.0, 1.0);
+    simulate
+        .add_option("--departure", departure_,
+                    "What a replica that is taken away does with its requests: drain, requeue or abrupt")
+        ->check(CLI::IsMember({"drain", "requeue", "abrupt"}))
+        ->group(group);
+    CLI::Option* recording =
+        simulate
+            .add_option("--from", said_.recording,
+                        "Journal of `serve`: its requests, pass times, start-up times and configuration")
+            ->type_name("JOURNAL")
+            ->group(group);
+    for (const char* measured : {"--engine", "--pass-time", "--noise"})
+        recording->excludes(simulate.get_option(measured));
+    simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
+    add_engines(simulate);
+    add_faults(simulate);
+}
+
+void FleetFlags::add_engines(CLI::App& simulate) {
+    simulate
+        .add_option("--engine-trace", said_.engine_traces,
+                    "FPM trace to learn pass times, noise and stalls from; may be repeated")
+        ->type_name("TRACE")
+        ->allow_extra_args(false)
+        ->excludes("--engine", "--pass-time", "--noise")
+        ->group(group);
+    simulate
+        .add_option("--dialect", said_.dialect,
+                    "How engines report, exact by default: " + std::string{sim::dialect_names})
+        ->type_name("NAME")
+        ->group(group);
+    add_between(simulate, "--dp-ranks", said_.dp_ranks, "Data-parallel ranks per replica, 1 by default",
+                std::int64_t{1}, std::int64_t{64});
+    simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
+        ->group(group);
+}
+
+void FleetFlags::add_faults(CLI::App& simulate) {
+    simulate
+        .add_option("--first-passes", first_passes_,
+                    "The first N passes of a new replica take FACTOR times as long")
+        ->type_name("N,FACTOR")
+        ->delimiter(',')
+        ->expected(2)
+        ->check(CLI::Range(0.0, 1e6))
+        ->group(fault_group);
+    add_between(simulate, "--failed-starts", said_.failed_starts, "Part of new replicas that never serve",
+                0.0, 1.0, fault_group);
+    add_between(simulate, "--lost-reports", said_.lost_reports,
+                "Part of the engines' reports that never arrive", 0.0, 1.0, fault_group);
+    add_between(simulate, "--traffic-counted", said_.traffic_counted,
+                "Requests that readings of the traffic tell of, for each that came: 0.5 misses half", 0.0,
+                1000.0, fault_group);
+    simulate.get_option("--traffic-counted")->excludes("--fpm-only");
+    simulate.add_flag("--unreported-queues", said_.unreported_queues, "Engines always report empty queues")
+        ->group(fault_group);
+    simulate
+        .add_option("--router-skew", router_skew_,
+                    "Send this share of requests to one engine of each role, from second FROM on")
+        ->type_name("SHARE[,FROM]")
+        ->group(fault_group);
+    simulate
+        .add_option("--fault", faults_,
+                    "From then on the role's replica of this number (from 0) is slow (three times), silent, "
+                    "stuck, or "
+                    "gone (crash); seconds; may be repeated")
+        ->type_name("KIND,ROLE,REPLICA,FROM[,UNTIL]")
+        ->allow_extra_args(false)
+        ->group(fault_group);
+}
+
+Result<FleetOptions> FleetFlags::options() const {
+    constexpr double micro = 1e-6;
+    FleetOptions o = said_;
+    o.departure = departure_of(departure_);
+    if (!pass_time_.empty()) {
+        o.pass_time = sim::AffineTime{Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
+                                      Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};
+    }
+    if (!first_passes_.empty()) {
+        o.cold_passes = static_cast<std::int64_t>(first_passes_[0]);
+        o.cold_factor = first_passes_[1];
+    }
+    std::string wrong;
+    if (!router_skew_.empty() && !read_skew(router_skew_, o.router_skew))
+        wrong = "--router-skew " + router_skew_ + ": must be SHARE or SHARE,FROM with a share from 0 to 1";
+    for (const std::string& text : faults_) {
+        if (const auto fault = parse_fault(text)) {
+            o.faults.push_back(*fault);
+        } else {
+            wrong += (wrong.empty() ? "" : "\n") + fault.error().message;
+        }
+    }
+    if (!wrong.empty()) return failure(wrong);
+    return o;
+}
+
+Result<sim::Fault> parse_fault(const std::string& text) {
+    const auto refused =
+        failure("--fault " + text +
+                ": is not KIND,ROLE,REPLICA,FROM or KIND,ROLE,REPLICA,FROM,UNTIL; a kind is slow, "
+                "silent, stuck or crash, a role prefill or decode");
+    std::vector<std::string> words;
+    std::istringstream parts{text};
+    for (std::string word; std::getline(parts, word, ',');) words.push_back(word);
+    constexpr std::size_t without_end = 4;
+    if (words.size() != without_end && words.size() != without_end + 1) return refused;
+    const auto kind = fault_named(words[0]);
+    sim::Fault fault;
+    double from = 0.0;
+    double until = fault.until.count();
+    const auto role = role_from(words[1]);
+    if (!kind || !role || !read_number(words[2], fault.replica) || !read_number(words[3], from) ||
+        (words.size() > without_end && !read_number(words[4], until))) {
+        return refused;
+    }
+    fault.kind = *kind;
+    fault.role = *role;
+    fault.from = Seconds{from};
+    fault.until = Seconds{until};
+    return fault;
+}
+
+}  // namespace dynaplan::app

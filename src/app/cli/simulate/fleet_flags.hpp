@@ -1,0 +1,39 @@
+// What the command line of `simulate` says of the fleet: how its engines are, how long they take to start,
+// and what goes wrong.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "app/cli/simulate/simulate_setup.hpp"
+#include "core/result.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace dynaplan::app {
+
+class FleetFlags {
+public:
+    // The flags must outlive the parser.
+    void add_to(CLI::App& simulate);
+    // After the command line has been parsed. All that is wrong, one line each, in the error's message.
+    [[nodiscard]] Result<FleetOptions> options() const;
+
+private:
+    void add_engines(CLI::App& simulate);
+    void add_faults(CLI::App& simulate);
+
+    FleetOptions said_;
+    std::string departure_ = "drain";
+    std::vector<double> pass_time_;
+    std::vector<double> first_passes_;
+    std::string router_skew_;
+    std::vector<std::string> faults_;
+};
+
+// "KIND,ROLE,REPLICA,FROM[,UNTIL]", times in seconds.
+Result<sim::Fault> parse_fault(const std::string& text);
+
+}  // namespace dynaplan::app

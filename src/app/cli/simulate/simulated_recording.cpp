@@ -1,0 +1,61 @@
+#include "app/cli/simulate/simulated_recording.hpp"
+
+#include <cstddef>
+
+#include "app/input/files.hpp"
+#include "app/input/journal_files.hpp"
+#include "wire/journal/journal_reader.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+constexpr std::size_t records_between_looks = 65'536;
+
+Result<void> read_segment(const JournalSegment& segment, bool first, ReadRecording& to, Progress& progress) {
+    auto input = InputFile::open(segment.path);
+    if (!input) return tl::unexpected{input.error()};
+    const auto bytes = input->read_all(journal_segment_bytes_max);
+    if (!bytes) return tl::unexpected{bytes.error()};
+    auto reader = wire::JournalReader::open(*bytes);
+    if (!reader) return failure(segment.path + ": " + reader.error().message);
+    if (first) to.config_json = reader->header().config_json;
+    Event event;
+    for (std::size_t i = 0;; ++i) {
+        if (i % records_between_looks == 0) {
+            if (interrupted()) return failure(segment.path + ": interrupted");
+            progress.show("reading " + segment.path, reader->offset(), bytes->size());
+        }
+        const auto item = reader->next(event);
+        if (!item) return failure(segment.path + ": " + item.error().message);
+        switch (item->kind) {
+            case wire::JournalItemKind::event: to.learnt.take(event); break;
+            case wire::JournalItemKind::checkpoint:
+                // Of another version perhaps: the events tell most of it too.
+                if (const auto planner = plan::Planner::load(item->planner_state); first && planner)
+                    to.learnt.begin_with(*planner);
+                break;
+            case wire::JournalItemKind::effect:
+            case wire::JournalItemKind::note: break;
+            case wire::JournalItemKind::torn_tail:
+            case wire::JournalItemKind::end: return {};
+        }
+    }
+}
+
+}  // namespace
+
+Result<ReadRecording> read_recording(const std::string& source) {
+    const auto segments = find_journal({source});
+    if (!segments) return tl::unexpected{segments.error()};
+    ReadRecording recording;
+    Progress progress;
+    for (const JournalSegment& segment : *segments) {
+        const bool first = &segment == &segments->front();
+        if (auto read = read_segment(segment, first, recording, progress); !read)
+            return tl::unexpected{read.error()};
+    }
+    return recording;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,114 @@
+#include "app/cli/simulate/simulated_workload.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "app/input/request_files.hpp"
+#include "app/input/trace_files.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+// Longer traces are cut, unless the length is asked for: a wrong date would make a run of years.
+constexpr Seconds trace_length_most{24.0 * 3600.0};
+
+std::optional<sim::Shape> shape_named(const std::string& name) {
+    return name == "sine" ? sim::Shape::diurnal : sim::shape_from(name);
+}
+
+// The shape fills the run, however long it is.
+sim::Load load_of(sim::Shape shape, const WorkloadOptions& o, Seconds length) {
+    sim::Load load;
+    load.shape = shape;
+    load.rate = o.rate.value_or(10.0);
+    load.peak = o.peak.value_or(3.0 * load.rate);
+    load.period = length;
+    switch (shape) {
+        case sim::Shape::onoff:
+            load.period = length / 4.0;
+            load.duration = length / 8.0;
+            break;
+        case sim::Shape::spike:
+            load.from = length * 0.4;
+            load.duration = length * 0.1;
+            break;
+        case sim::Shape::step: load.from = length / 3.0; break;
+        case sim::Shape::ramp:
+            load.from = length / 4.0;
+            load.duration = length / 2.0;
+            break;
+        case sim::Shape::constant:
+        case sim::Shape::diurnal: break;
+    }
+    return load;
+}
+
+Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, Workload workload) {
+    const auto files = find_trace_files(source);
+    if (!files) {
+        return failure(fmt::format("{}; a workload is a trace of requests (docs/traces.md) or one of {}",
+                                   files.error().message, workload_shapes));
+    }
+    if (auto usable = check_trace_options(o); !usable) return tl::unexpected{usable.error()};
+    std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
+    const auto read = read_request_files(*files, [&](const wire::Arrivals& a, bool) {
+        entries.push_back({a.at.time_since_epoch(), a.length, a.requests, a.isl, a.osl});
+    });
+    if (!read) return tl::unexpected{read.error()};
+    workload.warnings = read->file_remarks();
+    workload.about = fmt::format("{} ({})", source, to_string(read->format));
+    if (workload.traffic.trace.expected() <= 0.0) return failure(source + ": tells of no request");
+
+    workload.traffic.trace.rate = o.scale;
+    workload.traffic.trace.speed = o.speed;
+    const Seconds start = std::ranges::min_element(entries, {}, &sim::ListedRequests::at)->at;
+    Seconds end{0.0};
+    for (sim::ListedRequests& e : entries) {
+        e.at -= start;
+        end = std::max(end, e.at + e.length);
+    }
+    // A few seconds for the last answers.
+    constexpr Seconds rest{10.0};
+    const Seconds whole = end / o.speed + rest;
+    workload.length = o.minutes ? Seconds{60.0 * *o.minutes} : std::min(whole, trace_length_most);
+    if (!o.minutes && whole > trace_length_most) {
+        workload.warnings.push_back(
+            fmt::format("{}: goes on for {:.0f} h, of which the first 24 are played; --minutes takes more, "
+                        "--speed plays it faster",
+                        source, whole.count() / 3600.0));
+    }
+    return workload;
+}
+
+}  // namespace
+
+Result<void> check_trace_options(const WorkloadOptions& o) {
+    if (!o.rate && !o.peak) return {};
+    return failure("--rate and --peak are for shapes; --scale multiplies the requests of a trace");
+}
+
+Result<Workload> make_workload(const WorkloadOptions& o) {
+    constexpr std::int64_t isl_most = 1'000'000;
+    constexpr std::int64_t osl_most = 100'000;
+    Workload workload;
+    workload.traffic.isl = {o.isl, o.spread, isl_most};
+    workload.traffic.osl = {o.osl, o.spread, osl_most};
+    workload.traffic.kv_hit_rate = o.kv_hit_rate;
+    const std::string source = o.source.value_or("sine");
+    const auto shape = shape_named(source);
+    if (!shape) return read_trace(source, o, std::move(workload));
+    if (o.scale != 1.0 || o.speed != 1.0)
+        return failure("--scale and --speed are for traces; --rate and --peak say how much a shape has");
+    workload.length = Seconds{60.0 * o.minutes.value_or(60.0)};
+    workload.traffic.load = load_of(*shape, o, workload.length);
+    workload.about = *shape == sim::Shape::constant
+                         ? fmt::format("constant load of {:g} requests/s", workload.traffic.load.rate)
+                         : fmt::format("{} between {:g} and {:g} requests/s", source,
+                                       workload.traffic.load.rate, workload.traffic.load.peak);
+    return workload;
+}
+
+}  // namespace dynaplan::app

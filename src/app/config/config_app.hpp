@@ -1,0 +1,237 @@
+// The whole configuration of the program: what the core reads, Dynamo's other fields, and our own sections
+// beside them. Plain structs with their defaults; app/config/config_load fills them, each part of the program
+// gets its own.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/config.hpp"
+
+namespace dynaplan::app {
+
+enum class DeployedBy : std::uint8_t { kubernetes, virtual_connector, global_planner };
+enum class Backend : std::uint8_t { vllm, sglang, trtllm, mocker };
+
+// Dynamo's fields about the deployment.
+struct DeploymentConfig {
+    DeployedBy environment = DeployedBy::virtual_connector;
+    std::string dynamo_namespace = "dynamo";
+    Backend backend = Backend::vllm;
+    std::optional<std::string> model_name;
+    std::optional<std::string> global_planner_namespace;
+    std::optional<std::string> graph_name;     // DYN_PARENT_DGD_K8S_NAME, not a field
+    std::optional<std::string> pod_namespace;  // POD_NAMESPACE, not a field
+    std::optional<std::string> pod_name;       // POD_NAME, not a field
+    // Where the workers of the newest generation register, as the graph says; empty: in dynamo_namespace.
+    std::optional<std::string> worker_namespace;  // not a field
+    std::optional<std::string> log_dir;           // without effect, in Dynamo too
+    std::int64_t load_metric_samples = 10;        // without effect, in Dynamo too
+};
+
+enum class TrafficMetrics : std::uint8_t { frontend, router };
+
+// Where traffic is read, and where our metrics are shown.
+struct MetricsConfig {
+    std::string pulling_endpoint =
+        "http://prometheus-kube-prometheus-prometheus.monitoring.svc.cluster.local:9090";
+    std::optional<std::string> pulling_token;
+    std::optional<std::string> pulling_token_file;
+    bool pulling_ssl_verify = false;
+    std::map<std::string, std::string> pulling_query_params;
+    std::optional<std::string> pulling_ca_bundle;
+    std::optional<double> pulling_request_timeout_s;
+    TrafficMetrics throughput_source = TrafficMetrics::frontend;
+    std::optional<std::string> warmup_trace;  // a file, a glob or a folder: traffic before the first tick
+    std::optional<std::string> profile_results_dir;  // or the name of a pre-swept configuration
+    std::int64_t reporting_port = 0;                 // 0: no listener beside http.listen
+};
+
+// How traffic is read, beside Dynamo's own fields.
+struct TrafficConfig {
+    std::vector<std::string> scrape_urls;  // not empty: these pages instead of Prometheus
+    Seconds query_timeout{1.0};
+    std::int64_t self_check_windows = 3;
+    bool accept_length = false;
+    std::map<std::string, std::string> headers;  // sent with every request
+    std::optional<std::string> username;         // basic authentication
+    std::optional<std::string> password;
+};
+
+struct ReportConfig {
+    std::optional<double> interval_hours = 24.0;  // empty: no periodic reports
+    std::string output_dir = "./planner_reports";
+    std::optional<std::string> filename;
+    bool write_gzip_log = true;
+    std::optional<std::int64_t> dashboard_port;  // opened only when it is written
+};
+
+enum class Transport : std::uint8_t { zmq, nats };
+enum class Plane : std::uint8_t { engine, event };
+
+struct BusEndpoint {
+    std::string url;
+    std::optional<Role> role;                             // empty: from the component, else from the mode
+    std::optional<std::string> worker_id = std::nullopt;  // for discovery.backend static: who reports there
+    bool operator==(const BusEndpoint&) const = default;
+};
+struct BusConfig {
+    Transport transport = Transport::zmq;
+    Plane plane = Plane::engine;
+    std::string server = "nats://localhost:4222";
+    // NATS: the first of these that is given is used.
+    std::optional<std::string> username;
+    std::optional<std::string> password;
+    std::optional<std::string> token;
+    std::optional<std::string> nkey;
+    std::optional<std::string> credentials_file;
+    std::optional<std::string> tls_ca;
+    std::optional<std::string> tls_client_cert;
+    std::optional<std::string> tls_client_key;
+    bool tls_insecure = false;
+    // ZeroMQ behind brokers: their addresses as text, or found by discovery.
+    std::optional<std::string> broker;
+    bool broker_enabled = false;
+    bool broker_drop_repeats = true;
+    std::vector<BusEndpoint> endpoints;
+};
+
+// A worker of the static list: who runs, apart from where reports come from.
+struct ListedWorker {
+    std::string worker_id;        // decimal text, as its reports hold it
+    std::optional<Role> role;     // empty: the mode's only one
+    std::int64_t rank_first = 0;  // data-parallel ranks
+    std::int64_t ranks = 1;
+    Capabilities capabilities;  // what is not given is as for its role
+    bool operator==(const ListedWorker&) const = default;
+};
+enum class DiscoveryBackend : std::uint8_t { engines, static_list, file, etcd, kubernetes };
+struct DiscoveryConfig {
+    DiscoveryBackend backend = DiscoveryBackend::engines;
+    std::optional<std::string> path;  // root of the file backend
+    // Where the workers of a role register, COMPONENT or COMPONENT/ENDPOINT; empty: as their backend does.
+    PerRole<std::optional<std::string>> components;
+    std::vector<ListedWorker> workers;  // of the static backend
+};
+
+enum class StoreKind : std::uint8_t { file, memory, etcd };
+enum class TimeoutFrom : std::uint8_t { publication, first_refusal };
+struct DecisionsConfig {
+    StoreKind store = StoreKind::file;
+    std::string path = "decisions";
+    Seconds timeout{1800.0};
+    TimeoutFrom timeout_from = TimeoutFrom::publication;
+    Seconds check_interval{10.0};
+    bool attach_lease = false;  // etcd: the planner's keys end with its lease
+};
+
+struct EtcdConfig {
+    std::vector<std::string> endpoints{"http://127.0.0.1:2379"};
+    Seconds lease_ttl{10.0};
+    std::optional<std::string> username;
+    std::optional<std::string> password;
+    std::optional<std::string> ca;
+    std::optional<std::string> client_cert;
+    std::optional<std::string> client_key;
+};
+
+enum class GraphVersion : std::uint8_t { automatic, v1alpha1, v1beta1 };
+enum class WorkerUnit : std::uint8_t { pod, container };
+// For environment kubernetes, and for the discovery backend of that name.
+struct KubernetesConfig {
+    std::optional<std::string> graph;  // empty: DeploymentConfig::graph_name
+    std::optional<std::string> name_space;
+    GraphVersion api_version = GraphVersion::automatic;
+    std::optional<std::string> kubeconfig;  // empty: the pod's own credentials
+    Seconds poll_interval{5.0};
+    Seconds request_timeout{10.0};
+    Seconds start_timeout{120.0};
+    std::optional<bool> shrink_when_not_ready;  // empty: as the preset has it
+    std::optional<bool> count_nodes;            // likewise
+    WorkerUnit discovery_mode = WorkerUnit::pod;
+    std::optional<bool> leader_election;    // empty: when the Lease may be used
+    std::optional<std::string> lease_name;  // empty: derived from the graph's name
+    Seconds lease_duration{15.0};
+};
+
+struct HttpConfig {
+    std::string listen = "127.0.0.1:9086";  // "off": no server
+    std::optional<std::string> token_file;
+    std::vector<std::string> allowed_hosts;   // accepted in the Host header, besides loopback names
+    std::optional<std::int64_t> system_port;  // Dynamo's probes and runtime reconfiguration
+    bool enable_runtime_reconfiguration = false;
+    std::optional<std::string> runtime_warmup_trace_dir;
+};
+
+struct JournalConfig {
+    std::optional<std::string> dir = "journal";  // empty: no journal
+    std::int64_t segment_mb = 256;
+    Seconds segment_age{3600.0};
+    std::int64_t kept_mb = 4096;
+};
+
+// The planner that owns the GPUs, for environment global-planner.
+struct GlobalPlannerPlace {
+    std::optional<std::string> url;
+    std::optional<std::string> token_file;
+    Seconds timeout{30.0};
+};
+
+// A pool of a graph that nobody can be asked about.
+struct ListedPool {
+    std::string graph;  // NAMESPACE/NAME
+    std::optional<Role> role;
+    std::int64_t replicas = 0;  // at the very first start
+    std::int64_t gpus = 0;      // of one replica
+    bool operator==(const ListedPool&) const = default;
+};
+// Answering the scale requests of other planners. Counts of GPUs: -1 for no bound.
+struct ScaleRequestsConfig {
+    bool enabled = false;
+    std::vector<std::string> managed_namespaces{"*"};  // "*": any; empty: none
+    std::vector<std::string> trusted_namespaces;
+    std::int64_t max_total_gpus = -1;
+    std::int64_t min_total_gpus = -1;
+    Seconds intent_cache_ttl{360.0};
+    bool no_operation = false;
+    std::string path = "scale-requests/granted.json";
+    std::vector<ListedPool> pools;
+};
+
+enum class LogFormat : std::uint8_t { text, json };
+enum class LogLevel : std::uint8_t { info, warning, error };
+struct LogConfig {
+    LogFormat format = LogFormat::text;
+    LogLevel level = LogLevel::info;  // and worse
+};
+
+struct AppConfig {
+    PlannerConfig planner;
+    DeploymentConfig deployment;
+    MetricsConfig metrics;
+    TrafficConfig traffic;
+    ReportConfig report;
+    BusConfig bus;
+    DiscoveryConfig discovery;
+    DecisionsConfig decisions;
+    EtcdConfig etcd;
+    KubernetesConfig kubernetes;
+    HttpConfig http;
+    GlobalPlannerPlace global_planner;
+    ScaleRequestsConfig scale_requests;
+    JournalConfig journal;
+    LogConfig log;
+};
+
+// "host:port" split at the last colon; empty when there is no port in 0..65535 or no host.
+struct HostPort {
+    std::string host;
+    std::int64_t port = 0;
+};
+std::optional<HostPort> host_port(const std::string& listen);
+bool is_loopback(const std::string& host);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,231 @@
+#include "app/config/config_deployments.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/fields/config_field.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+using Kind = Node::Kind;
+
+constexpr std::size_t name_max = 63;
+constexpr std::size_t deployments_max = 1000;
+
+// It stands in addresses, file names and labels.
+bool is_name(std::string_view name) {
+    return !name.empty() && name.size() <= name_max && name.front() != '-' && name.front() != '_' &&
+           std::ranges::all_of(name, [](char c) {
+               return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+           });
+}
+
+std::optional<double> number_of(const FieldValue& v) {
+    static const FieldInfo info{
+        .name = "weight", .type = FieldType::number, .minimum = 0.0, .above_minimum = true};
+    const auto value = coerce(info, v);
+    if (!value) return std::nullopt;
+    return std::get<double>(*value);
+}
+
+std::optional<std::int64_t> whole_of(const FieldValue& v) {
+    static const FieldInfo info{.name = "min_gpu_budget", .type = FieldType::integer};
+    const auto value = coerce(info, v);
+    if (!value) return std::nullopt;
+    return std::get<std::int64_t>(*value);
+}
+
+// Takes the first value of the key out of the map.
+std::optional<Node> take(Node& map, std::string_view key) {
+    const auto at = std::ranges::find(map.keys, key);
+    if (at == map.keys.end()) return std::nullopt;
+    const auto i = at - map.keys.begin();
+    Node value = std::move(map.items[static_cast<std::size_t>(i)]);
+    map.keys.erase(at);
+    map.items.erase(map.items.begin() + i);
+    return value;
+}
+
+DeploymentEntry entry_of(Node node, const std::string& place, std::vector<PlacedProblem>& problems) {
+    DeploymentEntry entry;
+    entry.line = node.line;
+    const auto problem = [&](const std::string& what) { problems.push_back({place, node.line, what}); };
+    const auto name = node.kind == Kind::map ? take(node, "name") : std::nullopt;
+    const auto* text = name ? std::get_if<std::string>(&name->scalar) : nullptr;
+    if (text == nullptr || !is_name(*text)) {
+        problem("deployments: each needs a name of small letters, digits, - and _, at most 63");
+        return entry;
+    }
+    entry.name = *text;
+    if (const auto weight = take(node, "weight")) {
+        const auto value = weight->kind == Kind::scalar ? number_of(weight->scalar) : std::nullopt;
+        if (!value) problem("deployments: " + entry.name + ": weight: must be a number above 0");
+        entry.weight = value.value_or(1.0);
+    }
+    entry.own = Document{place, std::move(node)};
+    return entry;
+}
+
+// Of the process, not of a deployment.
+bool of_process(std::string_view path) {
+    constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port", "live_dashboard_port",
+                                "enable_runtime_reconfiguration", "runtime_warmup_trace_dir"};
+    return path.starts_with("http.") || path.starts_with("log.") ||
+           std::ranges::find(fields, path) != fields.end();
+}
+
+void add_new(const std::vector<std::string>& from, std::vector<std::string>& to) {
+    for (const std::string& line : from) {
+        if (std::ranges::find(to, line) == to.end()) to.push_back(line);
+    }
+}
+
+// Two planners that write to one place would take each other's decisions for their own.
+void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
+    std::map<std::string, std::string> taken;
+    for (const LoadedConfig& one : list) {
+        const AppConfig& c = one.config;
+        const std::string& name = one.share->name;
+        if (c.scale_requests.enabled)
+            problems.push_back("deployments: " + name +
+                               ": scale_requests: are answered by a process that plans one deployment: start "
+                               "another `dynaplan serve` for them");
+        std::vector<std::string> places;
+        if (c.decisions.store == StoreKind::file) places.push_back("decisions.path " + c.decisions.path);
+        if (c.decisions.store == StoreKind::etcd)
+            places.push_back("namespace " + c.deployment.dynamo_namespace + " in etcd");
+        if (c.journal.dir) places.push_back("journal.dir " + *c.journal.dir);
+        for (const std::string& place : places) {
+            const auto [at, fresh] = taken.emplace(place, name);
+            if (!fresh)
+                problems.push_back("deployments: " + at->second + " and " + name + " would both write to " +
+                                   place + ": give each its own");
+        }
+    }
+}
+
+// What the budget cannot be kept without: each replica's GPUs, and room for all minimums.
+void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
+    const std::int64_t budget = list.front().share->most_gpus;
+    std::int64_t all = 0;
+    std::string arithmetic;
+    for (const LoadedConfig& one : list) {
+        const PlannerConfig& c = one.config.planner;
+        const std::string& name = one.share->name;
+        for (const Role role : all_roles) {
+            if (budget < 0 || !has_role(c.mode, role) || c.gpus(role)) continue;
+            problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
+                               "_engine_num_gpu: is needed where deployments share a budget");
+        }
+        const std::int64_t least = minimum_gpus(c);
+        all += least;
+        arithmetic += (arithmetic.empty() ? "" : " + ") + std::to_string(least) + " (" + name + ")";
+    }
+    if (budget >= 0 && all > budget) {
+        problems.push_back("max_gpu_budget: the minimums of the deployments do not fit: " + arithmetic +
+                           " = " + std::to_string(all) + " GPUs, budget " + std::to_string(budget));
+    }
+    const std::int64_t floor = list.front().share->least_gpus;
+    if (budget >= 0 && floor > budget) {
+        problems.push_back("min_gpu_budget: " + std::to_string(floor) +
+                           " GPUs are more than max_gpu_budget, " + std::to_string(budget));
+    }
+}
+
+}  // namespace
+
+std::int64_t minimum_gpus(const PlannerConfig& c) {
+    std::int64_t all = 0;
+    for (const Role role : all_roles) {
+        if (has_role(c.mode, role)) all += (c.minimum(role) * c.gpus(role).value_or(Gpus{1})).count();
+    }
+    return all;
+}
+
+SplitDocument split_document(Document document, std::vector<PlacedProblem>& problems) {
+    SplitDocument split;
+    const std::string place = document.place;
+    auto list = document.root.kind == Kind::map ? take(document.root, "deployments") : std::nullopt;
+    if (list && list->kind == Kind::list && !list->items.empty() && list->items.size() <= deployments_max) {
+        std::set<std::string> names;
+        for (Node& item : list->items) {
+            const int line = item.line;
+            split.entries.push_back(entry_of(std::move(item), place, problems));
+            const std::string& name = split.entries.back().name;
+            if (!name.empty() && !names.insert(name).second)
+                problems.push_back({place, line, "deployments: " + name + " is there twice"});
+        }
+        if (const auto least = take(document.root, "min_gpu_budget")) {
+            const auto value = least->kind == Kind::scalar ? whole_of(least->scalar) : std::nullopt;
+            if (!value) problems.push_back({place, least->line, "min_gpu_budget: must be a whole number"});
+            split.least_gpus = value.value_or(-1);
+        }
+    } else if (list) {
+        problems.push_back({place, list->line, "deployments: must be a list of 1 to 1000 deployments"});
+    }
+    split.common = std::move(document);
+    return split;
+}
+
+void gather_entry(const DeploymentEntry& entry, bool allow_unknown, Gathered& out) {
+    gather_document(entry.own, allow_unknown, out);
+    for (const auto& [path, setting] : out.settings) {
+        if (of_process(path))
+            out.problems.push_back({setting.origin.place, setting.origin.line,
+                                    setting.origin.name + ": is of the whole process: write it at the top"});
+    }
+}
+
+void give_own_places(const DeploymentShare& share, const Gathered& own, AppConfig& config) {
+    const auto below = [&](const char* field, std::string& folder) {
+        if (!own.settings.contains(field)) folder += "/" + share.name;
+    };
+    below("decisions.path", config.decisions.path);
+    below("report_output_dir", config.report.output_dir);
+    JournalConfig& journal = config.journal;
+    if (journal.dir) below("journal.dir", *journal.dir);
+    constexpr std::int64_t segments_least = 4;
+    if (!own.settings.contains("journal.kept_mb"))
+        journal.kept_mb = std::max(journal.kept_mb / share.among, segments_least);
+    if (!own.settings.contains("journal.segment_mb"))
+        journal.segment_mb =
+            std::clamp(journal.kept_mb / segments_least, std::int64_t{1}, journal.segment_mb);
+}
+
+LoadedDeployments load_deployments(const ConfigRequest& request) {
+    LoadedDeployments loaded;
+    std::vector<std::string> names;
+    if (request.config) {
+        if (auto document = read_document(*request.config)) {
+            std::vector<PlacedProblem> problems;
+            for (const DeploymentEntry& e : split_document(std::move(*document), problems).entries)
+                names.push_back(e.name);
+            for (const PlacedProblem& p : problems) loaded.problems.push_back(line_of(p));
+            if (!problems.empty()) return loaded;
+        }
+    }
+    if (names.empty()) {
+        loaded.list.push_back(load_config(request));
+    } else {
+        for (const std::string& name : names) {
+            ConfigRequest one = request;
+            one.deployment = name;
+            loaded.list.push_back(load_config(one));
+        }
+    }
+    for (const LoadedConfig& one : loaded.list) {
+        add_new(one.problems, loaded.problems);
+        add_new(one.warnings, loaded.warnings);
+    }
+    if (!names.empty() && loaded.ok()) {
+        check_places(loaded.list, loaded.problems);
+        check_budget(loaded.list, loaded.problems);
+    }
+    return loaded;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,53 @@
+// `deployments:` in the configuration: several deployments in one process, under one budget of GPUs.
+//
+// Each entry is a configuration of its own: what stands at the top holds for all, what an entry says
+// overrides it. At the top `max_gpu_budget` and `min_gpu_budget` are of all together; in an entry
+// `max_gpu_budget` is that deployment's own maximum.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "app/config/config_gather.hpp"
+#include "app/config/config_load.hpp"
+
+namespace dynaplan::app {
+
+struct DeploymentEntry {
+    std::string name;
+    int line = 0;
+    double weight = 1.0;
+    Document own;  // what it overrides
+};
+
+// A document without what only a process with several deployments has, and that on its own.
+struct SplitDocument {
+    Document common;
+    std::vector<DeploymentEntry> entries;  // empty: `deployments` is not there
+    std::int64_t least_gpus = -1;          // min_gpu_budget; taken only where there are entries
+};
+[[nodiscard]] SplitDocument split_document(Document, std::vector<PlacedProblem>&);
+
+// Adds what the entry overrides.
+void gather_entry(const DeploymentEntry&, bool allow_unknown, Gathered&);
+// Folders that the deployment did not choose itself get its name, so that no two write to one place, and its
+// journal an equal part of the room for journals.
+void give_own_places(const DeploymentShare&, const Gathered& own, AppConfig&);
+
+// Everything that `serve` runs.
+struct LoadedDeployments {
+    std::vector<LoadedConfig> list;  // one without a name where the configuration has no `deployments`
+    std::vector<std::string> problems;
+    std::vector<std::string> warnings;
+    [[nodiscard]] bool ok() const { return problems.empty(); }
+    [[nodiscard]] bool several() const { return !list.empty() && list.front().share.has_value(); }
+};
+[[nodiscard]] LoadedDeployments load_deployments(const ConfigRequest&);
+
+// The GPUs that a deployment's minimums need.
+[[nodiscard]] std::int64_t minimum_gpus(const PlannerConfig&);
+
+}  // namespace dynaplan::app

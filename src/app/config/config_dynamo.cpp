@@ -1,0 +1,237 @@
+#include "app/config/config_dynamo.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <map>
+#include <string_view>
+#include <system_error>
+#include <variant>
+
+#include "app/config/config_words.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+Origin variable_origin(const std::string& variable) { return {Origin::Kind::environment, variable, 0, ""}; }
+
+bool divides(double step, Seconds interval) {
+    constexpr double tolerance = 1e-9;
+    const double ratio = interval.count() / step;
+    return std::abs(ratio - std::round(ratio)) <= tolerance * ratio;
+}
+
+class DynamoRules {
+public:
+    DynamoRules(const Environment& environment, Gathered& gathered, LoadedConfig& loaded)
+        : environment_{environment}, gathered_{gathered}, loaded_{loaded}, config_{loaded.config} {}
+
+    void apply() {
+        infer_sources();
+        infer_store();
+        apply_request_timeout();
+        check_scale_interval();
+        check_power();
+        warn_ignored();
+    }
+
+private:
+    [[nodiscard]] const Setting* find(const std::string& path) const {
+        const auto found = gathered_.settings.find(path);
+        return found == gathered_.settings.end() ? nullptr : &found->second;
+    }
+    [[nodiscard]] bool written(const std::string& path) const {
+        const Setting* setting = find(path);
+        return setting != nullptr && setting->origin.kind != Origin::Kind::environment;
+    }
+    [[nodiscard]] bool has_variable(std::string_view name) const {
+        return !environment_(name).value_or("").empty();
+    }
+    [[nodiscard]] const Origin& origin(const std::string& path) const {
+        return gathered_.settings.at(path).origin;
+    }
+    [[nodiscard]] PlacedProblem placed(const std::string& path, const std::string& message) const {
+        const Origin& at = origin(path);
+        return {at.place, at.line, at.name + ": " + message};
+    }
+    void refuse(const std::string& path, const std::string& message) {
+        gathered_.problems.push_back(placed(path, message));
+    }
+    void warn(const std::string& path, const std::string& message) {
+        gathered_.warnings.push_back(line_of(placed(path, message)));
+    }
+
+    void use_event_plane(const Origin& cause) {
+        if (written("bus.plane") || config_.bus.plane == Plane::event) return;
+        config_.bus.plane = Plane::event;
+        loaded_.origins["bus.plane"] = cause;
+    }
+
+    // The operator sets no variable for Dynamo's defaults: the ZeroMQ event plane and discovery in etcd.
+    void infer_sources() {
+        if (const Setting* list = find("bus.endpoints"); list != nullptr && !list->node.items.empty()) return;
+        if (has_variable("DYN_EVENT_PLANE")) use_event_plane(variable_origin("DYN_EVENT_PLANE"));
+        // A planner that answers scale requests may have no engines of its own.
+        if (config_.scale_requests.enabled && config_.bus.plane == Plane::engine) return;
+        if (config_.deployment.graph_name) use_event_plane(variable_origin("DYN_PARENT_DGD_K8S_NAME"));
+        if (find("discovery.backend") != nullptr) {
+            if (is_dynamo_discovery(config_.discovery.backend)) use_event_plane(origin("discovery.backend"));
+            return;
+        }
+        // These buses work without discovery, and their engines need not register in etcd.
+        const bool standalone_bus = (written("bus.transport") && config_.bus.transport == Transport::nats) ||
+                                    (written("bus.broker") && config_.bus.broker);
+        if (standalone_bus || !has_variable("ETCD_ENDPOINTS")) return;
+        config_.discovery.backend = DiscoveryBackend::etcd;
+        loaded_.origins["discovery.backend"] = variable_origin("ETCD_ENDPOINTS");
+        use_event_plane(variable_origin("ETCD_ENDPOINTS"));
+    }
+
+    // Switching stores would restart the decision ids, so any sign that the file store is in use keeps it.
+    [[nodiscard]] std::string reason_for_file_store() const {
+        const std::string file = config_.decisions.path + "/decisions";
+        std::error_code ignored;
+        if (std::filesystem::exists(file, ignored)) return printable(file) + " exists";
+        if (written("decisions.path")) return "decisions.path is set";
+        return loaded_.share ? "the configuration has `deployments`" : "";
+    }
+
+    void infer_store() {
+        if (!written("environment") || config_.deployment.environment != DeployedBy::virtual_connector ||
+            written("decisions.store") || !has_variable("ETCD_ENDPOINTS"))
+            return;
+        if (const std::string reason = reason_for_file_store(); !reason.empty()) {
+            warn("environment", "decisions stay in the file store because " + reason +
+                                    ", so VirtualConnector clients do not see them. Set decisions.store: "
+                                    "etcd to publish them in etcd (ids are not carried over), or "
+                                    "decisions.store: file to silence this warning");
+            return;
+        }
+        config_.decisions.store = StoreKind::etcd;
+        loaded_.origins["decisions.store"] = variable_origin("ETCD_ENDPOINTS");
+    }
+
+    void apply_request_timeout() {
+        if (!config_.metrics.pulling_request_timeout_s) return;
+        const std::string path = "metric_pulling_prometheus_request_timeout_seconds";
+        const Seconds timeout{*config_.metrics.pulling_request_timeout_s};
+        if (written("traffic.query_timeout_s") && config_.traffic.query_timeout != timeout) {
+            warn(path, "is overridden by traffic.query_timeout_s");
+            return;
+        }
+        config_.traffic.query_timeout = timeout;
+        loaded_.origins["traffic.query_timeout_s"] = origin(path);
+
+        // Queries get this share of the wait. The wait gets at most the same share of its interval.
+        constexpr double share = 0.9;
+        PlannerConfig& planner = config_.planner;
+        const Seconds wait = std::min<Seconds>(Seconds{std::ceil(timeout.count() / share)},
+                                               planner.throughput_adjustment_interval * share);
+        if (!written("traffic_wait_s") && wait > planner.traffic_wait) {
+            planner.traffic_wait = wait;
+            loaded_.origins["traffic_wait_s"] = origin(path);
+        }
+        if (planner.traffic_wait < timeout / share) {
+            warn(path, "is cut short by traffic_wait_s (" + text_of(planner.traffic_wait.count()) +
+                           " s); raise " +
+                           (written("traffic_wait_s") ? "traffic_wait_s" : "throughput_adjustment_interval"));
+        }
+    }
+
+    void check_scale_interval() {
+        const std::string path = "scheduling.scale_interval_seconds";
+        const Setting* setting = find(path);
+        const double* step = setting != nullptr ? std::get_if<double>(&setting->value) : nullptr;
+        if (step == nullptr) return;
+        const auto check = [&](const std::string& name, Seconds interval) {
+            if (!divides(*step, interval))
+                refuse(path, "must divide " + name + " (" + text_of(interval.count()) +
+                                 " s) or be null, not " + text_of(*step));
+        };
+        check("load_adjustment_interval", config_.planner.load_adjustment_interval);
+        if (config_.planner.enable_throughput_scaling)
+            check("throughput_adjustment_interval", config_.planner.throughput_adjustment_interval);
+    }
+
+    void check_power() {
+        const PlannerConfig& planner = config_.planner;
+        if (planner.enable_power_awareness && planner.mode == Mode::agg)
+            refuse("enable_power_awareness",
+                   "the power budget is not supported in mode agg; use max_gpu_budget");
+        if (planner.total_gpu_power_limit && !planner.enable_power_awareness)
+            warn("total_gpu_power_limit", "has no effect without enable_power_awareness: true");
+    }
+
+    // One warning per missing feature, however many of its fields are set.
+    void warn_ignored() {
+        std::map<std::string_view, Origin> features;
+        for (const auto& [path, setting] : gathered_.settings) {
+            const LaterField* field = setting.row.later;
+            if (field == nullptr || !field->harmless || field->missing.empty() ||
+                setting.value == field->standard)
+                continue;
+            const auto [entry, inserted] = features.emplace(field->missing, setting.origin);
+            if (!inserted) entry->second.name += ", " + path;
+        }
+        for (const auto& [reason, at] : features)
+            gathered_.warnings.push_back(
+                line_of({at.place, at.line, at.name + ": ignored: " + std::string{reason}}));
+    }
+
+    const Environment& environment_;
+    Gathered& gathered_;
+    LoadedConfig& loaded_;
+    AppConfig& config_;
+};
+
+}  // namespace
+
+void apply_dynamo_rules(const Environment& environment, Gathered& gathered, LoadedConfig& loaded) {
+    DynamoRules{environment, gathered, loaded}.apply();
+}
+
+bool is_given(const LoadedConfig& loaded, const std::string& path) {
+    const auto found = loaded.origins.find(path);
+    return found != loaded.origins.end() && found->second.kind > Origin::Kind::preset;
+}
+
+bool is_dynamo_discovery(DiscoveryBackend backend) {
+    return backend == DiscoveryBackend::file || backend == DiscoveryBackend::etcd ||
+           backend == DiscoveryBackend::kubernetes;
+}
+
+std::vector<std::string> differing_defaults(const LoadedConfig& loaded) {
+    const AppConfig& config = loaded.config;
+    const PlannerConfig& planner = config.planner;
+    const bool with_dynamo = config.deployment.environment != DeployedBy::virtual_connector ||
+                             config.deployment.graph_name || is_dynamo_discovery(config.discovery.backend);
+    std::vector<std::string> lines;
+    if (!with_dynamo) return lines;
+    // With discovery, the transport follows the workers.
+    if (!is_dynamo_discovery(config.discovery.backend) && config.bus.endpoints.empty() &&
+        is_given(loaded, "bus.server") && !is_given(loaded, "bus.transport")) {
+        lines.emplace_back(
+            "bus.transport: defaults to zmq, so the NATS server is not used. If the workers publish on NATS, "
+            "as Dynamo 1.1 does by default, set DYN_EVENT_PLANE=nats");
+    }
+    if (planner.preset == Preset::dynamo || planner.easy()) return lines;
+    if (!is_given(loaded, "optimization_target")) {
+        lines.push_back("optimization_target: defaults to sla (TTFT " + text_of(planner.ttft.count()) +
+                        " ms, ITL " + text_of(planner.itl.count()) +
+                        " ms). For Dynamo's default, set optimization_target: throughput");
+    }
+    if (!planner.enable_throughput_scaling && !is_given(loaded, "enable_throughput_scaling")) {
+        lines.emplace_back(
+            "metric_pulling_prometheus_endpoint: is not set, so throughput scaling is off. For Dynamo's "
+            "default, which queries the cluster's Prometheus, set enable_throughput_scaling: true");
+    }
+    if (!is_given(loaded, "traffic.accept_length") && has_decode(planner.mode) &&
+        config.deployment.backend != Backend::mocker && config.traffic.scrape_urls.empty()) {
+        lines.emplace_back(
+            "traffic.accept_length: defaults to false, so with speculative decoding the ITL is that of a "
+            "whole pass. For Dynamo's default, set traffic.accept_length: true");
+    }
+    return lines;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,108 @@
+// Dynamo's fields for features that Dynaplan does not have. A value other than the default is refused if
+// ignoring it could break a limit or a policy. Otherwise it gets a warning.
+#include "app/config/config_table.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+LaterField later(std::string_view section, std::string_view name, FieldType type, FieldValue standard,
+                 std::string_view missing) {
+    LaterField f;
+    f.info.section = section;
+    f.info.name = name;
+    f.info.type = type;
+    f.info.nullable = std::holds_alternative<std::monostate>(standard);
+    f.standard = std::move(standard);
+    f.missing = missing;
+    f.info.help = "Not supported: accepted at its default only.";
+    return f;
+}
+
+LaterField structure(std::string_view section, std::string_view name, std::string_view missing) {
+    LaterField f = later(section, name, FieldType::text, FieldValue{}, missing);
+    f.structured = true;
+    return f;
+}
+
+LaterField ignored(LaterField f) {
+    f.harmless = true;
+    f.info.help = "Not supported: ignored with a warning.";
+    return f;
+}
+
+LaterField positive(LaterField f) {
+    f.info.minimum = 0;
+    f.info.above_minimum = true;
+    return f;
+}
+
+constexpr std::string_view no_estimator =
+    "NVIDIA's estimator is not supported; performance models are learnt from the fleet";
+constexpr std::string_view no_plugins = "gRPC plug-ins are not supported";
+constexpr std::string_view no_batches = "batch scheduling is not supported";
+
+std::vector<LaterField> top_level() {
+    using enum FieldType;
+    std::vector<LaterField> rows;
+    // The sweep runs before the deployment, outside the planner.
+    LaterField sweeping = later("", "pre_deployment_sweeping_mode", enumeration, std::string{"rapid"}, "");
+    sweeping.info.values = {"none", "rapid", "thorough"};
+    sweeping.info.nullable = true;
+    sweeping.info.help = "How the deployment was profiled before it started; changes nothing in the planner.";
+    sweeping.harmless = true;
+    rows.push_back(sweeping);
+    for (const char* name : {"aic_interpolation", "aic_perf_model", "ais_perf_model"})
+        rows.push_back(ignored(structure("", name, no_estimator)));
+    rows.push_back(structure("", "retune", "retuning is not supported"));
+    rows.push_back(later("", "global_planner_managed_allocation", boolean, false,
+                         "allocation managed by the global planner is not supported"));
+    rows.push_back(later("batch_scheduling", "enabled", boolean, false, no_batches));
+    for (const char* name : {"gateway", "metrics", "redis", "pool"})
+        rows.push_back(ignored(structure("batch_scheduling", name, no_batches)));
+    LaterField interval = ignored(positive(later("scheduling", "scale_interval_seconds", number, {}, "")));
+    interval.info.help = "Must divide the adjustment intervals, which alone decide when scaling runs.";
+    rows.push_back(interval);
+    return rows;
+}
+
+std::vector<LaterField> plugins() {
+    using enum FieldType;
+    constexpr std::string_view s = "scheduling";
+    constexpr std::string_view g = "scheduling.gateway";
+    constexpr std::string_view r = "plugin_registration";
+    constexpr std::string_view t = "plugin_registration.transport";
+    return {
+        ignored(positive(later(s, "tick_max_duration_seconds", number, 30.0, no_plugins))),
+        structure(s, "external_plugins", no_plugins),
+        later(g, "enabled", boolean, false, no_plugins),
+        ignored(later(g, "listen", text, std::string{"unix:///var/run/dynamo/planner/registry.sock"},
+                      no_plugins)),
+        ignored(later(g, "allow_insecure", boolean, false, no_plugins)),
+        ignored(structure("plugin_registration.auth", "trusted_sources", no_plugins)),
+        ignored(structure("plugin_registration.auth", "static_secrets", no_plugins)),
+        ignored(later(t, "allow_insecure_grpc", boolean, false, no_plugins)),
+        ignored(later(t, "request_timeout_seconds", number, 5.0, no_plugins)),
+        ignored(later(t, "keepalive_time_ms", integer, std::int64_t{30000}, no_plugins)),
+        ignored(later(t, "max_message_size_bytes", integer, std::int64_t{10485760}, no_plugins)),
+        ignored(later(r, "protocol_version_min", text, std::string{"1.0"}, no_plugins)),
+        ignored(later(r, "protocol_version_max", text, std::string{"1.0"}, no_plugins)),
+        ignored(later(r, "heartbeat_timeout_seconds", number, 15.0, no_plugins)),
+        ignored(later(r, "heartbeat_missed_threshold", integer, std::int64_t{2}, no_plugins)),
+        structure(r, "in_process_plugins", no_plugins),
+        ignored(later("plugin_registration.admin", "mode", text, std::string{"allow_all"}, no_plugins)),
+    };
+}
+
+}  // namespace
+
+std::span<const LaterField> later_fields() {
+    static const auto rows = [] {
+        std::vector<LaterField> all = top_level();
+        const auto more = plugins();
+        all.insert(all.end(), more.begin(), more.end());
+        return all;
+    }();
+    return rows;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,396 @@
+// Second half of loading: the preset's defaults, the merged settings on top, then the rules between fields.
+#include "app/config/config_load.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "app/config/config_deployments.hpp"
+#include "app/config/config_dynamo.hpp"
+#include "app/config/config_gather.hpp"
+#include "app/config/config_lists.hpp"
+#include "app/config/config_login.hpp"
+#include "app/config/config_words.hpp"
+#include "core/algorithm_choice.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+using Kind = Origin::Kind;
+
+class Loader {
+public:
+    Loader(const ConfigRequest& request, LoadedConfig& out) : request_{request}, out_{out} {}
+
+    void run() {
+        gather_environment(request_.environment, gathered_);
+        if (request_.config) {
+            auto document = read_document(*request_.config);
+            if (document) {
+                place_ = document->place;
+                const SplitDocument split = split_document(std::move(*document), gathered_.problems);
+                gather_document(split.common, request_.allow_unknown, gathered_);
+                if (!split.entries.empty() && !take_entry(split)) {
+                    finish();
+                    return;
+                }
+            } else {
+                gathered_.problems.push_back({"", 0, document.error().message});
+                gather_overrides(request_.overrides, gathered_);
+                finish();  // the rules would speak of a configuration that was never read
+                return;
+            }
+        }
+        gather_overrides(request_.overrides, gathered_);
+        take_shared_budget();
+        take_shared_limits();
+
+        take_environment();
+        take_planner();
+        take_rest();
+        apply_dynamo_rules(request_.environment, gathered_, out_);
+        check_rest();
+        warn();
+        finish();
+    }
+
+private:
+    [[nodiscard]] const Setting* find(const std::string& path) const {
+        const auto found = gathered_.settings.find(path);
+        return found == gathered_.settings.end() ? nullptr : &found->second;
+    }
+
+    // The place of a field that was written, else the configuration as a whole.
+    void problem(const std::string& path, const std::string& message) {
+        if (const Setting* s = find(path)) {
+            gathered_.problems.push_back({s->origin.place, s->origin.line, s->origin.name + ": " + message});
+        } else {
+            gathered_.problems.push_back({place_, 0, path + ": " + message});
+        }
+    }
+
+    // What the deployment that is meant overrides. False where none is.
+    bool take_entry(const SplitDocument& split) {
+        const auto entry = std::ranges::find_if(
+            split.entries, [this](const DeploymentEntry& e) { return e.name == request_.deployment; });
+        if (entry == split.entries.end()) {
+            std::string names;
+            for (const DeploymentEntry& e : split.entries) names += (names.empty() ? "" : ", ") + e.name;
+            gathered_.problems.push_back(
+                {place_, 0,
+                 (request_.deployment ? "there is no deployment " + *request_.deployment
+                                      : std::string{"there are several deployments"}) +
+                     ": choose one with --deployment: " + names});
+            return false;
+        }
+        DeploymentShare& share = out_.share.emplace();
+        share.name = entry->name;
+        share.among = static_cast<std::int64_t>(split.entries.size());
+        share.weight = entry->weight;
+        share.least_gpus = split.least_gpus;
+        share.most_gpus = PlannerConfig{}.max_gpu_budget;
+        if (const Setting* most = find("max_gpu_budget"))
+            share.most_gpus = std::get<std::int64_t>(most->value);
+        share.journal_dir = JournalConfig{}.dir;
+        if (const Setting* dir = find("journal.dir")) {
+            const auto* text = std::get_if<std::string>(&dir->value);
+            share.journal_dir = text != nullptr ? std::optional{*text} : std::nullopt;
+        }
+        gather_entry(*entry, request_.allow_unknown, own_);
+        for (const auto& [path, setting] : own_.settings) gathered_.settings[path] = setting;
+        gathered_.problems.insert(gathered_.problems.end(), own_.problems.begin(), own_.problems.end());
+        gathered_.warnings.insert(gathered_.warnings.end(), own_.warnings.begin(), own_.warnings.end());
+        return true;
+    }
+
+    // A flag speaks of all deployments together.
+    void take_shared_budget() {
+        const Setting* most = find("max_gpu_budget");
+        if (!out_.share || most == nullptr) return;
+        const auto gpus = std::get<std::int64_t>(most->value);
+        if (most->origin.kind == Kind::flag) {
+            out_.share->most_gpus = gpus;
+        } else if (own_.settings.contains("max_gpu_budget") && gpus >= 0) {
+            out_.share->own_most_gpus = gpus;
+        }
+    }
+
+    // With `deployments`, the lower bound belongs to all of them and a power limit to one.
+    void take_shared_limits() {
+        if (!out_.share) return;
+        if (const Setting* least = find("min_gpu_budget")) {
+            const auto gpus = std::get<std::int64_t>(least->value);
+            if (least->origin.kind == Kind::flag) {
+                out_.share->least_gpus = gpus;
+            } else if (gpus >= 0) {
+                problem(
+                    "min_gpu_budget",
+                    "applies to all deployments together: set it once at the top level, or use min_endpoint");
+            }
+            gathered_.settings.erase("min_gpu_budget");
+        }
+        const Setting* watts = find("total_gpu_power_limit");
+        if (watts != nullptr && watts->value != FieldValue{} &&
+            !own_.settings.contains("total_gpu_power_limit"))
+            problem("total_gpu_power_limit", "deployments cannot share a power budget: set it in each entry");
+    }
+
+    void take_environment() {
+        auto& d = out_.config.deployment;
+        const auto variable = [this](std::string_view name) {
+            auto v = request_.environment(name);
+            if (v && v->empty()) v.reset();
+            return v;
+        };
+        d.graph_name = variable("DYN_PARENT_DGD_K8S_NAME");
+        d.pod_namespace = variable("POD_NAMESPACE");
+        d.pod_name = variable("POD_NAME");
+    }
+
+    [[nodiscard]] bool has_traffic_source() const {
+        const Setting* pages = find("traffic.scrape_urls");
+        return request_.traffic_source || find("metric_pulling_prometheus_endpoint") != nullptr ||
+               (pages != nullptr && !pages->node.items.empty());
+    }
+
+    void take_planner() {
+        const Setting* preset = find("preset");
+        const bool dynamo = preset != nullptr && std::get<std::string>(preset->value) == "dynamo";
+        PlannerConfig planner = config_of(dynamo ? Preset::dynamo : Preset::dynaplan);
+        if (!dynamo && !has_traffic_source()) planner.enable_throughput_scaling = false;
+        preset_ = planner.preset;
+
+        std::vector<NamedValue> values;
+        for (const auto& [path, s] : gathered_.settings) {
+            if (s.row.planner == nullptr) continue;
+            values.emplace_back(path, s.value);
+        }
+        // Unsound values have been reported where they were written; the rules below see the sound rest.
+        for (const auto& [path, value] : values) find_field(path)->set(planner, value);
+        force_easy_target(planner);
+        for (const Problem& p : find_problems(planner)) problem(p.field, p.message);
+        out_.config.planner = planner;
+    }
+
+    void take_rest() {
+        auto& d = out_.config.deployment;
+        keep_one_login(gathered_);
+        // Whoever lists where reports come from is not asking for what DYN_EVENT_PLANE says.
+        const bool listed = names_any("bus.endpoints");
+        if (const Setting* s = find("bus.transport");
+            listed && s != nullptr && s->origin.kind == Kind::environment)
+            gathered_.settings.erase("bus.transport");
+        const bool kubernetes = d.graph_name.has_value() || preset_ == Preset::dynamo;
+        d.environment = kubernetes ? DeployedBy::kubernetes : DeployedBy::virtual_connector;
+        for (const auto& [path, s] : gathered_.settings) {
+            if (s.row.app != nullptr) s.row.app->set(out_.config, s.value);
+            if (s.row.list != nullptr) take_list(*s.row.list, s, out_.config, gathered_.problems);
+        }
+        take_control_port();
+        if (out_.config.http.system_port.value_or(0) < 0) out_.config.http.system_port.reset();
+        if (out_.share) give_own_places(*out_.share, own_, out_.config);
+    }
+
+    // Dynamo's control_api_port is the port of http.listen; both given must agree.
+    void take_control_port() {
+        const Setting* port = find("control_api_port");
+        if (port == nullptr) return;
+        const auto number = std::get<std::int64_t>(port->value);
+        std::string& listen = out_.config.http.listen;
+        const std::string as_listen = number == 0 ? "off" : "127.0.0.1:" + std::to_string(number);
+        if (find("http.listen") == nullptr) {
+            listen = as_listen;
+            return;
+        }
+        const auto written = host_port(listen);
+        const bool agree = written ? written->port == number && number != 0 : listen == "off" && number == 0;
+        if (!agree)
+            problem("control_api_port",
+                    "says another port than http.listen (" + printable(listen) + "): give one of them");
+    }
+
+    // Has a list been written with something in it, be it sound or not?
+    [[nodiscard]] bool names_any(const std::string& path) const {
+        const Setting* s = find(path);
+        return s != nullptr && !s->node.items.empty();
+    }
+
+    void check_rest() {
+        const AppConfig& c = out_.config;
+        if (c.deployment.environment == DeployedBy::global_planner &&
+            !c.deployment.global_planner_namespace) {
+            problem("global_planner_namespace", "is needed by environment global-planner");
+        }
+        if (c.bus.transport == Transport::nats && c.bus.server.empty())
+            problem("bus.server", "must not be empty");
+        for (const Problem& p : login_problems(c)) problem(p.field, p.message);
+        const bool listed = c.discovery.backend == DiscoveryBackend::static_list;
+        if (listed && !names_any("bus.endpoints") && !names_any("discovery.workers"))
+            problem("discovery.workers", "is needed by discovery.backend static");
+        if (!listed && !c.discovery.workers.empty())
+            problem("discovery.workers", "is read by discovery.backend static only");
+        if (c.decisions.store == StoreKind::file && c.decisions.path.empty()) {
+            problem("decisions.path", "must not be empty");
+        }
+        const bool uses_etcd =
+            c.decisions.store == StoreKind::etcd || c.discovery.backend == DiscoveryBackend::etcd;
+        if (uses_etcd && c.etcd.endpoints.empty()) problem("etcd.endpoints", "must name at least one member");
+        if (c.journal.kept_mb < c.journal.segment_mb) {
+            problem("journal.kept_mb", "must be at least journal.segment_mb (" +
+                                           std::to_string(c.journal.segment_mb) + "), not " +
+                                           std::to_string(c.journal.kept_mb));
+        }
+        if (const auto& bundle = c.metrics.pulling_ca_bundle) {
+            std::error_code error;
+            if (!std::filesystem::is_regular_file(*bundle, error)) {
+                problem("metric_pulling_prometheus_ca_bundle", "no such file: " + printable(*bundle));
+            }
+        }
+        check_http();
+    }
+
+    void check_http() {
+        const HttpConfig& http = out_.config.http;
+        if (http.listen == "off") return;
+        const auto address = host_port(http.listen);
+        if (!address) {
+            problem("http.listen", "must be host:port, such as 127.0.0.1:9086, or off; not \"" +
+                                       printable(http.listen) + "\"");
+        } else if (!is_loopback(address->host) && !http.token_file) {
+            problem("http.listen", "is open beyond this machine: that needs http.token_file");
+        }
+    }
+
+    void warn() {
+        const PlannerConfig& p = out_.config.planner;
+        const auto say = [this](const std::string& path, const std::string& message) {
+            const Setting* s = find(path);
+            if (s == nullptr) return;
+            out_.warnings.push_back(
+                line_of({s->origin.place, s->origin.line, s->origin.name + ": " + message}));
+        };
+        // Manifests of October 2025 gave both in seconds.
+        constexpr double seconds_below = 10.0;
+        if (p.ttft.count() < seconds_below)
+            say("ttft", "milliseconds are meant here; this looks like seconds");
+        // An ITL of a few milliseconds is a fair target in a file of today; the flags are the ones of 2025.
+        const Setting* itl = find("itl");
+        const bool by_flag = itl != nullptr && itl->origin.kind == Kind::flag;
+        if (p.itl.count() < (by_flag ? seconds_below : 1.0)) {
+            say("itl", "milliseconds are meant here; this looks like seconds");
+        }
+        if (p.easy()) {
+            const std::string unused =
+                "has no effect with optimization_target " + std::string{to_string(p.optimization_target)};
+            say("ttft", unused);
+            say("itl", unused);
+            for (const auto* name : {"enable_throughput_scaling", "enable_load_scaling"}) {
+                const Setting* s = find(name);
+                if (s != nullptr && s->row.planner->get(p) != s->value) {
+                    say(name, "is overruled by optimization_target " +
+                                  std::string{to_string(p.optimization_target)});
+                }
+            }
+        }
+        if (out_.config.metrics.warmup_trace && !p.enable_throughput_scaling && !uses_pipeline(p)) {
+            const std::string target{to_string(p.optimization_target)};
+            say("load_predictor_warmup_trace", p.easy()
+                                                   ? "has no effect with optimization_target " + target
+                                                   : "has no effect while enable_throughput_scaling is off");
+        }
+        for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);
+        const HttpConfig& http = out_.config.http;
+        if (http.enable_runtime_reconfiguration && !http.system_port)
+            say("enable_runtime_reconfiguration",
+                "has no effect without http.system_port or DYN_SYSTEM_PORT");
+        if (http.runtime_warmup_trace_dir && !http.enable_runtime_reconfiguration)
+            say("runtime_warmup_trace_dir", "has no effect without enable_runtime_reconfiguration: true");
+        const DeploymentConfig standard;
+        if (out_.config.deployment.log_dir != standard.log_dir) say("log_dir", "has no effect");
+        if (out_.config.deployment.load_metric_samples != standard.load_metric_samples) {
+            say("load_metric_samples", "has no effect");
+        }
+        if (request_.config && p.max_gpu_budget >= 0) warn_gpu_counts(p);
+    }
+
+    void warn_gpu_counts(const PlannerConfig& p) {
+        if (out_.config.deployment.environment != DeployedBy::virtual_connector) return;
+        for (const Role role : all_roles) {
+            if (!has_role(p.mode, role) || p.gpus(role)) continue;
+            out_.warnings.push_back(
+                line_of({place_, 0,
+                         std::string{to_string(role)} +
+                             "_engine_num_gpu: is not given; until the engines tell it, the GPU "
+                             "budget cannot be kept"}));
+        }
+    }
+
+    void finish() {
+        for (const auto& [path, s] : gathered_.settings) out_.origins[path] = s.origin;
+        mark_preset_defaults();
+        out_.warnings.insert(out_.warnings.end(), gathered_.warnings.begin(), gathered_.warnings.end());
+        sort_problems();
+        for (const PlacedProblem& p : gathered_.problems) out_.problems.push_back(line_of(p));
+        const auto repeated = std::unique(out_.problems.begin(), out_.problems.end());
+        out_.problems.erase(repeated, out_.problems.end());
+    }
+
+    // Sources in the order in which they first had a problem, each by line.
+    void sort_problems() {
+        std::map<std::string, std::size_t> rank;
+        for (const PlacedProblem& p : gathered_.problems) rank.emplace(p.place, rank.size());
+        std::ranges::stable_sort(gathered_.problems, {}, [&rank](const PlacedProblem& p) {
+            return std::pair{rank[p.place], p.line};
+        });
+    }
+
+    // A value that nobody wrote and that the preset chooses says so, also where the preset is the default
+    // one.
+    void mark_preset_defaults() {
+        const PlannerConfig dynamo = config_of(Preset::dynamo);
+        const PlannerConfig dynaplan = config_of(Preset::dynaplan);
+        const std::string name = preset_ == Preset::dynamo ? "dynamo" : "dynaplan";
+        for (const Field& f : planner_fields()) {
+            const std::string path = f.path();
+            if (path == "preset" || out_.origins.contains(path)) continue;
+            if (f.get(dynamo) != f.get(dynaplan)) out_.origins[path] = Origin{Kind::preset, name, 0, path};
+        }
+        for (const auto* path : {"enable_throughput_scaling", "enable_load_scaling", "load_predictor"}) {
+            if (!out_.origins.contains(path)) out_.origins[path] = Origin{Kind::preset, name, 0, path};
+        }
+        if (!out_.origins.contains("environment")) {
+            const bool graph = out_.config.deployment.graph_name.has_value();
+            out_.origins["environment"] =
+                graph ? Origin{Kind::environment, "DYN_PARENT_DGD_K8S_NAME", 0, "environment"}
+                      : Origin{Kind::preset, name, 0, "environment"};
+        }
+    }
+
+    const ConfigRequest& request_;
+    LoadedConfig& out_;
+    Gathered gathered_;
+    Gathered own_;       // of the deployment that is meant, where there are several
+    std::string place_;  // of the document
+    Preset preset_ = Preset::dynaplan;
+};
+
+}  // namespace
+
+Environment process_environment() {
+    return [](std::string_view name) -> std::optional<std::string> {
+        const char* value = std::getenv(std::string{name}.c_str());
+        return value == nullptr ? std::nullopt : std::optional<std::string>{value};
+    };
+}
+
+Environment no_environment() {
+    return [](std::string_view) { return std::optional<std::string>{}; };
+}
+
+LoadedConfig load_config(const ConfigRequest& request) {
+    LoadedConfig loaded;
+    Loader{request, loaded}.run();
+    return loaded;
+}
+
+}  // namespace dynaplan::app

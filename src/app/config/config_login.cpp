@@ -1,0 +1,112 @@
+#include "app/config/config_login.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace dynaplan::app {
+
+using Kind = Origin::Kind;
+
+namespace {
+
+// The URL without its path, in which "@" is allowed.
+std::string without_path(const std::string& url) {
+    const auto scheme_end = url.find("//");
+    return url.substr(0, url.find('/', scheme_end == std::string::npos ? 0 : scheme_end + 2));
+}
+
+bool is_header_name(std::string_view name) {
+    constexpr std::string_view symbols = "!#$%&'*+-.^_`|~";
+    return !name.empty() && std::ranges::all_of(name, [&](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 || symbols.find(c) != std::string_view::npos;
+    });
+}
+
+// Messages quote neither a value nor an invalid name, which may be a whole "Name: secret" line.
+void check_traffic_login(const AppConfig& config, std::vector<Problem>& problems) {
+    const TrafficConfig& traffic = config.traffic;
+    const bool token =
+        traffic.scrape_urls.empty() && (config.metrics.pulling_token || config.metrics.pulling_token_file);
+    if (traffic.username && token)
+        problems.push_back({"traffic.username", "cannot be combined with a Prometheus token; remove one"});
+    if (traffic.username.value_or("").find(':') != std::string::npos)
+        problems.push_back({"traffic.username", "must not contain a colon"});
+    const auto refuse = [&](const std::string& message) { problems.push_back({"traffic.headers", message}); };
+    for (const auto& [name, value] : traffic.headers) {
+        std::string lower = name;
+        for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+        if (!is_header_name(name)) {
+            refuse("has an invalid header name; use a map, or NAME=VALUE");
+        } else if (std::ranges::any_of(
+                       value, [](char c) { return std::iscntrl(static_cast<unsigned char>(c)) != 0; })) {
+            refuse(name + " contains a line break or another control character");
+        } else if (lower == "host" || lower == "content-length" || lower == "transfer-encoding" ||
+                   lower == "connection") {
+            refuse(name + " is managed by the HTTP client; remove it");
+        } else if (lower == "authorization" && (token || traffic.username)) {
+            refuse(name + " cannot be combined with a Prometheus token or traffic.username; remove one");
+        }
+    }
+}
+
+}  // namespace
+
+void keep_one_login(Gathered& gathered) {
+    const std::vector<std::vector<std::string>> ways{
+        {"bus.username", "bus.password"}, {"bus.token"}, {"bus.nkey"}, {"bus.credentials_file"}};
+    const auto strength = [&](const std::vector<std::string>& way) {
+        Kind strongest = Kind::standard;
+        for (const std::string& path : way) {
+            const auto found = gathered.settings.find(path);
+            const bool there = found != gathered.settings.end() &&
+                               !std::holds_alternative<std::monostate>(found->second.value);
+            if (!there) return Kind::standard;  // half a login is none
+            strongest = std::max(strongest, found->second.origin.kind);
+        }
+        return strongest;
+    };
+    Kind strongest = Kind::standard;
+    for (const auto& way : ways) strongest = std::max(strongest, strength(way));
+    for (const auto& way : ways) {
+        if (strength(way) == strongest) continue;
+        for (const std::string& path : way) gathered.settings.erase(path);
+    }
+}
+
+std::vector<Problem> login_problems(const AppConfig& c) {
+    std::vector<Problem> problems;
+    const auto no_login = [&](const std::string& path, const std::string& url, const std::string& instead) {
+        if (url.find('@') != std::string::npos) {
+            problems.push_back(
+                {path, "must not hold a user or a password, which would be shown; give " + instead});
+        }
+    };
+    no_login("bus.server", c.bus.server, "bus.username and bus.password, or bus.token");
+    for (const std::string& url : c.etcd.endpoints)
+        no_login("etcd.endpoints", url, "etcd.username and etcd.password");
+    const std::string traffic_login = "traffic.username and traffic.password";
+    no_login("metric_pulling_prometheus_endpoint", without_path(c.metrics.pulling_endpoint), traffic_login);
+    for (const std::string& url : c.traffic.scrape_urls)
+        no_login("traffic.scrape_urls", without_path(url), traffic_login);
+    no_login("global_planner.url", without_path(c.global_planner.url.value_or("")),
+             "global_planner.token_file");
+
+    const auto both = [&](const std::string& one, bool has_one, const std::string& other, bool has_other) {
+        if (has_one != has_other)
+            problems.push_back({has_one ? one : other, "is of no use without " + (has_one ? other : one)});
+    };
+    both("etcd.username", c.etcd.username.has_value(), "etcd.password", c.etcd.password.has_value());
+    both("etcd.client_cert", c.etcd.client_cert.has_value(), "etcd.client_key",
+         c.etcd.client_key.has_value());
+    both("bus.tls_client_cert", c.bus.tls_client_cert.has_value(), "bus.tls_client_key",
+         c.bus.tls_client_key.has_value());
+    both("traffic.username", c.traffic.username.has_value(), "traffic.password",
+         c.traffic.password.has_value());
+    check_traffic_login(c, problems);
+    return problems;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,215 @@
+#include "app/serve/deployment_routes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/thread_pool.hpp>
+
+#include "wire/base/json_writer.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+constexpr std::string_view below = "/deployments/";
+
+net::HttpResponse json(unsigned status, std::string body) {
+    net::HttpResponse response;
+    response.status = status;
+    response.body = std::move(body);
+    return response;
+}
+
+void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
+    w.key("missing").begin_array();
+    for (const runtime::Missing missing : service.missing()) w.value(to_string(missing));
+    w.end_array();
+}
+
+}  // namespace
+
+DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts,
+                                   Deployments& deployments, ServeBudget& budget, const net::Access& access)
+    : io_{io},
+      texts_{texts},
+      deployments_{deployments},
+      budget_{budget.shared()},
+      journal_{budget.journal()} {
+    using net::HttpRequest;
+    using net::Reply;
+    using net::RouteParameters;
+    all_.add("GET", "/v1/deployments",
+             [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
+    for (net::Router* router : {&all_, &dashboard_}) {
+        router->add("GET", "/",
+                    [this](HttpRequest, const RouteParameters&, Reply reply) { index(std::move(reply)); });
+    }
+    add_health(all_);
+    add_health(health_);
+    add_budgets(budget, access);
+    for (const char* method : {"GET", "PATCH"}) {
+        system_.add(method, "/engine/planner/config", [](HttpRequest, const RouteParameters&, Reply reply) {
+            reply.answer(net::error_response(
+                404, "this process plans several deployments: use /deployments/NAME/engine/planner/config"));
+        });
+    }
+}
+
+void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& access) {
+    using net::HttpRequest;
+    using net::Reply;
+    using net::RouteParameters;
+    all_.add("GET", "/v1/min-endpoints", [&budget](HttpRequest, const RouteParameters&, Reply reply) {
+        reply.answer(runtime::budgets_response(budget.budgets()));
+    });
+    all_.add("PATCH", "/v1/min-endpoints",
+             [&budget, &access](HttpRequest request, const RouteParameters&, Reply reply) {
+                 if (auto refusal = access.refusal(request)) return reply.answer(std::move(*refusal));
+                 const auto change = [&budget](const runtime::GpuBudgets& wanted) {
+                     return budget.change(wanted);
+                 };
+                 reply.answer(runtime::patch_budgets(request.body, budget.budgets(), change));
+             });
+}
+
+void DeploymentRoutes::add_health(net::Router& router) {
+    using net::HttpRequest;
+    using net::Reply;
+    using net::RouteParameters;
+    router.add("GET", "/healthz", [](HttpRequest, const RouteParameters&, Reply reply) {
+        net::HttpResponse response = json(200, "ok\n");
+        response.content_type = "text/plain; charset=utf-8";
+        reply.answer(std::move(response));
+    });
+    router.add("GET", "/readyz",
+               [this](HttpRequest, const RouteParameters&, Reply reply) { ready(std::move(reply)); });
+    router.add("GET", "/metrics",
+               [this](HttpRequest, const RouteParameters&, Reply reply) { metrics(std::move(reply)); });
+}
+
+LiveHttp::Handles DeploymentRoutes::handles() {
+    const auto handle = [this](const net::Router* root, Api api) {
+        return [this, root, api](net::HttpRequest request, net::Reply reply) {
+            route(*root, api, std::move(request), std::move(reply));
+        };
+    };
+    return {handle(&all_, &runtime::Api::handle), handle(&health_, &runtime::Api::handle_health),
+            handle(&dashboard_, &runtime::Api::handle_dashboard),
+            handle(&system_, &runtime::Api::handle_system)};
+}
+
+void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {
+    if (!request.path.starts_with(below)) return root.route(std::move(request), std::move(reply));
+    const std::string_view rest = std::string_view{request.path}.substr(below.size());
+    const std::string name{rest.substr(0, rest.find('/'))};
+    const auto found = std::ranges::find_if(deployments_, [&](const auto& d) { return d->name() == name; });
+    if (found == deployments_.end()) {
+        reply.answer(net::error_response(404, "there is no deployment of this name: see /v1/deployments"));
+        return;
+    }
+    if (name.size() == rest.size()) {  // the page's own links are relative to the folder
+        net::HttpResponse moved = json(308, "");
+        moved.headers.push_back({"Location", request.path + "/"});
+        reply.answer(std::move(moved));
+        return;
+    }
+    request.path.erase(0, below.size() + name.size());
+    ((*found)->api().*api)(std::move(request), std::move(reply));
+}
+
+void DeploymentRoutes::list(net::Reply reply) const {
+    const budget::Arbiter& arbiter = budget_.arbiter();
+    const auto gpus = [](Gpus n) {
+        return n >= budget::unlimited_gpus ? std::nullopt : std::optional{n.count()};
+    };
+    std::string body;
+    wire::JsonWriter w{body};
+    w.begin_object().key("budget").begin_object();
+    w.member_or_null("max_gpu_budget", gpus(arbiter.config().most));
+    w.member_or_null("min_gpu_budget",
+                     arbiter.config().least < Gpus{0} ? std::nullopt : gpus(arbiter.config().least));
+    w.member("settled", arbiter.settled());
+    w.member_or_null("free", gpus(arbiter.config().most - arbiter.committed()));
+    w.member("journal", journal_.state().degraded ? journal_.state().reason : "ok").end_object();
+    w.key("deployments").begin_array();
+    for (std::size_t i = 0; i < deployments_.size(); ++i) {
+        ServedDeployment& d = *deployments_[i];
+        const auto number = static_cast<std::int64_t>(i);
+        const budget::Ask* ask = budget_.ask(i);
+        w.begin_object().member("name", d.name());
+        w.member("url", std::string{below} + d.name());
+        write_missing(w, d.service());
+        w.member("leader", d.service().leading());
+        w.member_or_null("limit", arbiter.settled() ? gpus(arbiter.limit(number)) : std::nullopt);
+        w.member("held", arbiter.held(number).count());
+        w.member_or_null("wanted",
+                         ask != nullptr ? std::optional{budget::wanted_of(*ask).count()} : std::nullopt);
+        w.key("grant");
+        if (budget_.last_grant(i).empty()) {
+            w.null();
+        } else {
+            w.raw(budget_.last_grant(i));
+        }
+        w.end_object();
+    }
+    w.end_array().end_object();
+    reply.answer(json(200, std::move(body)));
+}
+
+void DeploymentRoutes::ready(net::Reply reply) const {
+    bool all = true;
+    std::string body;
+    wire::JsonWriter w{body};
+    w.begin_object().key("deployments").begin_object();
+    for (const auto& d : deployments_) {
+        all = all && d->service().missing().empty();
+        w.key(d->name()).begin_object();
+        write_missing(w, d->service());
+        w.end_object();
+    }
+    w.end_object().end_object();
+    reply.answer(json(all ? 200 : 503, std::move(body)));
+}
+
+// Counted on the loop, written as text beside it, as one deployment's are.
+void DeploymentRoutes::metrics(net::Reply reply) {
+    const auto values = std::make_shared<Metrics>();
+    for (const auto& d : deployments_) values->add(d->name(), d->metric_sources());
+    for (std::size_t i = 0; i < deployments_.size(); ++i) {
+        const auto number = static_cast<std::int64_t>(i);
+        const budget::Ask* ask = budget_.ask(i);
+        values->add_budget(
+            deployments_[i]->name(),
+            {budget_.arbiter().settled() ? std::optional{budget_.arbiter().limit(number)} : std::nullopt,
+             budget_.arbiter().held(number),
+             ask != nullptr ? std::optional{budget::wanted_of(*ask)} : std::nullopt});
+    }
+    values->add_arbiter(budget_);
+    const auto waiting = std::make_shared<net::Reply>(std::move(reply));
+    boost::asio::post(texts_, [&io = io_, values, waiting] {
+        const auto text = std::make_shared<const std::string>(values->text());
+        boost::asio::post(io, [text, waiting] {
+            net::HttpResponse response;
+            response.content_type = "text/plain; version=0.0.4; charset=utf-8";
+            response.shared_body = text;
+            waiting->answer(std::move(response));
+        });
+    });
+}
+
+void DeploymentRoutes::index(net::Reply reply) const {
+    std::string page =
+        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Dynaplan</title>"
+        "<h1>Deployments</h1><ul>";
+    for (const auto& d : deployments_) {
+        page.append("<li><a href=\"").append(below.substr(1)).append(d->name()).append("/\">");
+        page.append(d->name()).append("</a></li>");
+    }
+    page += "</ul><p><a href=\"v1/deployments\">Who has which GPUs, and why</a></p></html>\n";
+    net::HttpResponse response = json(200, std::move(page));
+    response.content_type = "text/html; charset=utf-8";
+    reply.answer(std::move(response));
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,60 @@
+// What a process with several deployments answers over HTTP. Everything that one deployment has stands below
+// /deployments/NAME as it would stand at the root without the others, so that
+// http://HOST:PORT/deployments/NAME is the address to give to any client. At the root stand:
+//
+//     GET /v1/deployments   the budget, and each deployment's part of it
+//     /v1/min-endpoints     GET and PATCH: the bounds of that budget
+//     GET /metrics          of all of them, each sample with the label `deployment`
+//     GET /healthz /readyz  of the process; ready once every deployment is
+//     GET /                 links to the dashboards
+//
+// The loop's thread only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "app/serve/live_http.hpp"
+#include "app/serve/serve_budget.hpp"
+#include "app/serve/served_deployment.hpp"
+#include "net/http/router.hpp"
+#include "port/journal.hpp"
+#include "runtime/shared_budget.hpp"
+
+namespace dynaplan::app {
+
+class DeploymentRoutes {
+public:
+    using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
+    // Everything must outlive this object. `io`: the loop.
+    DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts, Deployments&, ServeBudget&,
+                     const net::Access&);
+
+    [[nodiscard]] LiveHttp::Handles handles();
+
+private:
+    using Api = void (runtime::Api::*)(net::HttpRequest, net::Reply);
+    // Hands on what is a deployment's own, else asks the root's routes.
+    void route(const net::Router& root, Api, net::HttpRequest, net::Reply);
+    void add_health(net::Router&);
+    void add_budgets(ServeBudget&, const net::Access&);
+    void list(net::Reply) const;
+    void ready(net::Reply) const;
+    void metrics(net::Reply);
+    void index(net::Reply) const;
+
+    boost::asio::io_context& io_;
+    boost::asio::thread_pool& texts_;  // writes them beside the loop
+    Deployments& deployments_;
+    const runtime::SharedBudget& budget_;
+    const port::Journal& journal_;
+    net::Router all_;
+    net::Router health_;
+    net::Router dashboard_;
+    net::Router system_;
+};
+
+}  // namespace dynaplan::app

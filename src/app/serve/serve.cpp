@@ -1,0 +1,279 @@
+#include "app/serve/serve.hpp"
+
+#include <csignal>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <malloc.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <spdlog/spdlog.h>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/thread_pool.hpp>
+
+#include "app/adapters/kube_start.hpp"
+#include "app/input/runtime_trace.hpp"
+#include "app/serve/deployment_routes.hpp"
+#include "app/serve/live_http.hpp"
+#include "app/serve/serve_budget.hpp"
+#include "app/serve/serve_folders.hpp"
+#include "app/serve/served_deployment.hpp"
+#include "app/version.hpp"
+#include "app/watch/live_log.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+// Of SIGTERM to the end five seconds are promised; the rest is for the store and the journal.
+constexpr std::chrono::milliseconds http_stop_bound{2000};
+constexpr std::chrono::milliseconds stop_bound{4300};
+constexpr std::chrono::milliseconds last_moments{500};
+// A checkpoint takes megabytes for a moment. Memory that the system gives anew each time comes page by page,
+// which would hold the loop up for tens of milliseconds: so up to this much is kept.
+constexpr int kept_free_bytes = 32 << 20;
+
+// Who reads metrics waits for decisions, never the other way round.
+void step_back() {
+    constexpr int niceness = 10;
+    (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);  // of this thread only
+}
+
+void end_now(int) { ::_exit(0); }
+
+// Ends the process then, whatever its threads wait for: the address of a name, a disk.
+void end_at_the_latest(std::chrono::steady_clock::time_point at) {
+    using std::chrono::microseconds;
+    constexpr microseconds least{100'000};
+    const auto left =
+        std::max(std::chrono::duration_cast<microseconds>(at - std::chrono::steady_clock::now()), least);
+    itimerval timer{};
+    timer.it_value.tv_sec = static_cast<time_t>(left.count() / 1'000'000);
+    timer.it_value.tv_usec = static_cast<suseconds_t>(left.count() % 1'000'000);
+    std::signal(SIGALRM, end_now);
+    ::setitimer(ITIMER_REAL, &timer, nullptr);
+}
+
+// The process around one deployment, or several. Members stand in the order in which they start; they end in
+// the reverse order.
+class Program {
+public:
+    Program(const LoadedDeployments& loaded, const ConfigRequest& request)
+        : loaded_{loaded}, request_{request}, signals_{io_, SIGTERM, SIGINT, SIGHUP} {}
+
+    // Everything that can be refused is refused here, before the first decision.
+    Result<void> open(std::vector<RestoredPlanner> restored, const std::vector<GraphFacts>& facts) {
+        auto access = open_access(first().config);
+        if (!access) return tl::unexpected{access.error()};
+        access_.emplace(std::move(*access));
+        const ServedDeployment::Parts parts{
+            io_, zmq_context(), studies_, texts_, *access_, [this] { return http_ ? http_->too_slow() : 0; }};
+        for (std::size_t i = 0; i < restored.size(); ++i) {
+            const auto& share = loaded_.list[i].share;
+            deployments_.push_back(
+                std::make_unique<ServedDeployment>(share ? share->name : "", loaded_.list[i], parts));
+            if (auto opened = deployments_.back()->open(std::move(restored[i]), facts[i]); !opened)
+                return named(i, opened.error());
+        }
+        for (const auto& deployment : deployments_) open_updates(*deployment);
+        if (auto opened = open_http(); !opened) return opened;
+        for (std::size_t i = 0; i < deployments_.size(); ++i) {
+            deployments_[i]->listen_at(http_->address());
+            if (auto opened = deployments_[i]->open_sources(); !opened) return named(i, opened.error());
+        }
+        return {};
+    }
+
+    void run() {
+        await_signal();
+        boost::asio::post(texts_, step_back);
+        const PlannerConfig& planner = first().config.planner;
+        if (budget_) {
+            spdlog::info("dynaplan {} plans {} deployments; who has which GPUs: http://{}/v1/deployments",
+                         program_version, deployments_.size(), http_->address());
+        } else {
+            spdlog::info("dynaplan {} plans mode {} with preset {}; decisions, state and metrics: http://{}",
+                         program_version, to_string(planner.mode),
+                         planner.preset == Preset::dynamo ? "dynamo" : "dynaplan", http_->address());
+        }
+        // The first address in the log is the planner's own: scripts go by it.
+        for (const auto& deployment : deployments_) deployment->start();
+        io_.run();
+        for (const auto& deployment : deployments_) deployment->begin_to_finish();
+        for (const auto& deployment : deployments_) deployment->close_journal(end_by_);
+        for (const auto& deployment : deployments_) deployment->finish_report(end_by_);
+        if (budget_) budget_->finish();
+        spdlog::info("stopped");
+    }
+
+    // Of the five seconds something is left for threads that do not end.
+    [[nodiscard]] std::chrono::steady_clock::time_point end_by() const { return end_by_ + last_moments; }
+
+private:
+    [[nodiscard]] const LoadedConfig& first() const { return loaded_.list.front(); }
+
+    [[nodiscard]] tl::unexpected<Error> named(std::size_t deployment, const Error& error) const {
+        const std::string& name = deployments_[deployment]->name();
+        return failure((name.empty() ? "" : name + ": ") + error.message);
+    }
+
+    void open_updates(ServedDeployment& deployment) {
+        const HttpConfig& http = deployment.config().http;
+        if (!http.enable_runtime_reconfiguration) return;
+        if (!traces_) traces_.emplace(1);
+        using Done = std::function<void(runtime::ConfigUpdates::Windows)>;
+        deployment.api().enable_updates(
+            [this, folder = http.runtime_warmup_trace_dir](const std::string& path,
+                                                           const PlannerConfig& config, const Done& done) {
+                boost::asio::post(*traces_, [this, folder, path, config, done] {
+                    boost::asio::post(io_, [this, done, windows = read_runtime_trace(folder, path, config)] {
+                        if (!stopping_) done(windows);
+                    });
+                });
+            });
+    }
+
+    Result<void> open_http() {
+        LiveHttp::Handles handles;
+        if (loaded_.several()) {
+            budget_.emplace(io_, deployments_);
+            if (auto opened = budget_->open(loaded_); !opened) return opened;
+            routes_.emplace(io_, texts_, deployments_, *budget_, *access_);
+            handles = routes_->handles();
+        } else {
+            runtime::Api* const api = &deployments_.front()->api();
+            const auto handle = [api](auto method) {
+                return [api, method](net::HttpRequest request, net::Reply reply) {
+                    (api->*method)(std::move(request), std::move(reply));
+                };
+            };
+            handles = {handle(&runtime::Api::handle), handle(&runtime::Api::handle_health),
+                       handle(&runtime::Api::handle_dashboard), handle(&runtime::Api::handle_system)};
+        }
+        auto opened = LiveHttp::open(io_, first(), *access_, std::move(handles), deployments_.size());
+        if (!opened) return tl::unexpected{opened.error()};
+        http_ = std::move(*opened);
+        return {};
+    }
+
+    void await_signal() {
+        signals_.async_wait([this](const boost::system::error_code& error, int signal) {
+            if (error) return;
+            if (signal == SIGHUP) {
+                reload();
+                await_signal();
+            } else {
+                stop(signal);
+            }
+        });
+    }
+
+    void reload() {
+        LoadedDeployments loaded = load_deployments(request_);
+        for (const std::string& problem : loaded.problems) spdlog::error("configuration: {}", problem);
+        bool same = loaded.list.size() == deployments_.size();
+        for (std::size_t i = 0; same && i < deployments_.size(); ++i)
+            same = (loaded.list[i].share ? loaded.list[i].share->name : "") == deployments_[i]->name();
+        if (loaded.ok() && !same) spdlog::error("configuration: other deployments need a restart");
+        if (!loaded.ok() || !same) {
+            spdlog::error("the configuration stays as it was");
+            return;
+        }
+        for (std::size_t i = 0; i < deployments_.size(); ++i) {
+            deployments_[i]->complete(loaded.list[i]);
+            PlannerConfig& wanted = loaded.list[i].config.planner;
+            // Where a budget is shared, this is what the deployment has of it now.
+            if (budget_) wanted.max_gpu_budget = deployments_[i]->service().planner().config().max_gpu_budget;
+            const plan::Planner& planner = deployments_[i]->service().planner();
+            const PlannerConfig before = planner.config();
+            deployments_[i]->reconfigure(wanted);
+            if (!changes_between(before, planner.config()).empty())
+                deployments_[i]->api().control().next_revision();
+        }
+        if (budget_) budget_->reconfigure(*loaded.list.front().share);
+    }
+
+    // Sources first, then the clients, then the stores, which finish what is under way.
+    void stop(int signal) {
+        spdlog::info("signal {}: stopping", signal);
+        stopping_ = true;
+        end_by_ = std::chrono::steady_clock::now() + stop_bound;
+        end_at_the_latest(end_by());
+        if (budget_) budget_->quiet();
+        for (const auto& deployment : deployments_) deployment->prepare_to_end();
+        for (const auto& deployment : deployments_) deployment->quiet();
+        http_->stop(http_stop_bound, [this] {
+            const auto left = std::make_shared<std::size_t>(deployments_.size());
+            for (const auto& deployment : deployments_) {
+                deployment->stop_store([this, left] {
+                    if (--*left == 0) io_.stop();
+                });
+            }
+        });
+    }
+
+    const LoadedDeployments& loaded_;
+    ConfigRequest request_;
+    boost::asio::io_context io_{1};
+    std::optional<net::Access> access_;
+    std::vector<std::unique_ptr<ServedDeployment>> deployments_;
+    std::optional<ServeBudget> budget_;  // only where there are several
+    std::optional<DeploymentRoutes> routes_;
+    std::unique_ptr<LiveHttp> http_;
+    std::chrono::steady_clock::time_point end_by_{};
+    bool stopping_ = false;
+    boost::asio::thread_pool studies_{1};  // a study takes up to half a second
+    boost::asio::thread_pool texts_{1};
+    std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
+    boost::asio::signal_set signals_;
+};
+
+}  // namespace
+
+int serve(const LoadedDeployments& given, const ConfigRequest& request) {
+    constexpr int wrong_usage = 2;
+    // Both would end the program where it only has to note an error of write(): a log that nobody reads any
+    // more, and a limit on the size of files, which for journal and store is a full disk like another.
+    std::signal(SIGPIPE, SIG_IGN);
+    std::signal(SIGXFSZ, SIG_IGN);
+    // Until there is something to end in order. As the first process of a container nobody else does it.
+    std::signal(SIGTERM, end_now);
+    LoadedDeployments loaded = given;
+    log_to_stderr(loaded.list.front().config.log);
+    const auto name_of = [](const LoadedConfig& one) { return one.share ? one.share->name + ": " : ""; };
+    std::vector<GraphFacts> facts;
+    if (const int code = read_deployments(loaded, request.environment, facts); code != 0) return code;
+    for (LoadedConfig& one : loaded.list) drop_unwritable_defaults(one);
+    ::mallopt(M_MMAP_THRESHOLD, kept_free_bytes);
+    ::mallopt(M_TRIM_THRESHOLD, kept_free_bytes);
+    std::vector<RestoredPlanner> planners;
+    for (const LoadedConfig& one : loaded.list) {
+        auto planner = prepare_planner(one.config);
+        if (!planner) {
+            spdlog::error("{}{}", name_of(one), planner.error().message);
+            return wrong_usage;
+        }
+        planners.push_back(std::move(*planner));
+    }
+    Program program{loaded, request};
+    if (const auto opened = program.open(std::move(planners), facts); !opened) {
+        spdlog::error("{}", opened.error().message);
+        return 1;
+    }
+    program.run();
+    // All is written.
+    end_at_the_latest(std::min(program.end_by(), std::chrono::steady_clock::now() + last_moments));
+    return 0;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,14 @@
+// The wiring of `dynaplan serve`: one deployment (served_deployment.hpp) or several, HTTP and signals, on one
+// loop.
+#pragma once
+
+#include "app/config/config_deployments.hpp"
+
+namespace dynaplan::app {
+
+// Runs until SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1 where something that is needed cannot be
+// had, 2 where the configuration asks for something that cannot be. `request` is how the configuration was
+// asked for: SIGHUP asks again.
+int serve(const LoadedDeployments& loaded, const ConfigRequest& request);
+
+}  // namespace dynaplan::app

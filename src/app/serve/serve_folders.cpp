@@ -1,0 +1,58 @@
+#include "app/serve/serve_folders.hpp"
+
+#include <cerrno>
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+#include <unistd.h>
+
+#include <spdlog/spdlog.h>
+
+#include "port/posix_disk.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+// The errno that creating a file in `folder` would give, or 0. Creates nothing.
+int write_error(std::filesystem::path folder) {
+    while (::access((folder / ".").c_str(), W_OK | X_OK) != 0) {
+        const int error = errno;
+        if (error != ENOENT || !folder.has_relative_path()) return error;
+        folder = folder.parent_path();
+    }
+    return 0;
+}
+
+bool must_drop(const LoadedConfig& loaded, const std::string& field, const std::string& folder,
+               std::string_view consequence) {
+    const int error = loaded.origins.contains(field) ? 0 : write_error(folder);
+    if (error == 0) return false;
+    spdlog::warn("{}: cannot write to {}: {}; {}. Mount a writable volume at the working folder, or set {}",
+                 field, folder, port::reason_of(error), consequence, field);
+    return true;
+}
+
+}  // namespace
+
+void drop_unwritable_defaults(LoadedConfig& loaded) {
+    AppConfig& config = loaded.config;
+    if (config.decisions.store == StoreKind::file) {
+        if (config.deployment.environment == DeployedBy::virtual_connector) return;
+        const bool has_history = ::access((config.decisions.path + "/decisions").c_str(), F_OK) == 0;
+        if (!has_history && must_drop(loaded, "decisions.path", config.decisions.path,
+                                      "the decision history stays in memory"))
+            config.decisions.store = StoreKind::memory;
+    }
+    if (config.journal.dir && must_drop(loaded, "journal.dir", *config.journal.dir,
+                                        "there is no journal, so a restart loses the learned models")) {
+        config.journal.dir.reset();
+        if (loaded.share) loaded.share->journal_dir.reset();
+    }
+    if (config.report.interval_hours &&
+        must_drop(loaded, "report_output_dir", config.report.output_dir, "no reports are written"))
+        config.report.interval_hours.reset();
+}
+
+}  // namespace dynaplan::app

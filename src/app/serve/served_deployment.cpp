@@ -1,0 +1,275 @@
+#include "app/serve/served_deployment.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include <unistd.h>
+
+#include <spdlog/spdlog.h>
+#include <boost/asio/post.hpp>
+
+#include "app/adapters/live_traffic.hpp"
+#include "app/input/warm_up.hpp"
+#include "app/serve/serve_parts.hpp"
+#include "app/version.hpp"
+#include "app/watch/live_log.hpp"
+#include "observe/report_page.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+// Who holds the store, as others read it.
+std::string identity() {
+    std::array<char, 256> host{};
+    if (::gethostname(host.data(), host.size() - 1) != 0) host[0] = '?';
+    return std::string{host.data()} + " pid " + std::to_string(::getpid());
+}
+
+}  // namespace
+
+ServedDeployment::ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts& parts)
+    : name_{std::move(name)}, loaded_{loaded}, config_{loaded_.config}, parts_{parts}, wake_{parts.io} {}
+
+void ServedDeployment::say(spdlog::level::level_enum level, std::string_view text) const {
+    log_of(name_, level, text);
+}
+
+std::function<void(std::function<void()>)> ServedDeployment::poster() {
+    return [&io = parts_.io](std::function<void()> task) { boost::asio::post(io, std::move(task)); };
+}
+
+port::Journal& ServedDeployment::journal() {
+    if (folder_) return *folder_;
+    return no_journal_;
+}
+
+Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& facts) {
+    clock_.emplace(restored.at);
+    auto store = make_store(parts_.io, config_, identity());
+    if (!store) return tl::unexpected{store.error()};
+    store_ = std::move(*store);
+    facts_ = facts;
+    if (facts_) {
+        auto fleet = LiveKubernetes::open(parts_.io, config_, *facts_, process_environment(), *store_);
+        if (!fleet) return tl::unexpected{fleet.error()};
+        kubernetes_ = std::move(*fleet);
+        around_.fleet = [this] { return kubernetes_->view(); };
+    }
+    decision::DecisionStore& decisions = kubernetes_ ? kubernetes_->store() : store_->store();
+    const TimePoint begun = clock_->now();
+    restored.planner.resume(begun);
+    service_.emplace(std::move(restored.planner), coordinator_config(config_),
+                     runtime::Service::Parts{*clock_, decisions, bus_counts_});
+    news_.emplace(*service_, bus_counts_);
+    auto opened = open_journal(loaded_, *service_, poster());
+    if (!opened) return failure("journal.dir: " + opened.error().message);
+    folder_ = std::move(*opened);
+    watch_.emplace(loaded_, RunWatch::Parts{journal(), service_->planner(), poster(), begun});
+    service_->write_to(*watch_);
+    return open_api();
+}
+
+Result<void> ServedDeployment::open_api() {
+    auto requests = LiveScaleRequests::open(parts_.io, config_, [this] { return service_->now(); });
+    if (!requests) return tl::unexpected{requests.error()};
+    scale_requests_ = std::move(*requests);
+    around_.store = store_->kind();
+    around_.token_needed = parts_.access.token_needed();
+    around_.discovery = [this] { return sources_ ? sources_->discovery() : runtime::DiscoveryView{}; };
+    service_->store_reason = [this] { return store_->reason(); };
+    service_->another_leads = [this] { return store_->another_leads(); };
+    service_->store_takes_nothing = [this] { return store_->takes_nothing(); };
+    api_.emplace(runtime::Api::Parts{
+        *service_, parts_.access, around_, bus_counts_, journal(),
+        [this](std::function<void(RunWatch::Text)> done) { metrics(std::move(done)); },
+        [this](std::function<void(RunWatch::Text)> done) { watch_->run_data(std::move(done)); },
+        [] { return observe::dashboard_page(); },
+        [this](const std::string& change) {
+            say(spdlog::level::info, "configuration, over HTTP: " + change);
+        },
+        scale_requests(), config_.deployment.dynamo_namespace});
+    return {};
+}
+
+Result<void> ServedDeployment::open_sources() {
+    SourceOptions options;
+    options.follow_transport = follows_transport(loaded_);
+    if (facts_) options.other_generations = facts_->other_generations;
+    options.on_bus = [this](const std::string& bus) { around_.bus = bus; };
+    auto sources =
+        LiveSources::open(parts_.io, parts_.zmq, config_, *service_, bus_counts_, std::move(options));
+    if (!sources) return tl::unexpected{sources.error()};
+    sources_ = std::move(*sources);
+    LoadedConfig as_labelled = loaded_;
+    if (facts_) as_labelled.config.deployment.dynamo_namespace = facts_->runtime_name_space;
+    auto traffic = open_traffic(parts_.io, as_labelled, *clock_);
+    if (!traffic) return tl::unexpected{traffic.error()};
+    traffic_ = std::move(*traffic);
+    service_->take_traffic_from(traffic_.get());
+    return {};
+}
+
+void ServedDeployment::start() {
+    StoreCallbacks callbacks;
+    callbacks.on_lead = [this](bool leads) { lead(leads); };
+    callbacks.on_read = [this](const decision::ReadAnswer& answer) { service_->store_read(answer); };
+    callbacks.on_commit = [this](const decision::CommitAnswer& answer) { service_->store_committed(answer); };
+    callbacks.on_seen = [this](const decision::StoredState& seen) {
+        const decision::Coordinator& ours = service_->coordinator();
+        const std::string change = ours.restored() ? foreign_change(ours.known(), seen) : "";
+        if (!change.empty()) say(spdlog::level::warn, "decisions: " + change);
+        service_->store_seen(seen);
+    };
+    callbacks.on_carried_out = [this](DecisionId id) {
+        service_->complete(id, [](const decision::Settlement&) {});
+    };
+    callbacks.predicted_load = [this] { return predicted_load(service_->found()); };
+    callbacks.advisory = [this] { return service_->planner().config().advisory; };
+    store_->start(std::move(callbacks));
+    service_->store_is_stale = [this] { return store_->stale(); };
+    service_->on_change = [this] { after_change(); };
+    service_->study_apart = [this](Series series, std::string state) { study(series, std::move(state)); };
+    service_->start(leads_);
+    running_ = true;
+    if (kubernetes_)
+        kubernetes_->start(
+            *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
+    if (!changed_fields(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
+    arm();
+    say_source(traffic_.get());
+}
+
+MetricSources ServedDeployment::metric_sources() {
+    discovery_ = around_.discovery();
+    return MetricSources{*service_,
+                         bus_counts_,
+                         discovery_,
+                         journal(),
+                         *watch_,
+                         scrapes_,
+                         api_->waiting(),
+                         api_->listening(),
+                         parts_.too_slow(),
+                         store_->acknowledged_ahead(),
+                         store_->consents(),
+                         scale_requests(),
+                         kubernetes_.get()};
+}
+
+// Counted on the loop, written as text beside it: that takes several times as long.
+void ServedDeployment::metrics(std::function<void(RunWatch::Text)> done) {
+    const TimePoint begun = clock_->now();
+    const auto values = std::make_shared<Metrics>();
+    values->add("", metric_sources());
+    boost::asio::post(parts_.texts, [this, done = std::move(done), values] {
+        const auto text = std::make_shared<const std::string>(values->text());
+        boost::asio::post(parts_.io, [this, done, text] {
+            const TimePoint made = clock_->now();
+            done(text);
+            scrapes_.add(clock_->now() - made);
+        });
+    });
+    scrapes_.add(clock_->now() - begun);
+}
+
+void ServedDeployment::lead(bool leads) {
+    leads_ = leads;
+    if (!running_) return;  // the service will be started so
+    say(spdlog::level::info, leads ? "the store is ours: planning" : "leadership is lost: standing by");
+    service_->lead(leads);
+}
+
+// On the pool's thread; nothing of it is of use once the loop has ended.
+// One at a time of each series: what is asked for meanwhile is asked for again by the next tick.
+void ServedDeployment::study(Series series, std::string state) {
+    if (!studied_.insert(series).second) return;
+    boost::asio::post(
+        parts_.studies, [this, series, state = std::move(state), config = service_->planner().config()] {
+            Result<std::string> result = plan::study(config, state);
+            boost::asio::post(parts_.io, [this, series, state, result = std::move(result)]() mutable {
+                studied_.erase(series);
+                if (result) {
+                    service_->studied(series, state, std::move(*result));
+                } else {
+                    say(spdlog::level::warn,
+                        "forecast of " + std::string{to_string(series)} + ": " + result.error().message);
+                }
+            });
+        });
+}
+
+void ServedDeployment::after_change() {
+    api_->changed();  // before all else: clients wait for it
+    if (kubernetes_) kubernetes_->look();
+    for (const runtime::NewsLine& line : news_->look())
+        log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info, line.text, line.decision);
+    if (on_change) on_change();
+    arm();
+}
+
+// One timer for the core's wake-ups, the coordinator's deadlines and the clients that wait.
+void ServedDeployment::arm() {
+    std::optional<TimePoint> next = service_->next_wake();
+    if (const auto expiry = api_->next_expiry()) next = next ? std::min(*next, *expiry) : expiry;
+    if (!next || (armed_ && *armed_ == *next)) return;
+    armed_ = next;
+    const Seconds delay = std::max(*next - clock_->now(), Seconds{0.0});
+    wake_.expires_after(std::chrono::ceil<std::chrono::microseconds>(delay));
+    wake_.async_wait([this](const boost::system::error_code& error) {
+        if (error || stopping_) return;
+        armed_.reset();
+        api_->expire();
+        if (const auto due = service_->next_wake(); due && *due <= clock_->now()) service_->wake();
+        arm();
+    });
+}
+
+void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
+    auto changed = changed_fields(service_->planner().config(), wanted);
+    const std::size_t n = changed.size();
+    if (auto taken = service_->reconfigure(std::move(changed)); !taken) {
+        say(spdlog::level::err, taken.error().message + "; the configuration stays as it was");
+    } else {
+        say(spdlog::level::info, "configuration: " + std::to_string(n) + " fields changed");
+    }
+}
+
+void ServedDeployment::quiet() {
+    stopping_ = true;
+    wake_.cancel();
+    if (kubernetes_) kubernetes_->stop();
+    sources_.reset();
+    service_->take_traffic_from(nullptr);
+    traffic_.reset();
+}
+
+void ServedDeployment::close_journal(std::chrono::steady_clock::time_point until) {
+    using std::chrono::milliseconds;
+    constexpr milliseconds least{200};
+    const auto left = std::chrono::duration_cast<milliseconds>(until - std::chrono::steady_clock::now());
+    if (folder_ && !folder_->flush_and_close(std::max(left, least))) {
+        say(spdlog::level::warn, "journal: not everything reached the disk: " + folder_->state().reason);
+    }
+}
+
+Result<RestoredPlanner> prepare_planner(const AppConfig& config) {
+    RestoredPlanner prepared = restore_planner(config);
+    for (const std::string& remark : prepared.remarks) spdlog::info("journal: {}", remark);
+    if (prepared.goes_on) return prepared;  // what it was warmed with is part of its state
+    AppConfig wanted = config;
+    if (wanted.metrics.warmup_trace && !prepared.planner.policy().demand().history(Series::num_req).empty()) {
+        spdlog::info("load_predictor_warmup_trace is not read: the forecasts continue from the journal");
+        wanted.metrics.warmup_trace.reset();
+    }
+    const auto warm_up = read_warm_up(wanted);
+    if (!warm_up) return tl::unexpected{warm_up.error()};
+    for (const std::string& warning : warm_up->warnings) spdlog::warn("{}", warning);
+    for (const std::string& remark : warm_up->remarks) spdlog::info("{}", remark);
+    if (auto given = warm_up->give_to(prepared.planner); !given) return tl::unexpected{given.error()};
+    return prepared;
+}
+
+}  // namespace dynaplan::app

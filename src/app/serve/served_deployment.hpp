@@ -1,0 +1,137 @@
+// One deployment as `serve` plans it: its planner with store, journal, sources, traffic and API, on a loop
+// that it may share with others. A process has one, or several (app/serve/serve_budget.hpp).
+//
+// The loop's thread. Order of the calls: open(), listen_at(), open_sources(), start(); at the end quiet(),
+// stop_store(), and after the loop has ended finish().
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <spdlog/common.h>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
+
+#include "app/adapters/kube_start.hpp"
+#include "app/adapters/live_kubernetes.hpp"
+#include "app/adapters/live_scale_requests.hpp"
+#include "app/adapters/live_sources.hpp"
+#include "app/adapters/live_store.hpp"
+#include "app/config/config_load.hpp"
+#include "app/serve/serve_clock.hpp"
+#include "app/serve/serve_journal.hpp"
+#include "app/watch/run_watch.hpp"
+#include "app/watch/serve_metrics.hpp"
+#include "net/http/access.hpp"
+#include "port/bus_counts.hpp"
+#include "port/traffic_source.hpp"
+#include "runtime/api/api.hpp"
+#include "runtime/news.hpp"
+#include "runtime/service.hpp"
+
+namespace dynaplan::app {
+
+class ServedDeployment {
+public:
+    struct Parts {
+        boost::asio::io_context& io;
+        std::shared_ptr<zmq::context_t> zmq;
+        boost::asio::thread_pool& studies;        // long work of predictors
+        boost::asio::thread_pool& texts;          // of metrics: longer than the loop may stand still
+        net::Access& access;                      // who may change something
+        std::function<std::uint64_t()> too_slow;  // clients of the process that listened and did not read
+    };
+    // `name` belongs to each entry of the log; empty where there is one deployment.
+    ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts&);
+
+    // Everything that can be refused is refused here and in open_sources(), before the first decision. Fails
+    // with what is wrong. `facts`: of environment kubernetes; they are part of the configuration already.
+    Result<void> open(RestoredPlanner restored, const GraphFacts& facts);
+    // The address that is really served, for the state.
+    void listen_at(const std::string& address) { around_.listen = address; }
+    Result<void> open_sources();
+    // Strives for the store and begins to plan.
+    void start();
+    // After each call that fed the core. Empty: nobody asks.
+    std::function<void()> on_change;
+
+    // Adds to a configuration that was read again what the graph says.
+    void complete(LoadedConfig& loaded) const {
+        if (facts_) facts_->give_to(loaded);
+    }
+    // Sets what may change while running and differs from ours now; what cannot be is told in the log.
+    void reconfigure(const PlannerConfig& wanted);
+
+    void prepare_to_end() {
+        if (sources_) sources_->prepare_to_end();
+    }
+    // Sources and timers end; nothing is decided any more.
+    void quiet();
+    void stop_store(std::function<void()> done) { store_->stop(std::move(done)); }
+    // Begins the last report, for all deployments before the first is waited for.
+    void begin_to_finish() { watch_->begin_to_finish(); }
+    // Waits for what is written.
+    void close_journal(std::chrono::steady_clock::time_point until);
+    void finish_report(std::chrono::steady_clock::time_point until) { watch_->finish(until); }
+
+    [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const AppConfig& config() const { return config_; }
+    [[nodiscard]] runtime::Service& service() { return *service_; }
+    [[nodiscard]] runtime::Api& api() { return *api_; }
+    // Valid until the loop's next task.
+    [[nodiscard]] MetricSources metric_sources();
+
+private:
+    [[nodiscard]] port::Journal& journal();
+    [[nodiscard]] runtime::ScaleRequests* scale_requests() {
+        return scale_requests_ ? &scale_requests_->requests() : nullptr;
+    }
+    Result<void> open_api();
+    void metrics(std::function<void(RunWatch::Text)> done);
+    void lead(bool leads);
+    void study(Series, std::string state);
+    void after_change();
+    void arm();
+    void say(spdlog::level::level_enum level, std::string_view text) const;
+    [[nodiscard]] std::function<void(std::function<void()>)> poster();
+
+    // Members stand in the order in which they start; they end in the reverse order.
+    std::string name_;
+    LoadedConfig loaded_;
+    const AppConfig& config_;
+    Parts parts_;
+    std::optional<ServeClock> clock_;
+    std::unique_ptr<LiveStore> store_;
+    GraphFacts facts_;
+    std::unique_ptr<LiveKubernetes> kubernetes_;  // null: somebody else carries decisions out
+    port::NullJournal no_journal_;
+    port::BusCounts bus_counts_;
+    runtime::Surroundings around_;
+    runtime::DiscoveryView discovery_;  // as the last scrape saw it
+    std::optional<runtime::Service> service_;
+    std::unique_ptr<observe::JournalFolder> folder_;
+    std::optional<runtime::News> news_;
+    std::optional<RunWatch> watch_;
+    std::unique_ptr<LiveScaleRequests> scale_requests_;  // null: other planners are not answered
+    std::optional<runtime::Api> api_;
+    runtime::StepTimes scrapes_;
+    std::unique_ptr<LiveSources> sources_;
+    std::unique_ptr<port::TrafficSource> traffic_;
+    boost::asio::steady_timer wake_;
+    std::optional<TimePoint> armed_;
+    std::set<Series> studied_;  // now, beside the loop
+    bool leads_ = false;
+    bool running_ = false;
+    bool stopping_ = false;
+};
+
+// The state of the last life, or a new planner that knows the traffic of the past.
+Result<RestoredPlanner> prepare_planner(const AppConfig&);
+
+}  // namespace dynaplan::app

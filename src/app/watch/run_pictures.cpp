@@ -1,0 +1,142 @@
+#include "app/watch/run_pictures.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include "app/config/config_describe.hpp"
+#include "app/input/files.hpp"
+#include "app/version.hpp"
+#include "observe/report_page.hpp"
+#include "report/page_data.hpp"
+#include "report/run_lines.hpp"
+#include "wire/base/gzip.hpp"
+#include "wire/step/json_effect.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+// A dashboard shows between one and two of these.
+constexpr Seconds window{2.0 * 3600.0};
+constexpr report::EngineDetail engines{.engines_most = RunPictures::engines_most, .buckets_most = 32};
+constexpr report::Detail of_report{.engines = engines};
+// Some 40 lines of so many buckets, twice: 4 MB, or 1 MB for each of several deployments, of which a process
+// may have a hundred.
+report::Detail of_dashboard(const LoadedConfig& loaded) {
+    return {.buckets_most = loaded.share ? 128U : 512U, .engines = engines};
+}
+
+report::RunSettings settings_of(const LoadedConfig& loaded) {
+    report::RunSettings settings;
+    settings.set(report::values_in_json(header_config(loaded)));
+    return settings;
+}
+
+template <class To>
+void hand_over(To& to, const RunNote& note, const std::vector<std::string>& explanations) {
+    std::size_t i = 0;
+    for (const auto& one : note.passed) {
+        if (const auto* event = std::get_if<Event>(&one)) {
+            to.take(*event);
+        } else {
+            to.take(std::get<Effect>(one), explanations[i]);
+        }
+        ++i;
+    }
+    to.pass_over(note.reports_left_out);
+}
+
+// Of the proposals; other effects have none.
+std::vector<std::string> explanations_of(const RunNote& note) {
+    std::vector<std::string> out(note.passed.size());
+    for (std::size_t i = 0; i < out.size(); ++i) {
+        const auto* effect = std::get_if<Effect>(&note.passed[i]);
+        const auto* scale = effect != nullptr ? std::get_if<ScaleTo>(&effect->body) : nullptr;
+        if (scale != nullptr) wire::append_why_json(out[i], scale->why);
+    }
+    return out;
+}
+
+// 20260504_031245
+std::string file_stamp(double unix_seconds) {
+    std::string text =
+        report::date_text(unix_seconds).substr(0, std::string_view{"2026-05-04T03:12:45"}.size());
+    std::erase_if(text, [](char c) { return c == '-' || c == ':'; });
+    std::replace(text.begin(), text.end(), 'T', '_');
+    return text;
+}
+
+}  // namespace
+
+RunPictures::RunPictures(const LoadedConfig& loaded)
+    : config_{loaded.config.report}, recent_{settings_of(loaded), window, of_dashboard(loaded)} {
+    if (config_.interval_hours) since_report_.emplace(settings_of(loaded), of_report);
+}
+
+void RunPictures::know(Role role, const Capabilities& card) {
+    recent_.know(role, card);
+    if (since_report_) since_report_->know(role, card);
+}
+
+void RunPictures::take(const RunNote& note) {
+    const std::vector<std::string> explanations = explanations_of(note);
+    hand_over(recent_, note, explanations);
+    if (!note.models.empty()) models_ = note.models;
+    page_data_.reset();
+    if (!since_report_) return;
+    hand_over(*since_report_, note, explanations);
+    constexpr Seconds hour{3600.0};
+    if (since_report_->last() - since_report_->first() >= *config_.interval_hours * hour) write_report();
+}
+
+std::shared_ptr<const std::string> RunPictures::page_data() {
+    const report::Collector& run = recent_.collector();
+    if (!page_data_ && !run.empty()) {
+        const report::RunPicture picture{run, models_, std::string{program_version}, 0.0, {}};
+        page_data_ = std::make_shared<const std::string>(report::page_data(picture));
+    }
+    return page_data_;
+}
+
+void RunPictures::finish() {
+    if (written_ > 0 && since_report_ && since_report_->totals().ticks > 0) write_report();
+}
+
+void RunPictures::write_report() {
+    if (const auto path = try_report(); path) {
+        ++written_;
+        spdlog::info("report: {}", *path);
+    } else {
+        ++failed_;
+        spdlog::error("report_output_dir: {}; the planner goes on, and tries again with the next report",
+                      path.error().message);
+    }
+    since_report_ = report::Collector::after(*since_report_, of_report);
+}
+
+Result<std::string> RunPictures::try_report() {
+    namespace fs = std::filesystem;
+    const report::RunPicture picture{*since_report_, models_, std::string{program_version}, 0.0, {}};
+    const fs::path folder{config_.output_dir};
+    std::error_code error;
+    fs::create_directories(folder, error);
+    if (error) return failure(folder.string() + ": cannot be made: " + error.message());
+    const std::string name = config_.filename.value_or(
+        fmt::format("planner_report_{}_{:03}.html", file_stamp(seconds_of(since_report_->last())),
+                    written_ + failed_ + 1));
+    const fs::path path = folder / name;
+    if (auto done = write_whole(path, observe::report_page(report::page_data(picture))); !done)
+        return tl::unexpected{done.error()};
+    if (config_.write_gzip_log) {
+        const fs::path log = folder / (path.stem().string() + ".log.jsonl.gz");
+        if (auto done = write_whole(log, wire::gzip_member(report::json_lines(picture))); !done)
+            return tl::unexpected{done.error()};
+    }
+    return path.string();
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,240 @@
+#include "connector/kube/kube_fleet.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/assert.hpp"
+
+namespace dynaplan::connector {
+
+namespace {
+
+using port::FleetOutcome;
+using std::chrono::milliseconds;
+
+constexpr int attempts_max = 4;            // to plan on a graph that keeps changing
+constexpr milliseconds look_again{1'000};  // after a change: to see what the operator makes of it
+
+std::string list_of(const std::vector<std::string>& names) {
+    std::string text;
+    for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
+    return text;
+}
+
+std::string why_not_ready(const wire::WorkerGraph& graph) {
+    std::string text = "the graph is not ready";
+    if (wire::is_rolling(graph)) text += ", its rolling update is in phase " + graph.rollout;
+    const std::vector<std::string> unstable = wire::unstable_pools(graph);
+    if (!unstable.empty()) text += ", replicas are missing or left over in " + list_of(unstable);
+    return text;
+}
+
+}  // namespace
+
+KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeFleetOptions options,
+                     Callbacks callbacks)
+    : client_{client},
+      options_{std::move(options)},
+      callbacks_{std::move(callbacks)},
+      graph_{client, options_.graph},
+      timer_{io},
+      trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
+      trouble_{client.server() + " has not answered yet"} {}
+
+KubeFleet::~KubeFleet() { timer_.cancel(); }
+
+void KubeFleet::start() { look(); }
+
+void KubeFleet::read(std::function<void(net::KubeResult<wire::WorkerGraph>)> done) {
+    graph_.read([this, alive = std::weak_ptr{alive_},
+                 done = std::move(done)](net::KubeResult<wire::WorkerGraph> graph) {
+        if (!graph) return done(std::move(graph));
+        take(std::move(*graph));
+        if (!alive.expired()) done(*last_);
+    });
+}
+
+void KubeFleet::look() {
+    graph_.read([this](net::KubeResult<wire::WorkerGraph> graph) {
+        // First, since what follows may end this fleet.
+        look_after(options_.poll_every);
+        if (graph) return take(std::move(*graph));
+        if (graph.error().message != trouble_ && callbacks_.on_remark)
+            callbacks_.on_remark(graph.error().message);
+        trouble_ = graph.error().message;
+    });
+}
+
+void KubeFleet::look_after(milliseconds delay) {
+    timer_.expires_after(delay);
+    timer_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
+        if (!error && !alive.expired()) look();
+    });
+}
+
+void KubeFleet::take(wire::WorkerGraph graph) {
+    trouble_.clear();
+    last_ = std::move(graph);
+    const Clock::time_point now = Clock::now();
+    for (wire::GraphPool& pool : last_->pools) {
+        const auto asked = requested_.find(pool.name);
+        if (asked == requested_.end()) continue;
+        const bool arrived = pool.replicas == asked->second.replicas.count();
+        const bool late = now - asked->second.at > options_.lag_max;
+        if (late && !arrived && callbacks_.on_remark) {
+            callbacks_.on_remark(pool.name + ": " + std::to_string(asked->second.replicas.count()) +
+                                 " replicas were accepted, but the graph still says " +
+                                 std::to_string(pool.replicas) + ": that holds now");
+        }
+        if (arrived || late) {
+            requested_.erase(asked);
+        } else {
+            pool.replicas = asked->second.replicas.count();
+        }
+    }
+    tell();
+    if (callbacks_.on_graph) callbacks_.on_graph(*last_);
+}
+
+// A role whose pool cannot be told keeps its last counts.
+void KubeFleet::tell() {
+    for (const Role role : all_roles) {
+        if (!options_.pools.needed[role]) continue;
+        const std::string& fallback = options_.pools.fallback_name[role];
+        const auto pool = wire::pool_of(*last_, role, fallback);
+        if (!pool) {
+            trouble_ = wire::text_of(pool.error());
+            continue;
+        }
+        const wire::RoleCounts counts = wire::counts_of(*last_, role, fallback);
+        // A planner that waits for a ready graph also waits for surplus pods to go.
+        const bool rolling = options_.grow_when_not_ready ? wire::is_rolling(*last_, **pool) : counts.rolling;
+        costs_[role] = trackers_[role].update(*last_, **pool);
+        callbacks_.on_inventory(
+            {role, counts.ready, counts.expected, rolling, costs_[role].gpus, costs_[role].watts});
+    }
+}
+
+bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {
+    if (wire::is_ready(graph)) return true;
+    if (!options_.grow_when_not_ready && !options_.shrink_when_not_ready) return false;
+    return std::all_of(all_roles.begin(), all_roles.end(), [&](Role role) {
+        const wire::GraphPool* pool = wire::find_pool(graph, role, options_.pools.fallback_name[role]);
+        const Replicas desired{pool != nullptr ? pool->replicas : 0};
+        if (targets[role].value_or(desired) == desired) return true;
+        return targets[role] > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
+    });
+}
+
+// The roles share the budgets, so a higher cost of either one invalidates a scale-up.
+std::optional<Role> KubeFleet::costlier_role() const {
+    for (const Role role : all_roles) {
+        const port::ReplicaCost& assumed = work_->order.costs[role];
+        if (assumed.gpus && costs_[role].gpus > assumed.gpus) return role;
+        if (assumed.watts && costs_[role].watts > assumed.watts) return role;
+    }
+    return std::nullopt;
+}
+
+std::optional<port::FleetRefusal> KubeFleet::refusal(const port::FleetTargets& targets) const {
+    if (!trouble_.empty()) return port::FleetRefusal{false, trouble_};
+    if (passes(targets, *last_)) return std::nullopt;
+    return port::FleetRefusal{true, why_not_ready(*last_)};
+}
+
+void KubeFleet::apply(port::FleetOrder order, std::function<void(const FleetOutcome&)> done) {
+    DYNAPLAN_ASSERT(!busy());
+    work_ = std::make_shared<Work>();
+    work_->order = std::move(order);
+    work_->done = std::move(done);
+    plan();
+}
+
+void KubeFleet::plan() {
+    graph_.read([this, alive = std::weak_ptr{alive_}](net::KubeResult<wire::WorkerGraph> graph) {
+        if (!graph) return fail(graph.error().message);
+        take(std::move(*graph));
+        if (!alive.expired()) plan_on(*last_);
+    });
+}
+
+void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
+    using Kind = FleetOutcome::Kind;
+    if (graph.pools.empty())
+        return finish(Kind::failed,
+                      "the graph has neither spec.services nor spec.components: nothing can be scaled");
+    // Once a part is carried out, the graph is not ready because of us.
+    if (!passes(work_->order.targets, graph) && work_->report.empty())
+        return finish(Kind::not_ready, why_not_ready(graph));
+    std::vector<wire::GraphTarget> targets;
+    for (const Role role : all_roles) {
+        if (const auto& wanted = work_->order.targets[role])
+            targets.push_back({role, *wanted, options_.pools.fallback_name[role]});
+    }
+    auto changes = wire::changes_for(graph, targets);
+    if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
+    work_->scaling.emplace(graph_.address(), std::move(*changes));
+    if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
+    if (work_->report.empty()) return finish(Kind::unchanged, "the graph has these replicas already");
+    finish(Kind::applied, work_->report);
+}
+
+void KubeFleet::send() {
+    if (!work_->order.may_write()) return fail("this planner no longer leads");
+    const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
+    if (const auto role = costlier_role(); role && next.to > next.from) {
+        return fail(next.pool + " was not scaled up: a " + std::string{to_string(*role)} +
+                    " replica now takes more GPUs or watts than the decision assumed");
+    }
+    client_.call(work_->scaling->call(), [this, alive = std::weak_ptr{alive_}](
+                                             const net::KubeResult<std::string>& answer) {
+        if (alive.expired()) return;
+        constexpr unsigned ok = 200;
+        answered(answer ? ok : answer.error().status, answer ? std::string{} : answer.error().message);
+    });
+}
+
+void KubeFleet::answered(unsigned status, const std::string& message) {
+    using State = wire::GraphScaling::State;
+    wire::GraphScaling& scaling = *work_->scaling;
+    const std::size_t before = scaling.applied();
+    scaling.answered(status);
+    if (scaling.applied() > before) note(scaling.changes()[before]);
+    switch (scaling.state()) {
+        case State::writing: return send();
+        case State::done: return finish(FleetOutcome::Kind::applied, work_->report);
+        case State::stale:
+            if (++work_->attempts < attempts_max) return plan();
+            break;
+        case State::failed: break;
+    }
+    fail(message);
+}
+
+void KubeFleet::fail(const std::string& why) {
+    const std::string part = work_->report.empty() ? "" : "; carried out before that: " + work_->report;
+    finish(FleetOutcome::Kind::failed, why + part);
+}
+
+void KubeFleet::note(const wire::PoolChange& change) {
+    requested_[change.pool] = {change.to, Clock::now()};
+    for (wire::GraphPool& pool : last_->pools) {
+        if (pool.name == change.pool) pool.replicas = change.to.count();
+    }
+    std::string& report = work_->report;
+    report += (report.empty() ? "" : ", ") + change.pool + " from " + std::to_string(change.from.count()) +
+              " to " + std::to_string(change.to.count()) + " replicas";
+}
+
+void KubeFleet::finish(FleetOutcome::Kind kind, std::string text) {
+    ++outcomes_[std::string{to_string(kind)}];
+    look_after(std::min(look_again, options_.poll_every));
+    const std::weak_ptr alive{alive_};
+    // The core hears of the new counts before it hears that the decision is through.
+    if (!work_->report.empty()) tell();
+    if (alive.expired()) return;
+    const auto work = std::exchange(work_, nullptr);
+    work->done({kind, std::move(text)});
+}
+
+}  // namespace dynaplan::connector

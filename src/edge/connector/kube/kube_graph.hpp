@@ -1,0 +1,35 @@
+// The DynamoGraphDeployment of a planner, as the API server serves it (connectors specification 2.1, rule
+// K-2): finds out once which version of the group to speak, then reads the graph.
+//
+// The loop's thread; the client must outlive it. Callbacks come from the loop; after destruction none comes.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "net/kube/kube_client.hpp"
+#include "wire/kube/graph_pools.hpp"
+#include "wire/kube/kube_api.hpp"
+
+namespace dynaplan::connector {
+
+class KubeGraph {
+public:
+    using Read = std::function<void(net::KubeResult<wire::WorkerGraph>)>;
+
+    // Without a version in the address v1beta1 is taken where it serves graphs, else v1alpha1.
+    KubeGraph(net::KubeClient&, wire::GraphAddress);
+
+    void read(Read done);
+    // Its version is empty until the graph was read.
+    [[nodiscard]] const wire::GraphAddress& address() const { return *address_; }
+
+private:
+    void read_version(const std::string& version, const Read& done);
+
+    net::KubeClient& client_;
+    std::shared_ptr<wire::GraphAddress> address_;  // also says to late answers that we are still there
+};
+
+}  // namespace dynaplan::connector

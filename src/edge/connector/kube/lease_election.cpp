@@ -1,0 +1,149 @@
+#include "connector/kube/lease_election.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "connector/kube/lease_history.hpp"
+#include "core/assert.hpp"
+
+namespace dynaplan::connector {
+
+namespace {
+
+constexpr unsigned not_found = 404;
+constexpr unsigned conflict = 409;
+constexpr double leading_share = 2.0 / 3.0;  // of the duration
+
+}  // namespace
+
+LeaseElection::LeaseElection(Options options) : options_{std::move(options)} {}
+
+// Between renewals, reads and retries. A takeover needs at most the duration plus one period.
+Seconds LeaseElection::period() const { return std::min(Seconds{1.0}, options_.duration / 5); }
+
+void LeaseElection::set_candidate(bool candidate) {
+    if (std::exchange(candidate_, candidate) == candidate) return;
+    if (!candidate) step_down();
+    due_ = {};
+}
+
+void LeaseElection::step_down() {
+    lead_until_.reset();
+    pending_.reset();
+}
+
+bool LeaseElection::should_write(TimePoint now) const {
+    if (!up_to_date_) return false;
+    if (names_us() || leads(now)) return true;
+    // Overwriting an unreadable decision could reuse its id.
+    const bool readable = !lease_ || lease_->decision_problem.empty();
+    return candidate_ && readable && free_at_ && now >= *free_at_;
+}
+
+std::optional<wire::KubeCall> LeaseElection::poll(TimePoint now, std::int64_t wall_ms) {
+    if (!leads(now)) step_down();
+    if (request_ || now < due_) return std::nullopt;
+    request_ = Request{now, should_write(now), publishing()};
+    if (!request_->writes) return get_lease(options_.address);
+    const LeaseClaim claim{candidate_ ? options_.identity : "", options_.duration, wall_ms,
+                           pending_ ? pending_ : newest_};
+    std::string body = lease_json(options_.address, lease_.value_or(LeaseRecord{}), claim);
+    // An update also creates a missing Lease and then needs both verbs, so it proves that the denial is over.
+    if (lease_ || options_.denied) return update_lease(options_.address, std::move(body));
+    return create_lease(options_.address, std::move(body));
+}
+
+TimePoint LeaseElection::next_poll(TimePoint now) const {
+    TimePoint next = now + period();
+    if (!request_) next = std::min(next, due_);
+    if (lead_until_) next = std::min(next, *lead_until_);
+    return std::max(next, now);
+}
+
+void LeaseElection::answered(TimePoint now, unsigned status, const std::string& text) {
+    DYNAPLAN_ASSERT(request_.has_value());
+    const Request request = request_.value_or(Request{});
+    request_.reset();
+    has_answer_ = true;
+    if (!leads(now)) step_down();
+    if (status == not_found && !request.writes) {
+        observe_absence(now);
+        return read(now);
+    }
+    if (status == conflict && request.writes) {
+        up_to_date_ = false;
+        due_ = now;
+        return;
+    }
+    if (status / 100 != 2) return failed(now, text);
+    auto lease = parse_lease(text);
+    if (!lease) return failed(now, lease.error().message);
+    observe(now, std::move(*lease));
+    if (request.writes) return written(now, request);
+    read(now);
+}
+
+void LeaseElection::observe(TimePoint now, LeaseRecord lease) {
+    if (lease.holder.empty()) {
+        free_at_ = now;
+    } else if (!lease_ || lease_->holder != lease.holder || lease_->renew_time != lease.renew_time) {
+        free_at_ = now + lease.duration.value_or(options_.duration);
+    }
+    remember(lease.decision);
+    lease_ = std::move(lease);
+    up_to_date_ = true;
+    if (!names_us()) step_down();
+    if (!other_holder().empty()) options_.denied = false;
+}
+
+// The holder of a deleted Lease still leads and creates it again. Even a process that has never seen the
+// Lease leaves time for that.
+void LeaseElection::observe_absence(TimePoint now) {
+    if (lease_) {
+        free_at_ = now + lease_->duration.value_or(options_.duration);
+    } else if (!free_at_) {
+        free_at_ = now + 2 * period();
+    }
+    lease_.reset();
+    up_to_date_ = true;
+}
+
+void LeaseElection::written(TimePoint now, const Request& request) {
+    options_.denied = false;
+    problem_.clear();
+    if (candidate_ && names_us()) {
+        if (!lead_until_) ++term_;
+        lead_until_ = request.sent_at + options_.duration * leading_share;
+    }
+    if (request.publishes) pending_.reset();
+    const bool must_release = !candidate_ && names_us();
+    due_ = publishing() || must_release ? now : request.sent_at + period();
+}
+
+void LeaseElection::read(TimePoint now) {
+    if (should_write(now)) {
+        due_ = now;  // a problem stands until the write succeeds
+        return;
+    }
+    problem_ = lease_ ? lease_->decision_problem : "";
+    due_ = now + period();
+    if (free_at_ && *free_at_ > now) due_ = std::min(due_, *free_at_);
+}
+
+void LeaseElection::failed(TimePoint now, std::string why) {
+    problem_ = std::move(why);
+    up_to_date_ = false;
+    due_ = now + (options_.denied ? options_.duration / 3 : period());
+}
+
+void LeaseElection::publish(port::DecisionRecord record) {
+    DYNAPLAN_ASSERT(lead_until_.has_value() && !publishing());
+    pending_ = std::move(record);
+    due_ = {};
+}
+
+void LeaseElection::remember(const std::optional<port::DecisionRecord>& record) {
+    if (record && is_newer(*record, newest_)) newest_ = record;
+}
+
+}  // namespace dynaplan::connector

@@ -1,0 +1,92 @@
+// Leader election on a Kubernetes Lease, as a state machine without I/O or a clock. The caller sends what
+// poll() returns and passes the response to answered(). At most one request is in flight.
+//
+// Safety rests on two rules:
+// - Every update carries the resourceVersion that it is based on, so only one of two writers succeeds.
+// - A leader stops 2/3 of the duration after it sent its last successful write. A standby waits the whole
+//   duration after it saw that write. Each uses its own monotonic clock.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "connector/kube/lease_record.hpp"
+#include "core/units.hpp"
+#include "wire/kube/kube_api.hpp"
+
+namespace dynaplan::connector {
+
+class LeaseElection {
+public:
+    struct Options {
+        LeaseAddress address;
+        std::string identity;  // unique to this process
+        Seconds duration{15.0};
+        bool denied = false;  // the process started without the right to use the Lease
+    };
+    explicit LeaseElection(Options options);
+
+    // A candidate acquires and renews the Lease. Any other process releases it and only reads it.
+    void set_candidate(bool candidate);
+
+    // Applies deadlines and returns the request that is due, if any.
+    [[nodiscard]] std::optional<wire::KubeCall> poll(TimePoint now, std::int64_t wall_ms);
+    // `status` is 0 without a response. `text` is the body of a success, or else the error message.
+    void answered(TimePoint now, unsigned status, const std::string& text);
+    [[nodiscard]] TimePoint next_poll(TimePoint now) const;
+
+    // The leader writes this decision at once, and retries until that succeeds or its term ends.
+    void publish(port::DecisionRecord record);
+    [[nodiscard]] bool publishing() const { return pending_.has_value(); }
+    // A decision that is already stored elsewhere. If it is the newest, the next write includes it.
+    void remember(const std::optional<port::DecisionRecord>& record);
+    // The newest stored decision that this process has seen. It outlives a deleted Lease.
+    [[nodiscard]] const std::optional<port::DecisionRecord>& newest() const { return newest_; }
+
+    [[nodiscard]] bool leads(TimePoint now) const { return lead_until_ && now < *lead_until_; }
+    // Increases whenever leadership begins.
+    [[nodiscard]] std::uint64_t term() const { return term_; }
+    // Denied since the start, and no other planner is known. A later 403 never leads back here: a starting
+    // API server sends it to all replicas.
+    [[nodiscard]] bool runs_alone() const { return options_.denied && has_answer_; }
+    // False while the Lease names this process, or a write in flight may make it so.
+    [[nodiscard]] bool released() const { return !names_us() && !(request_ && request_->writes); }
+    // Empty if the Lease is free or ours.
+    [[nodiscard]] std::string other_holder() const { return lease_ && !names_us() ? lease_->holder : ""; }
+    // Why the Lease cannot be used; empty if it can.
+    [[nodiscard]] const std::string& problem() const { return problem_; }
+
+private:
+    struct Request {
+        TimePoint sent_at{};
+        bool writes = false;
+        bool publishes = false;
+    };
+
+    [[nodiscard]] Seconds period() const;
+    [[nodiscard]] bool names_us() const { return lease_ && lease_->holder == options_.identity; }
+    [[nodiscard]] bool should_write(TimePoint now) const;
+    void step_down();
+    void observe(TimePoint now, LeaseRecord lease);
+    void observe_absence(TimePoint now);
+    void written(TimePoint now, const Request& request);
+    void read(TimePoint now);
+    void failed(TimePoint now, std::string why);
+
+    Options options_;
+    bool candidate_ = false;
+    bool has_answer_ = false;
+    std::optional<LeaseRecord> lease_;     // as last seen; empty if there was none
+    bool up_to_date_ = false;              // false: read before the next write
+    std::optional<TimePoint> free_at_;     // when this process may take the Lease
+    std::optional<TimePoint> lead_until_;  // set during a term
+    std::uint64_t term_ = 0;
+    TimePoint due_{};
+    std::optional<Request> request_;
+    std::optional<port::DecisionRecord> newest_;
+    std::optional<port::DecisionRecord> pending_;
+    std::string problem_;
+};
+
+}  // namespace dynaplan::connector

@@ -1,0 +1,76 @@
+#include "connector/kube/lease_rights.hpp"
+
+#include <optional>
+#include <utility>
+
+#include <boost/asio/io_context.hpp>
+
+#include "connector/kube/kube_graph.hpp"
+#include "core/assert.hpp"
+
+namespace dynaplan::connector {
+
+namespace {
+
+constexpr unsigned ok = 200;
+constexpr unsigned forbidden = 403;
+constexpr unsigned not_found = 404;
+constexpr unsigned method_not_allowed = 405;
+constexpr unsigned conflict = 409;
+constexpr unsigned invalid = 422;
+constexpr unsigned not_implemented = 501;
+
+// Runs the loop until the request that `start` makes is over. A success has the status 200.
+template <class Start>
+net::KubeFailure outcome_of(boost::asio::io_context& io, Start start) {
+    net::KubeFailure outcome{ok, ""};
+    bool done = false;
+    start([&outcome, &done](const auto& answer) {
+        if (!answer) outcome = answer.error();
+        done = true;
+    });
+    io.restart();
+    while (!done && io.run_one() > 0) {
+    }
+    DYNAPLAN_ASSERT(done);
+    return outcome;
+}
+
+Result<std::string> try_verbs(boost::asio::io_context& io, net::KubeClient& client,
+                              const LeaseAddress& lease) {
+    const auto dry_run = [&](wire::KubeCall call) {
+        if (call.method != "GET") call.path += "?dryRun=All";
+        return outcome_of(io, [&](const auto& done) { client.call(call, done); });
+    };
+    const std::string body = lease_json(lease, {}, {"", Seconds{1.0}});
+    net::KubeFailure last = dry_run(get_lease(lease));
+    if (last.status == not_found) last = dry_run(create_lease(lease, body));
+    if (last.status == invalid) return failure(last.message + "; set kubernetes.lease_name to a valid name");
+    if (last.status == ok || last.status == conflict) last = dry_run(update_lease(lease, body));
+    // The server authorizes an update before it rejects the missing resourceVersion.
+    if (last.status == ok || last.status == conflict || last.status == invalid) return std::string{};
+    // A proxy in front of the API server may refuse the method instead of the resource.
+    const bool denied = last.status == forbidden || last.status == not_found ||
+                        last.status == method_not_allowed || last.status == not_implemented;
+    if (!denied) return failure(last.message);
+    return "allow get, create and update on leases.coordination.k8s.io in the namespace " + lease.name_space +
+           ", or set kubernetes.leader_election: false (" + last.message + ')';
+}
+
+}  // namespace
+
+Result<std::string> lease_denial(const net::KubeAccess& access, const net::KubeClientOptions& options,
+                                 const LeaseAddress& lease, const wire::GraphAddress& graph) {
+    boost::asio::io_context io{1};
+    auto client = net::KubeClient::create(io, access, options);
+    if (!client) return tl::unexpected{client.error()};
+    if (auto denial = try_verbs(io, *client, lease); !denial || denial->empty()) return denial;
+    // A starting API server denies everything. A denial counts only after the server has allowed something
+    // else.
+    KubeGraph reader{*client, graph};
+    const net::KubeFailure allowed = outcome_of(io, [&reader](const auto& done) { reader.read(done); });
+    if (allowed.status != ok) return failure(allowed.message);
+    return try_verbs(io, *client, lease);
+}
+
+}  // namespace dynaplan::connector

@@ -1,0 +1,59 @@
+#include "net/kube/kube_access.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+#include <openssl/evp.h>
+
+#include "port/posix_disk.hpp"
+
+namespace dynaplan::net {
+
+namespace {
+
+constexpr std::uint64_t small_file = 65'536;
+
+std::string first_word(std::string_view text) {
+    constexpr std::string_view blanks = " \t\r\n";
+    const std::size_t first = std::min(text.find_first_not_of(blanks), text.size());
+    text.remove_prefix(first);
+    return std::string{text.substr(0, text.find_first_of(blanks))};
+}
+
+}  // namespace
+
+Result<KubeAccess> pod_access(std::string_view host, std::string_view port, const std::string& folder) {
+    KubeAccess access;
+    const bool ipv6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
+    access.server = "https://" + (ipv6 ? '[' + std::string{host} + ']' : std::string{host});
+    if (!port.empty()) access.server += ':' + std::string{port};
+    access.token_file = folder + "/token";
+    access.tls.certificate_authority = folder + "/ca.crt";
+    std::string token;
+    if (const int error = port::read_file(access.token_file, small_file, token); error != 0) {
+        return failure(access.token_file + ": " + port::reason_of(error) +
+                       ": this pod has no service account's token (automountServiceAccountToken)");
+    }
+    std::string name_space;
+    if (port::read_file(folder + "/namespace", small_file, name_space) == 0)
+        access.name_space = first_word(name_space);
+    return access;
+}
+
+Result<std::string> pem_of_base64(std::string_view text) {
+    std::string encoded{text};
+    std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
+    std::string out(encoded.size() / 4 * 3, '\0');
+    const int size = encoded.size() % 4 != 0 || encoded.size() > small_file * 16
+                         ? -1
+                         : ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                                             reinterpret_cast<const unsigned char*>(encoded.data()),
+                                             static_cast<int>(encoded.size()));
+    if (size < 0) return failure("not base64");
+    const std::size_t padding = encoded.ends_with("==") ? 2 : encoded.ends_with('=') ? 1 : 0;
+    out.resize(static_cast<std::size_t>(size) - padding);
+    if (out.find("-----BEGIN ") == std::string::npos) return failure("no PEM text in base64");
+    return out;
+}
+
+}  // namespace dynaplan::net

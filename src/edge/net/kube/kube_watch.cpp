@@ -1,0 +1,208 @@
+#include "net/kube/kube_watch.hpp"
+
+#include <optional>
+#include <utility>
+
+#include <boost/asio/steady_timer.hpp>
+#include <nlohmann/json.hpp>
+
+#include "net/http/url.hpp"
+
+namespace dynaplan::net {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr unsigned forbidden = 403;
+// Large collections come in pages, so that reading one does not keep the loop for long.
+constexpr int page_size = 50;
+// Between a watch and the next one, for a server that ends each at once.
+constexpr std::chrono::milliseconds pause{100};
+
+std::string text_of(const json& object, const char* group, const char* name) {
+    const auto part = object.find(group);
+    if (part == object.end() || !part->is_object()) return {};
+    const auto member = part->find(name);
+    return member != part->end() && member->is_string() ? member->get<std::string>() : std::string{};
+}
+
+}  // namespace
+
+class KubeWatch::Impl : public std::enable_shared_from_this<Impl> {
+    // Calls `act(*this, argument)` as long as this round lasts.
+    template <class Argument, class Act>
+    auto guarded(Act act) {
+        return [weak = weak_from_this(), round = round_, act](Argument argument) {
+            const auto self = weak.lock();
+            if (self && self->round_ == round) act(*self, std::move(argument));
+        };
+    }
+
+public:
+    Impl(boost::asio::io_context& loop, KubeClient& client, KubeWatchOptions options,
+         std::function<double()> random, Callbacks callbacks)
+        : client_{client},
+          options_{std::move(options)},
+          callbacks_{std::move(callbacks)},
+          backoff_{options_.backoff, std::move(random)},
+          timer_{loop} {}
+
+    void begin_round() {
+        cancel_watch();
+        ++round_;
+        listed_.clear();
+        list({});
+    }
+
+    void stop() {
+        ++round_;
+        cancel_watch();
+        timer_.cancel();
+        stale = true;
+    }
+
+    bool stale = true;
+    KubeWatchCounts counts;
+
+private:
+    [[nodiscard]] wire::KubeCall call(const std::string& verb, const std::string& query) const {
+        wire::KubeCall call;
+        call.path = options_.path + '?' + query;
+        if (!options_.label_selector.empty())
+            call.path += "&labelSelector=" + percent_encoded(options_.label_selector);
+        call.verb = verb;
+        call.resource = options_.resource;
+        return call;
+    }
+
+    void list(const std::string& page) {
+        std::string query = "limit=" + std::to_string(page_size);
+        if (!page.empty()) query += "&continue=" + percent_encoded(page);
+        client_.call(call("list", query), guarded<KubeResult<std::string>>([](Impl& self, auto answer) {
+                         if (!answer) return self.broken(answer.error().message);
+                         self.take_page(*answer);
+                     }));
+    }
+
+    void take_page(const std::string& body) {
+        const json list_object = json::parse(body, nullptr, false);
+        const auto items = list_object.is_object() ? list_object.find("items") : list_object.end();
+        if (!list_object.is_object() || items == list_object.end() ||
+            !(items->is_array() || items->is_null()))
+            return broken(client_.server() + options_.path + ": the answer is no list of objects");
+        for (const json& item : *items) {
+            if (auto object = object_of(item)) listed_.push_back(std::move(*object));
+        }
+        version_ = text_of(list_object, "metadata", "resourceVersion");
+        const std::string next = text_of(list_object, "metadata", "continue");
+        if (!next.empty()) return list(next);
+        stale = false;
+        ++counts.listings;
+        const auto round = round_;
+        const auto listed = std::exchange(listed_, {});
+        callbacks_.on_listing(listed);
+        if (round_ == round) watch();
+    }
+
+    static std::optional<KubeObject> object_of(const json& item) {
+        if (!item.is_object()) return std::nullopt;
+        std::string name = text_of(item, "metadata", "name");
+        if (name.empty()) return std::nullopt;
+        return KubeObject{std::move(name), item.dump(-1, ' ', false, json::error_handler_t::replace)};
+    }
+
+    void watch() {
+        const std::string seconds = std::to_string(options_.watch_for.count());
+        KubeClient::Lines lines;
+        lines.on_line = guarded<std::string_view>([](Impl& self, std::string_view line) { self.take(line); });
+        lines.silence_max = options_.watch_for + std::chrono::seconds{15};
+        lines.on_end = guarded<KubeResult<void>>([](Impl& self, const KubeResult<void>& end) {
+            self.watch_.reset();
+            if (end) {
+                self.backoff_.reset();
+                self.wait(pause, [](Impl& i) { i.watch(); });
+            } else if (end.error().status == forbidden) {
+                self.wait(self.options_.poll_every, [](Impl& i) { i.begin_round(); });
+            } else {
+                self.broken(end.error().message);
+            }
+        });
+        watch_ = client_.stream(call("watch", "watch=1&allowWatchBookmarks=true&timeoutSeconds=" + seconds +
+                                                  "&resourceVersion=" + percent_encoded(version_)),
+                                std::move(lines));
+    }
+
+    // What works is told by the watch: a server that lists and lets nobody watch is listed ever less often.
+    void take(std::string_view line) {
+        if (line.empty()) return;
+        const json event = json::parse(line, nullptr, false);
+        const auto object = event.is_object() ? event.find("object") : event.end();
+        if (!event.is_object() || object == event.end() || !object->is_object() || !event.contains("type"))
+            return broken(client_.server() + options_.path + ": the watch sent what is no event");
+        const json& type = event.at("type");
+        // The server no longer knows the place from which to go on, or cannot go on for another reason.
+        if (type == "ERROR") {
+            const auto words = object->find("message");
+            return broken(
+                client_.server() + options_.path + ": the watch ended: " +
+                (words != object->end() && words->is_string() ? words->get<std::string>() : "no reason"));
+        }
+        const std::string version = text_of(*object, "metadata", "resourceVersion");
+        if (!version.empty()) version_ = version;
+        backoff_.reset();
+        auto changed = type == "BOOKMARK" ? std::nullopt : object_of(*object);
+        if (!changed) return;
+        ++counts.events;
+        if (type == "DELETED") {
+            callbacks_.on_delete(changed->name);
+        } else {
+            callbacks_.on_put(*changed);
+        }
+    }
+
+    void broken(const std::string& why) {
+        cancel_watch();
+        ++round_;
+        stale = true;
+        ++counts.breaks;
+        wait(backoff_.next().value_or(options_.backoff.max), [](Impl& i) { i.begin_round(); });
+        callbacks_.on_stale(why);
+    }
+
+    void wait(std::chrono::milliseconds delay, void (*then)(Impl&)) {
+        timer_.expires_after(delay);
+        timer_.async_wait(
+            [weak = weak_from_this(), round = round_, then](const boost::system::error_code& error) {
+                const auto self = weak.lock();
+                if (self && !error && self->round_ == round) then(*self);
+            });
+    }
+
+    void cancel_watch() {
+        if (watch_) client_.cancel(*std::exchange(watch_, std::nullopt));
+    }
+
+    KubeClient& client_;
+    KubeWatchOptions options_;
+    Callbacks callbacks_;
+    Backoff backoff_;
+    boost::asio::steady_timer timer_;
+    std::uint64_t round_ = 0;
+    std::string version_;  // where a watch goes on
+    std::vector<KubeObject> listed_;
+    std::optional<KubeClient::StreamId> watch_;
+};
+
+KubeWatch::KubeWatch(boost::asio::io_context& loop, KubeClient& client, KubeWatchOptions options,
+                     std::function<double()> random, Callbacks callbacks)
+    : impl_{std::make_shared<Impl>(loop, client, std::move(options), std::move(random),
+                                   std::move(callbacks))} {}
+KubeWatch::~KubeWatch() { stop(); }
+
+void KubeWatch::start() { impl_->begin_round(); }
+void KubeWatch::stop() { impl_->stop(); }
+bool KubeWatch::stale() const { return impl_->stale; }
+const KubeWatchCounts& KubeWatch::counts() const { return impl_->counts; }
+
+}  // namespace dynaplan::net

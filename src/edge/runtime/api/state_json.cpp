@@ -1,0 +1,193 @@
+#include "runtime/api/state_json.hpp"
+
+#include <cmath>
+
+#include <nlohmann/json.hpp>
+
+#include "runtime/decision_json.hpp"
+
+namespace dynaplan::runtime {
+
+using nlohmann::ordered_json;
+
+namespace {
+
+ordered_json count(const std::optional<Replicas>& n) {
+    return n ? ordered_json(n->count()) : ordered_json(nullptr);
+}
+
+ordered_json time(TimePoint at) {
+    constexpr double ms_per_second = 1000.0;
+    return utc_text(static_cast<std::int64_t>(std::floor(seconds_of(at) * ms_per_second)));
+}
+
+ordered_json inventory(const Service& service) {
+    const plan::Planner& planner = service.planner();
+    ordered_json out = ordered_json::object();
+    for (const Role role : all_roles) {
+        if (!has_role(planner.config().mode, role)) continue;
+        ordered_json& one = out[std::string{to_string(role)}];
+        one["ready"] = planner.ready_at(role, service.now()).count();
+        const plan::Inventory& told = planner.inventory(role);
+        one["expected"] = count(told.expected ? told.expected : planner.expected(role));
+        one["rolling"] = told.rolling;
+    }
+    return out;
+}
+
+ordered_json replicas(const Service& service) {
+    const plan::Planner& planner = service.planner();
+    ordered_json out = ordered_json::object();
+    for (const Role role : all_roles) {
+        if (!has_role(planner.config().mode, role)) continue;
+        ordered_json& one = out[std::string{to_string(role)}];
+        const plan::RoleFleet& fleet = planner.fleet(role);
+        one["desired"] = fleet.desired().value_or(fleet.ready()).count();
+        one["ready"] = fleet.ready().count();
+        one["starting"] = fleet.starting(service.now()).count();
+        one["starting_since"] =
+            fleet.starting_since() ? time(*fleet.starting_since()) : ordered_json(nullptr);
+        one["overdue"] = fleet.overdue(service.now()).count();
+        one["lost"] = fleet.lost().count();
+        const std::optional<Gpus> gpus = planner.policy().capabilities()[role].num_gpu;
+        one["gpus_per_replica"] = gpus ? ordered_json(gpus->count()) : ordered_json(nullptr);
+        one["watts_per_replica"] = fleet.watts() ? ordered_json(*fleet.watts()) : ordered_json(nullptr);
+    }
+    return out;
+}
+
+ordered_json engines(const Service& service) {
+    const plan::Tracker& tracker = service.planner().engines();
+    ordered_json out = ordered_json::array();
+    for (const Role role : all_roles) {
+        for (std::size_t i = 0; i < tracker.reported(role).size(); ++i) {
+            const EngineKey key = tracker.key_of(role, i);
+            const EngineObservation& seen = tracker.reported(role)[i];
+            out.push_back({{"worker_id", key.worker_id},
+                           {"dp_rank", key.dp_rank},
+                           {"role", to_string(role)},
+                           {"silent_s", std::max(0.0, (service.now() - seen.heard_at).count())}});
+        }
+    }
+    return out;
+}
+
+ordered_json holds(const Service& service) {
+    ordered_json out = ordered_json::array();
+    const auto add = [&out](std::string_view role, std::string_view reason, const ordered_json& since,
+                            const ordered_json& deadline) {
+        out.push_back({{"role", role}, {"reason", reason}, {"since", since}, {"deadline", deadline}});
+    };
+    for (const Hold& hold : service.holds()) {
+        add(to_string(hold.role), to_string(hold.reason), time(hold.since),
+            hold.deadline ? time(*hold.deadline) : ordered_json(nullptr));
+    }
+    // Before the store has been read the core has not heard of it: that hold ends when it can be.
+    for (const Role role : all_roles) {
+        if (!has_role(service.planner().config().mode, role)) continue;
+        if (const auto retry = service.store_retry())
+            add(to_string(role), to_string(Reason::store_unavailable), nullptr, time(*retry));
+    }
+    return out;
+}
+
+ordered_json discovery(const Service& service, const DiscoveryView& view) {
+    ordered_json workers = ordered_json::object();
+    for (const Role role : all_roles) {
+        if (has_role(service.planner().config().mode, role))
+            workers[std::string{to_string(role)}] = view.workers[role];
+    }
+    return {{"backend", view.backend}, {"state", view.stale ? "stale" : "ok"},
+            {"reason", view.reason},   {"workers", workers},
+            {"refused", view.refused}, {"remarks", view.remarks}};
+}
+
+ordered_json number(const std::optional<double>& value) {
+    return value && std::isfinite(*value) ? ordered_json(*value) : ordered_json(nullptr);
+}
+
+// Who forecasts the traffic, where several predictors share the work.
+ordered_json forecast_by(const Service& service) {
+    ordered_json out = ordered_json::object();
+    for (const Series series : all_series) {
+        const std::string reason = service.planner().policy().demand().reason(series);
+        if (!reason.empty()) out[std::string{to_string(series)}] = reason;
+    }
+    return out;
+}
+
+// Of the last reading; its numbers are null while nothing is known.
+ordered_json traffic(const Service& service) {
+    const TrafficReadings& readings = service.traffic();
+    const port::TrafficSource* source = service.traffic_source();
+    const port::TrafficAnswer answer = readings.last ? readings.last->answer : port::TrafficAnswer{};
+    std::optional<Traffic> known;
+    if (answer.traffic.is_known()) known = answer.traffic.value();
+    const auto value = [&known](auto member) {
+        return known ? number(std::optional<double>{(*known).*member}) : ordered_json(nullptr);
+    };
+    return {
+        {"source", source != nullptr ? ordered_json(source->description()) : ordered_json(nullptr)},
+        {"state", to_string(answer.traffic.knowledge())},
+        {"reason", answer.reason},
+        {"window_s", readings.last ? ordered_json(readings.last->window.count()) : ordered_json(nullptr)},
+        {"num_req", value(&Traffic::num_req)},
+        {"isl", value(&Traffic::isl)},
+        {"osl", value(&Traffic::osl)},
+        {"kv_hit_rate", known ? number(known->kv_hit_rate) : ordered_json(nullptr)},
+        {"accept_length", known ? number(known->accept_length) : ordered_json(nullptr)},
+        {"read_at", readings.read_at ? time(*readings.read_at) : ordered_json(nullptr)},
+        {"never_matched", source != nullptr ? source->counts().never_matched : std::vector<std::string>{}},
+        {"remarks", answer.remarks},
+        {"forecast_by", forecast_by(service)}};
+}
+
+}  // namespace
+
+std::string missing_json(const std::vector<Missing>& missing) {
+    ordered_json names = ordered_json::array();
+    for (const Missing m : missing) names.push_back(to_string(m));
+    return ordered_json{{"missing", names}}.dump();
+}
+
+std::string state_json(const Service& service, const Surroundings& around, const port::BusCounts& bus,
+                       const port::Journal& journal) {
+    ordered_json out;
+    const std::vector<Missing> missing = service.missing();
+    out["ready"] = missing.empty();
+    out["missing"] = ordered_json::array();
+    for (const Missing m : missing) out["missing"].push_back(to_string(m));
+    out["leader"] = service.leading();
+    out["listen"] = around.listen;
+    out["token_needed"] = around.token_needed;
+    out["inventory"] = inventory(service);
+    out["replicas"] = replicas(service);
+    out["engines"] = engines(service);
+    out["holds"] = holds(service);
+    const decision::DecisionRecord* current = service.coordinator().current();
+    out["decision"] = current ? ordered_json::parse(decision_json(*current)) : ordered_json(nullptr);
+    out["bus"] = {{"transport", around.bus},  {"connected", bus.connected}, {"reason", bus.trouble},
+                  {"received", bus.received}, {"decoded", bus.decoded},     {"gaps", bus.gaps},
+                  {"refused", bus.refused},   {"errors", bus.errors}};
+    if (around.discovery) out["discovery"] = discovery(service, around.discovery());
+    out["traffic"] = traffic(service);
+    const std::string store_reason = service.store_reason ? service.store_reason() : "";
+    const bool usable = service.coordinator().restored() && store_reason.empty();
+    out["store"] = {
+        {"kind", around.store}, {"state", usable ? "ok" : "unavailable"}, {"reason", store_reason}};
+    if (around.fleet) {
+        const FleetView fleet = around.fleet();
+        out["fleet"] = {{"environment", fleet.environment},
+                        {"place", fleet.place},
+                        {"state", fleet.reason.empty() ? "ok" : "unavailable"},
+                        {"reason", fleet.reason},
+                        {"last", fleet.last}};
+    }
+    const port::JournalState kept = journal.state();
+    out["journal"] = {{"state", kept.degraded ? "degraded" : "ok"},
+                      {"reason", kept.reason},
+                      {"dropped", journal.dropped()}};
+    return out.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+}
+
+}  // namespace dynaplan::runtime

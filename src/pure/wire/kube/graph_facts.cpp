@@ -1,0 +1,153 @@
+#include "wire/kube/graph_facts.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <system_error>
+
+#include "wire/base/json_nearest.hpp"
+#include "wire/kube/command_words.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+// Of ASCII, whatever the locale.
+std::string lower_case(std::string_view text) {
+    std::string lower{text};
+    for (char& c : lower) {
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    }
+    return lower;
+}
+
+bool same_model(std::string_view a, std::string_view b) { return lower_case(a) == lower_case(b); }
+
+std::string with_quotes(const std::vector<std::string>& names) {
+    std::string list;
+    for (const std::string& name : names) list += (list.empty() ? "" : ", ") + in_quotes(name);
+    return list;
+}
+
+std::string name_at(const GraphProblem& problem, std::size_t place) {
+    return in_quotes(place < problem.names.size() ? problem.names[place] : std::string{});
+}
+
+// The graph's own word, without the configured name. Empty: no pool names a model.
+GraphResult<std::optional<std::string>> model_of_pools(const WorkerGraph& graph, const WantedPools& wanted) {
+    std::optional<std::string> model;
+    for (const Role role : all_roles) {
+        if (!wanted.needed[role]) continue;
+        const auto pool = pool_of(graph, role, wanted.fallback_name[role]);
+        if (!pool) return tl::unexpected{pool.error()};
+        auto name = model_of_arguments((*pool)->arguments);
+        if (!name) continue;
+        if (model && !same_model(*model, *name))
+            return tl::unexpected{GraphProblem{GraphFault::model_mismatch, {}, {*model, *name}, {}}};
+        if (!model) model = std::move(name);
+    }
+    return model;
+}
+
+}  // namespace
+
+std::string_view to_string(GraphFault fault) {
+    switch (fault) {
+        case GraphFault::role_not_found: return "sub_component_not_found";
+        case GraphFault::role_duplicate: return "duplicate_sub_component";
+        case GraphFault::model_not_found: return "model_name_not_found";
+        case GraphFault::model_mismatch: return "deployment_model_name_mismatch";
+        case GraphFault::user_model_mismatch: return "user_model_name_mismatch";
+        case GraphFault::gpus_not_given: return "gpu_count_not_found";
+        case GraphFault::gpus_invalid: return "gpu_count_invalid";
+        case GraphFault::no_targets: return "empty_target_replicas";
+        case GraphFault::target_invalid: return "invalid_target";
+    }
+    return "";
+}
+
+std::string text_of(const GraphProblem& problem) {
+    const std::string role = problem.role ? std::string{to_string(*problem.role)} : std::string{"any role"};
+    switch (problem.fault) {
+        case GraphFault::role_not_found:
+            return "no pool serves " + role +
+                   ": give one the subComponentType (v1alpha1) or type (v1beta1) " + role;
+        case GraphFault::role_duplicate:
+            return "several pools say that they serve " + role + ": " + with_quotes(problem.names) +
+                   "; only one may";
+        case GraphFault::model_not_found:
+            return "no pool's arguments name a model (--served-model-name, --model-name, --model): set "
+                   "model_name";
+        case GraphFault::model_mismatch:
+            return "prefill serves the model " + name_at(problem, 0) + ", decode " + name_at(problem, 1);
+        case GraphFault::user_model_mismatch:
+            return "the graph serves the model " + name_at(problem, 0) + ", model_name says " +
+                   name_at(problem, 1);
+        case GraphFault::gpus_not_given:
+            return "the " + role + " pool " + name_at(problem, 0) +
+                   " sets no GPUs in its resources: set them there, or " + role + "_engine_num_gpu";
+        case GraphFault::gpus_invalid:
+            return "the " + role + " pool " + name_at(problem, 0) + " asks for " +
+                   in_quotes(problem.written) + " GPUs: a whole number above 0 is needed";
+        case GraphFault::no_targets: return "a scaling request must name at least one role";
+        case GraphFault::target_invalid:
+            return "a scaling request must name " + role + " once, with a count that is not below 0";
+    }
+    return "";
+}
+
+GraphResult<const GraphPool*> pool_of(const WorkerGraph& graph, Role role, std::string_view fallback_name) {
+    const PoolsFound found = find_pools(graph, role, fallback_name);
+    if (found.size() == 1) return found.front();
+    if (found.empty()) return tl::unexpected{GraphProblem{GraphFault::role_not_found, role, {}, {}}};
+    GraphProblem problem{GraphFault::role_duplicate, role, {}, {}};
+    for (const GraphPool* pool : found) problem.names.push_back(pool->name);
+    std::sort(problem.names.begin(), problem.names.end());
+    return tl::unexpected{std::move(problem)};
+}
+
+GraphResult<PoolGpus> gpus_of(const WorkerGraph& graph, Role role, std::string_view fallback_name) {
+    const auto pool = pool_of(graph, role, fallback_name);
+    if (!pool) return tl::unexpected{pool.error()};
+    const GraphPool& found = **pool;
+    if (!found.gpus) return tl::unexpected{GraphProblem{GraphFault::gpus_not_given, role, {found.name}, {}}};
+    const std::string& text = *found.gpus;
+    std::int64_t count = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+    // No engine has more, and the product with the nodes stays a number.
+    constexpr std::int64_t gpus_most = 1'000'000;
+    const bool whole = error == std::errc{} && end == text.data() + text.size();
+    if (!whole || count <= 0 || count > gpus_most || found.nodes > gpus_most)
+        return tl::unexpected{GraphProblem{GraphFault::gpus_invalid, role, {found.name}, text}};
+    return PoolGpus{Gpus{count}, found.nodes};
+}
+
+GraphResult<std::string> model_of(const WorkerGraph& graph, const WantedPools& wanted,
+                                  const std::optional<std::string>& configured) {
+    const bool has_configured = configured && !configured->empty();
+    const auto found = model_of_pools(graph, wanted);
+    if (found && *found) {
+        if (has_configured && !same_model(**found, *configured)) {
+            return tl::unexpected{
+                GraphProblem{GraphFault::user_model_mismatch, {}, {**found, lower_case(*configured)}, {}}};
+        }
+        return **found;
+    }
+    if (has_configured) return lower_case(*configured);
+    if (!found) return tl::unexpected{found.error()};
+    return tl::unexpected{GraphProblem{GraphFault::model_not_found, {}, {}, {}}};
+}
+
+std::vector<GraphProblem> problems_of(const WorkerGraph& graph, const WantedPools& wanted,
+                                      const std::optional<std::string>& configured_model) {
+    std::vector<GraphProblem> problems;
+    for (const Role role : all_roles) {
+        if (!wanted.needed[role]) continue;
+        const auto pool = pool_of(graph, role, wanted.fallback_name[role]);
+        if (!pool) problems.push_back(pool.error());
+    }
+    const auto model = model_of(graph, wanted, configured_model);
+    if (!model) problems.push_back(model.error());
+    return problems;
+}
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,58 @@
+#include "wire/kube/graph_state.hpp"
+
+#include <algorithm>
+
+#include "wire/kube/kube_api.hpp"
+
+namespace dynaplan::wire {
+
+bool status_is_current(const WorkerGraph& graph) {
+    return !graph.generation || !graph.observed_generation || *graph.observed_generation >= *graph.generation;
+}
+
+bool is_ready(const WorkerGraph& graph) { return graph.ready_condition && status_is_current(graph); }
+
+bool is_stable(const GraphPool& pool) {
+    return pool.updated == pool.replicas && pool.serving == pool.replicas;
+}
+
+bool is_rolling(const WorkerGraph& graph) {
+    return graph.rollout == "Pending" || graph.rollout == "InProgress" || graph.rollout == "Failed";
+}
+
+bool is_rolling(const WorkerGraph& graph, const GraphPool& pool) {
+    return is_rolling(graph) || pool.updated < pool.serving;
+}
+
+std::vector<std::string> unstable_pools(const WorkerGraph& graph) {
+    std::vector<std::string> names;
+    for (const GraphPool& pool : graph.pools) {
+        if (pool.kind != "planner" && !is_stable(pool)) names.push_back(pool.name);
+    }
+    return names;
+}
+
+RoleCounts counts_of(const WorkerGraph& graph, Role role, std::string_view fallback_name) {
+    const GraphPool* pool = find_pool(graph, role, fallback_name);
+    if (pool == nullptr) return {Replicas{0}, Replicas{0}, is_rolling(graph)};
+    const bool as_many_serve = pool->serving == pool->replicas;
+    return {Replicas{pool->serving}, Replicas{pool->replicas},
+            is_rolling(graph) || (as_many_serve && !is_stable(*pool))};
+}
+
+bool counts_stable(const WorkerGraph& graph, const WantedPools& wanted) {
+    return !is_rolling(graph) && std::all_of(all_roles.begin(), all_roles.end(), [&](Role role) {
+        if (!wanted.needed[role]) return true;
+        const GraphPool* pool = find_pool(graph, role, wanted.fallback_name[role]);
+        return pool != nullptr && is_stable(*pool);
+    });
+}
+
+std::string frontend_metrics_url(const WorkerGraph& graph) {
+    const auto frontend = std::find_if(graph.pools.begin(), graph.pools.end(),
+                                       [](const GraphPool& pool) { return pool.kind == "frontend"; });
+    if (frontend == graph.pools.end()) return {};
+    return "http://" + object_of_pool(graph.name, frontend->name) + ":8000/metrics";
+}
+
+}  // namespace dynaplan::wire

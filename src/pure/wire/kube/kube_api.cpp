@@ -1,0 +1,85 @@
+#include "wire/kube/kube_api.hpp"
+
+#include "wire/base/json_writer.hpp"
+#include "wire/base/percent.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+constexpr std::string_view merge_patch = "application/merge-patch+json";
+constexpr std::string_view json_patch = "application/json-patch+json";
+
+std::string path_of(const GraphAddress& graph, std::string_view resource, std::string_view name) {
+    return "/apis/nvidia.com/" + path_segment(graph.version) + "/namespaces/" +
+           path_segment(graph.name_space) + '/' + std::string{resource} + '/' + path_segment(name);
+}
+
+}  // namespace
+
+std::string path_segment(std::string_view name) {
+    std::string out;
+    for (const char c : name) {
+        out += c == '.' ? std::string{c} : percent_encoded({&c, 1}, Kept::letters_digits_dash_underscore);
+    }
+    return out;
+}
+
+std::string object_of_pool(std::string_view graph, std::string_view pool) {
+    std::string name = std::string{graph} + '-';
+    for (const char c : pool) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return name;
+}
+
+KubeCall read_graph(const GraphAddress& graph) {
+    KubeCall call;
+    call.path = path_of(graph, "dynamographdeployments", graph.name);
+    call.resource = "dynamographdeployments";
+    return call;
+}
+
+KubeCall scale_adapter(const GraphAddress& graph, std::string_view pool, Replicas replicas) {
+    KubeCall call;
+    call.method = "PATCH";
+    call.path =
+        path_of(graph, "dynamographdeploymentscalingadapters", object_of_pool(graph.name, pool)) + "/scale";
+    call.content_type = merge_patch;
+    call.verb = "patch";
+    call.resource = "dynamographdeploymentscalingadapters/scale";
+    JsonWriter w{call.body};
+    w.begin_object()
+        .key("spec")
+        .begin_object()
+        .member("replicas", replicas.count())
+        .end_object()
+        .end_object();
+    return call;
+}
+
+KubeCall scale_graph(const GraphAddress& graph, std::string_view pool, std::optional<std::size_t> place,
+                     Replicas replicas) {
+    KubeCall call;
+    call.method = "PATCH";
+    call.path = path_of(graph, "dynamographdeployments", graph.name);
+    call.verb = "patch";
+    call.resource = "dynamographdeployments";
+    JsonWriter w{call.body};
+    if (!place) {
+        call.content_type = merge_patch;
+        w.begin_object().key("spec").begin_object().key("services").begin_object();
+        w.key(pool).begin_object().member("replicas", replicas.count()).end_object();
+        w.end_object().end_object().end_object();
+        return call;
+    }
+    // A merge patch would replace the whole list.
+    call.content_type = json_patch;
+    const std::string path = "/spec/components/" + std::to_string(*place);
+    w.begin_array();
+    w.begin_object().member("op", "test").member("path", path + "/name").member("value", pool).end_object();
+    w.begin_object().member("op", "add").member("path", path + "/replicas");
+    w.member("value", replicas.count()).end_object();
+    w.end_array();
+    return call;
+}
+
+}  // namespace dynaplan::wire

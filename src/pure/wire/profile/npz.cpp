@@ -1,0 +1,113 @@
+#include "wire/profile/npz.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <zip.h>
+
+#include "wire/base/json_nearest.hpp"
+#include "wire/profile/npy.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+struct Discard {
+    void operator()(zip_t* archive) const { zip_discard(archive); }
+    void operator()(zip_file_t* file) const { zip_fclose(file); }
+};
+using Archive = std::unique_ptr<zip_t, Discard>;
+using MemberFile = std::unique_ptr<zip_file_t, Discard>;
+
+std::string text_of(zip_error_t& error) {
+    std::string text = zip_error_strerror(&error);
+    zip_error_fini(&error);
+    return text;
+}
+
+Result<Archive> open(std::string_view bytes) {
+    zip_error_t error;
+    zip_error_init(&error);
+    zip_source_t* const source = zip_source_buffer_create(bytes.data(), bytes.size(), 0, &error);
+    if (source == nullptr) return failure("cannot be read: " + text_of(error));
+    Archive archive{zip_open_from_source(source, ZIP_RDONLY, &error)};
+    if (!archive) {
+        zip_source_free(source);
+        return failure("is not an NPZ file: " + text_of(error));
+    }
+    zip_error_fini(&error);
+    return archive;
+}
+
+// The unpacked member. One byte more than announced is asked for: at its end libzip compares the checksum.
+Result<std::string> unpack(zip_t* archive, std::uint64_t index, std::uint64_t size) {
+    const MemberFile file{zip_fopen_index(archive, index, 0)};
+    if (!file) return failure(std::string{"cannot be unpacked: "} + zip_strerror(archive));
+    std::string bytes(size + 1, '\0');
+    std::uint64_t used = 0;
+    while (used <= size) {
+        const zip_int64_t n = zip_fread(file.get(), bytes.data() + used, bytes.size() - used);
+        if (n < 0) return failure(std::string{"cannot be unpacked: "} + zip_file_strerror(file.get()));
+        if (n == 0) break;
+        used += static_cast<std::uint64_t>(n);
+    }
+    if (used != size) return failure("does not unpack to the size that the archive announces");
+    bytes.resize(size);
+    return bytes;
+}
+
+struct Member {
+    std::string name;
+    std::uint64_t size = 0;
+};
+
+Result<Member> member_at(zip_t* archive, std::uint64_t index) {
+    zip_stat_t about;
+    zip_stat_init(&about);
+    constexpr zip_uint64_t needed = ZIP_STAT_NAME | ZIP_STAT_SIZE;
+    if (zip_stat_index(archive, index, 0, &about) != 0 || (about.valid & needed) != needed)
+        return failure("member " + std::to_string(index) + " has no name or no size");
+    return Member{about.name, about.size};
+}
+
+Result<NamedArray> read_member(zip_t* archive, std::uint64_t index, const Member& member) {
+    const auto bytes = unpack(archive, index, member.size);
+    if (!bytes) return tl::unexpected{bytes.error()};
+    return read_npy(*bytes);
+}
+
+}  // namespace
+
+Result<std::vector<NamedArray>> read_npz(std::string_view bytes, const NpzLimits& limits) {
+    const Result<Archive> archive = open(bytes);
+    if (!archive) return tl::unexpected{archive.error()};
+    const auto members = static_cast<std::uint64_t>(zip_get_num_entries(archive->get(), 0));
+    if (members == 0) return failure("is not an NPZ file: there is nothing in it");
+    if (members > limits.members)
+        return failure("has " + std::to_string(members) + " members, " + std::to_string(limits.members) +
+                       " at most");
+    std::vector<NamedArray> arrays;
+    std::uint64_t total = 0;
+    for (std::uint64_t i = 0; i < members; ++i) {
+        const auto member = member_at(archive->get(), i);
+        if (!member) return tl::unexpected{member.error()};
+        const auto refused = [&](const std::string& what) {
+            return failure("member " + in_quotes(member->name) + ' ' + what);
+        };
+        constexpr std::string_view ending = ".npy";
+        if (!member->name.ends_with(ending)) return refused("is not an NPY array");
+        std::string name = member->name.substr(0, member->name.size() - ending.size());
+        if (find_array(arrays, name) != nullptr) return refused("is there twice");
+        if (member->size > limits.member_bytes || total + member->size > limits.total_bytes)
+            return refused("unpacks to " + std::to_string(member->size) + " bytes, too many for a profile");
+        total += member->size;
+        auto array = read_member(archive->get(), i, *member);
+        if (!array) return refused(array.error().message);
+        array->name = std::move(name);
+        arrays.push_back(std::move(*array));
+    }
+    return arrays;
+}
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,91 @@
+#include "wire/profile/profile_columns.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "wire/base/json_at_path.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+using nlohmann::json;
+
+std::optional<std::vector<double>> numbers_of(const NamedArray& array) {
+    if (const auto* doubles = std::get_if<std::vector<double>>(&array.values)) return *doubles;
+    const auto* integers = std::get_if<std::vector<std::int64_t>>(&array.values);
+    if (integers == nullptr) return std::nullopt;
+    std::vector<double> values;
+    values.reserve(integers->size());
+    for (const std::int64_t value : *integers) values.push_back(static_cast<double>(value));
+    return values;
+}
+
+void fill(ProfileColumn& column, std::span<const NamedArray> arrays, std::size_t row) {
+    const NamedArray* array = find_array(arrays, column.name);
+    if (array == nullptr) {
+        column.problem = "is missing";
+        return;
+    }
+    std::optional<std::vector<double>> values = numbers_of(*array);
+    if (!values) {
+        column.problem = "holds something else than numbers";
+    } else if (array->shape.size() > 2) {
+        column.problem = "has " + std::to_string(array->shape.size()) + " axes, at most 2 can be read";
+    } else if (array->shape.size() < 2) {
+        column.values = std::move(*values);
+    } else if (row >= array->shape[0]) {
+        column.problem = "has no row " + std::to_string(row + 1);
+    } else {
+        const std::size_t width = array->shape[1];
+        const auto first = values->begin() + static_cast<std::ptrdiff_t>(row * width);
+        column.values.assign(first, first + static_cast<std::ptrdiff_t>(width));
+    }
+}
+
+bool is_number_or_null(const json& value) { return value.is_number() || value.is_null(); }
+
+// What is neither a number nor a list of them becomes a text, which no column accepts.
+NamedArray array_of(const std::string& name, const json& value) {
+    const auto number = [](const json& v) { return v.is_null() ? std::nan("") : v.get<double>(); };
+    if (is_number_or_null(value)) return {name, {}, std::vector{number(value)}};
+    if (!value.is_array() || !std::all_of(value.begin(), value.end(), is_number_or_null))
+        return {name, {}, std::vector<std::string>{value.type_name()}};
+    std::vector<double> values;
+    values.reserve(value.size());
+    for (const json& v : value) values.push_back(number(v));
+    return {name, {values.size()}, std::move(values)};
+}
+
+}  // namespace
+
+PrefillColumns prefill_columns(std::span<const NamedArray> arrays, std::size_t row) {
+    PrefillColumns columns;
+    for (ProfileColumn* column : {&columns.isl, &columns.ttft_ms, &columns.throughput_per_gpu})
+        fill(*column, arrays, row);
+    return columns;
+}
+
+DecodeColumns decode_columns(std::span<const NamedArray> arrays, std::size_t row) {
+    DecodeColumns columns;
+    for (ProfileColumn* column : {&columns.kv_usage, &columns.context_length, &columns.itl_ms,
+                                  &columns.throughput_per_gpu, &columns.max_kv_tokens})
+        fill(*column, arrays, row);
+    return columns;
+}
+
+Result<std::vector<NamedArray>> read_profile_json(std::string_view text) {
+    const json root = json_of(text);
+    if (root.is_discarded())
+        return failure(
+            "is not JSON (which has no NaN and no Infinity either; write null for what is unknown)");
+    if (!root.is_object()) return failure("is not a JSON object of lists");
+    std::vector<NamedArray> arrays;
+    for (const auto& [name, value] : root.items()) arrays.push_back(array_of(name, value));
+    return arrays;
+}
+
+}  // namespace dynaplan::wire

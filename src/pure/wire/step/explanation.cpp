@@ -1,0 +1,233 @@
+#include "wire/step/explanation.hpp"
+
+#include <cmath>
+
+#include "wire/base/json_units.hpp"
+#include "wire/base/json_writer.hpp"
+#include "wire/step/json_effect.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+// Three digits are enough to compare with a target.
+std::string brief(double value) {
+    std::string out;
+    if (!std::isfinite(value) || value == 0.0) {
+        append_json_number(out, value);
+        return out;
+    }
+    const double scale = std::pow(10.0, std::max(0.0, 2.0 - std::floor(std::log10(std::abs(value)))));
+    append_json_number(out, std::round(value * scale) / scale);
+    return out;
+}
+std::string brief(const Millis& ms) { return brief(ms.count()) + " ms"; }
+
+std::string replicas(Replicas n) { return std::to_string(n.count()); }
+
+std::string counts(const RoleWhy& y) {
+    std::string out = replicas(y.ready) + " ready";
+    if (y.expected && *y.expected != y.ready) out += ", " + replicas(*y.expected) + " expected";
+    if (y.unavailable > Replicas{0}) out += ", " + replicas(y.unavailable) + " lost or overdue";
+    return out + ".";
+}
+
+std::string load_part(Role role, const RoleWhy& y) {
+    if (!y.load_reason) return "";
+    std::string out = " Load scaling: " + std::string{to_string(*y.load_reason)};
+    if (y.load_desired) out += ", asks for " + replicas(*y.load_desired);
+    if (y.estimate_max && y.estimate_min && y.target && y.threshold) {
+        const bool one = *y.estimate_max == *y.estimate_min;
+        out += std::string{role == Role::prefill ? "; TTFT" : "; ITL"} + " is estimated at " +
+               (one ? brief(*y.estimate_max)
+                    : brief(y.estimate_min->count()) + " to " + brief(*y.estimate_max)) +
+               " on " + std::to_string(y.engines) + (y.engines == 1 ? " engine" : " engines") +
+               ": more when all are above " + brief(*y.target) + ", fewer when all are below " +
+               brief(*y.threshold) + " and the others can carry the load";
+    }
+    if (y.best_reachable) out += "; an empty engine takes " + brief(*y.best_reachable) + " already";
+    if (y.engines_left_out > 0)
+        out += "; " + std::to_string(y.engines_left_out) + " engines are left out, silent or stuck";
+    if (y.engines_untrusted > 0)
+        out += "; passes of " + std::to_string(y.engines_untrusted) +
+               " engines take longer or shorter than their models expect: their estimates follow the passes";
+    return out + ".";
+}
+
+std::string throughput_part(const RoleWhy& y) {
+    if (!y.throughput_reason) return "";
+    std::string out = " Throughput scaling: " + std::string{to_string(*y.throughput_reason)};
+    if (y.throughput_desired) out += ", asks for " + replicas(*y.throughput_desired);
+    if (y.demand_rps && y.engine_rps && *y.engine_rps > 0.0) {
+        out += "; " + brief(*y.demand_rps) + " requests/s are forecast, and an engine carries " +
+               brief(*y.engine_rps) + " before room is left for how they come";
+    }
+    return out + ".";
+}
+
+std::string bounds_part(const RoleWhy& y) {
+    std::string out;
+    if (!y.clamps.empty()) {
+        out = " Changed by:";
+        for (const ClampStage s : y.clamps) out += " " + std::string{to_string(s)};
+        out += ".";
+    }
+    if (y.needed) {
+        out += " Not yet below " + replicas(*y.needed) +
+               ": so many were needed, or have just been added, within the last minutes.";
+    }
+    if (y.held) out += " Kept as it is: " + std::string{to_string(*y.held)} + ".";
+    if (y.minimum) {
+        out += " Never below " + replicas(*y.minimum);
+        if (y.floor && *y.floor > *y.minimum) out += " (minimum), nor " + replicas(*y.floor) + " (forecast)";
+        out += ".";
+    }
+    return out;
+}
+
+std::string holds_part(Role role, const DiagnosticsReport& report) {
+    std::string out;
+    for (const Hold& h : report.holds) {
+        if (h.role == role) out += " Held: " + std::string{to_string(h.reason)} + ".";
+    }
+    return out;
+}
+
+std::string percent(double share) { return brief(100.0 * share) + "%"; }
+
+std::string source_of(DemandBasis basis) {
+    switch (basis) {
+        case DemandBasis::saturation: return "saturated engines";
+        case DemandBasis::recurrence: return "a recurring pattern";
+        case DemandBasis::predictor: return "the load predictor";
+        case DemandBasis::traffic: return "traffic metrics";
+        case DemandBasis::idle: return "idle engines";
+        case DemandBasis::unknown: return "incomplete data";
+        case DemandBasis::measured: break;
+    }
+    return "measured work";
+}
+
+std::string resource_of(Bottleneck bottleneck) {
+    switch (bottleneck) {
+        case Bottleneck::itl: return "the ITL target";
+        case Bottleneck::ttft: return "the TTFT target";
+        case Bottleneck::sequences: return "its maximum batch size";
+        case Bottleneck::kv_cache: return "its KV cache";
+        case Bottleneck::compute: break;
+    }
+    return "compute";
+}
+
+// A clause that completes "because". Empty for reasons that need no explanation.
+std::string_view cause_of(Reason reason) {
+    switch (reason) {
+        case Reason::no_fpm_data: return "no engine reports";
+        case Reason::insufficient_data:
+        case Reason::model_not_ready: return "too few passes have been measured";
+        case Reason::scaling_in_progress: return "an earlier change is in progress";
+        case Reason::scale_down_refused_consolidation: return "fewer replicas could not carry the load";
+        case Reason::decision_pending: return "the last decision is not acknowledged";
+        case Reason::minimum_applied: return "the minimum applies";
+        case Reason::step_capped: return "the step size is limited";
+        case Reason::budget_capped: return "the GPU budget allows no more";
+        case Reason::sla_unreachable: return "more replicas cannot meet the target";
+        case Reason::worker_count_mismatch:
+        case Reason::engines_missing: return "some engines do not report";
+        case Reason::scale_from_zero: return "requests arrive and no replica runs";
+        case Reason::standby: return "this planner is not the leader";
+        case Reason::store_unavailable: return "the decision store is unavailable";
+        case Reason::paused: return "the role is paused";
+        case Reason::latency_breach: return "engines miss a latency target";
+        case Reason::backlog: return "requests are queued";
+        case Reason::growth_ineffective: return "the last scale-up did not help";
+        case Reason::scale_down_stabilizing: return "a lower count has not held long enough";
+        case Reason::scale_down_disabled: return "scale-down is disabled";
+        case Reason::engines_stuck: return "engines have work but run no passes";
+        case Reason::gpu_budget_guard_hold: return "the fleet must stay within its GPU bounds";
+        case Reason::gpu_budget_reconcile: return "the fleet is outside its GPU bounds";
+        case Reason::power_budget_clamped: return "the power budget allows no more";
+        case Reason::power_budget_scale_up_suppressed: return "a scale-up could exceed the power budget";
+        case Reason::power_rebalance_staged: return "the other role must scale down first";
+        default: return {};
+    }
+}
+
+std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
+    std::string out = " Demand: the load is " + (demand.load ? brief(*demand.load) + " replicas" : "unknown");
+    if (demand.load && y.demand_rps) out += " (" + brief(*y.demand_rps) + " requests/s)";
+    if (demand.forecast) {
+        out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
+               brief(*demand.forecast) + ", based on " + source_of(demand.basis);
+    }
+    if (demand.traffic_disagrees) out += "; traffic metrics contradict the engines and are ignored";
+    return out + ".";
+}
+
+std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) {
+    if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
+    std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
+    if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
+    if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
+    if (capacity.attainment) out += ", estimated SLO attainment is " + percent(*capacity.attainment);
+    if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
+    return out + ".";
+}
+
+std::string stage_sentence(const std::string& name, const StageResult& stage, const StageResult* input) {
+    std::string out = " " + name + ": " + replicas(stage.replicas);
+    out += stage.replicas == Replicas{1} ? " replica" : " replicas";
+    const bool passed_on =
+        input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
+    if (passed_on || stage.reason == Reason::no_change) return out + ".";
+    if (const std::string_view cause = cause_of(stage.reason); !cause.empty())
+        out.append(", because ").append(cause);
+    return out + " (" + std::string{to_string(stage.reason)} + ").";
+}
+
+std::string engine_sentence(const std::optional<EngineKey>& engine, const char* finding) {
+    if (!engine) return "";
+    return " Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) + ") " + finding;
+}
+
+std::string stages_part(Role role, const RoleWhy& y, const Stages& s) {
+    std::string out;
+    if (y.estimate_max && y.target) {
+        out = std::string{role == Role::prefill ? " TTFT" : " ITL"} + " is estimated at " +
+              brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
+    }
+    return out + demand_sentence(y, s.demand) + capacity_sentence(y, s.capacity) +
+           stage_sentence("Recommend", s.recommend, nullptr) +
+           stage_sentence("Stabilize", s.stabilize, &s.recommend) +
+           stage_sentence("Hold", s.hold, &s.stabilize) + stage_sentence("Limit", s.limit, &s.hold) +
+           engine_sentence(s.hot_engine, "is overloaded while most others are not.") +
+           engine_sentence(s.slow_engine, "is much slower than the others.");
+}
+
+}  // namespace
+
+std::string explanation_of(Role role, const DiagnosticsReport& report) {
+    const std::optional<RoleWhy>& y = report.why.role[role];
+    if (!y) return "";
+    if (y->stages) return counts(*y) + stages_part(role, *y, *y->stages) + holds_part(role, report);
+    return counts(*y) + load_part(role, *y) + throughput_part(*y) + bounds_part(*y) +
+           holds_part(role, report);
+}
+
+void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport& report) {
+    JsonWriter w{out};
+    w.begin_object().member("t", seconds_of(at)).key("roles").begin_object();
+    for (const Role role : all_roles) {
+        if (!report.why.role[role]) continue;
+        std::string why;
+        append_role_why_json(why, *report.why.role[role]);
+        w.key(to_string(role)).begin_object().member("text", explanation_of(role, report));
+        w.key("why").raw(why).end_object();
+    }
+    w.end_object().key("holds");
+    std::string holds;
+    append_holds_json(holds, report.holds);
+    w.raw(holds).end_object();
+}
+
+}  // namespace dynaplan::wire

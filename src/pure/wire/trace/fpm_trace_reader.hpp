@@ -1,0 +1,75 @@
+// Reads a trace file whose bytes are handed in piece by piece: JSON lines, plain or gzip with any number of
+// members (event-plane specification 11). Opens no file itself.
+//
+//     reader.feed(bytes)...
+//     for (;;) switch (reader.next()) { case record: use reader.record(); ...
+//                                       case need_more: feed again, or finish() at the end of the file;
+//                                       case end: done; look at counts() and damage() }
+//
+// Memory is bounded whatever the bytes say: one line (limits.line_bytes_max), 64 KiB of decompressed text,
+// what was fed and is not yet used, and up to 4 MiB of what was (to look for the next member after damage). A
+// gzip bomb runs into limits.expansion_max. Nothing is lost silently: refused lines are counted by cause and
+// reported one by one, damage of the container is kept with its offset.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "wire/trace/fpm_trace.hpp"
+#include "wire/trace/trace_damage.hpp"
+
+namespace dynaplan::wire {
+
+struct TraceCounts {
+    std::uint64_t lines = 0;        // all but empty ones
+    std::uint64_t empty_lines = 0;  // skipped
+    std::uint64_t records = 0;
+    std::uint64_t other_lines = 0;
+    std::array<std::uint64_t, trace_line_cause_count> refused{};  // by TraceLineCause; other_line stays 0
+    std::array<std::uint64_t, fpm_error_count> refused_fpm{};     // bad_fpm by its FpmError
+    std::uint64_t cut_text_bytes = 0;  // text of an incomplete line before damage, not used
+    std::uint64_t damages = 0;         // the first damages_kept of them are kept with their offsets
+};
+
+class TraceReader {
+public:
+    enum class Step : std::uint8_t {
+        record,     // record() holds a report
+        other,      // text() is a line of JSON that is not a trace record
+        refused,    // error() says why, text() shows the line (empty for too_long)
+        need_more,  // feed more bytes, or call finish()
+        end,        // everything was read
+    };
+    static constexpr std::size_t damages_kept = 16;
+
+    explicit TraceReader(TraceReaderLimits limits = {});
+    ~TraceReader();
+    TraceReader(TraceReader&&) noexcept;
+    TraceReader& operator=(TraceReader&&) noexcept;
+
+    void feed(std::string_view bytes);  // copies them
+    void finish();                      // there are no more
+    Step next();
+
+    // Valid until the next call of next() or feed().
+    [[nodiscard]] const TraceRecord& record() const;
+    [[nodiscard]] TraceRecord& record();  // the caller may take its strings
+    [[nodiscard]] std::string_view text() const;
+    [[nodiscard]] TraceLineError error() const;
+    [[nodiscard]] std::uint64_t line_number() const;  // from 1, empty lines counted
+    [[nodiscard]] std::uint64_t line_offset() const;  // in the text, after decompression
+
+    [[nodiscard]] const TraceCounts& counts() const;
+    [[nodiscard]] const std::vector<TraceDamage>& damage() const;  // empty: the file was sound
+    [[nodiscard]] bool compressed() const;
+
+private:
+    struct State;
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""The Grafana dashboard and the alert rules use only metrics and labels that exist, and Prometheus accepts rules and scrape.
+Usage: monitoring_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+ROOT = pathlib.Path(sys.argv[3])
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "program", "live")]
+
+import case_runner  # noqa: E402
+from live_programs import BOUND_S, LiveCase, until  # noqa: E402
+from live_servers import Prometheus, need  # noqa: E402
+
+LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
+sys.argv = sys.argv[:1]
+
+RULES = ROOT / "tools" / "monitoring" / "alert-rules.yaml"
+DASHBOARD = ROOT / "tools" / "monitoring" / "grafana-dashboard.json"
+SCRAPED = {"job", "instance"}  # labels that Prometheus adds
+
+
+def listed() -> dict[str, set[str]]:
+    page = (ROOT / "proto" / "metrics.md").read_text()
+    return {name: set(re.findall(r"`(\w+)`", labels)) for name, labels in re.findall(r"^\| `(dyna\w+)` \| \w+ \| ([^|]*)\|", page, re.M)}
+
+
+class Monitoring(LiveCase):
+    def promtool(self, *words: str, text: str = "", allow: str = "^$") -> None:
+        """Fails for every complaint that does not match `allow`."""
+        if not shutil.which("promtool"):
+            self.assertNotEqual(os.environ.get("CI"), "true", "promtool is missing: tools/setup installs it with prometheus")
+            self.skipTest("promtool is not installed")
+        done = subprocess.run(["promtool", *words], input=text, capture_output=True, text=True, timeout=BOUND_S)
+        complaints = [line for line in (done.stdout + done.stderr).splitlines() if not re.search(allow, line)]
+        self.assertTrue(done.returncode == 0 or not complaints, complaints)
+
+    def expressions(self) -> list[str]:
+        dashboard = json.loads(DASHBOARD.read_text())
+        shown = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
+        rules = re.findall(r"^\s+expr: (\".*\")$", RULES.read_text(), re.M)
+        self.assertGreater(min(len(shown), len(rules)), 10)
+        return shown + [json.loads(rule) for rule in rules]
+
+    def test_every_metric_and_label_exists(self) -> None:
+        metrics = listed()
+        for expression in self.expressions():
+            with self.subTest(expression=expression):
+                names = re.findall(r"dyna\w+", expression)
+                self.assertTrue(names)
+                for name in names:
+                    self.assertIn(name, metrics)
+                for name, selector in re.findall(r"(dyna\w+)\{([^}]*)\}", expression):
+                    self.assertLessEqual(set(re.findall(r"(\w+)[=!]", selector)) - SCRAPED, metrics[name])
+
+    def test_prometheus_accepts_the_rules(self) -> None:
+        self.promtool("check", "rules", str(RULES))
+
+    def test_prometheus_accepts_a_scrape(self) -> None:
+        planner = self.planner()
+        planner.decision(0)
+        # Dynamo's names are as they are.
+        self.promtool("check", "metrics", text=planner.call("GET", "/metrics")[1], allow=r"^dynamo_planner_\w+ metric names should not")
+
+    def test_a_real_prometheus_scrapes_the_planner_and_applies_the_rules(self) -> None:
+        need("prometheus")
+        planner = self.planner()
+        planner.decision(0)
+        page = planner.call("GET", "/metrics")[1]
+        prometheus = Prometheus(self.folder, [planner.listen], {}, RULES)
+        self.addCleanup(prometheus.stop)
+        prometheus.start()
+        until(lambda: [target["health"] for target in prometheus.ask("targets")["activeTargets"]] == ["up"], "a scrape that works")
+        kept = until(lambda: prometheus.ask("query", query='{__name__=~"dyna.+"}')["result"], "metrics of the planner")
+        self.assertLessEqual(set(re.findall(r"^(dyna\w+)[ {]", page, re.M)), {series["metric"]["__name__"] for series in kept})
+
+        def rules() -> list[dict]:
+            return [rule for group in prometheus.ask("rules")["groups"] for rule in group["rules"]]
+
+        until(lambda: all(rule["health"] != "unknown" for rule in rules()), "rules that were applied")
+        self.assertEqual({rule["name"]: rule.get("lastError", "") for rule in rules() if rule["health"] != "ok"}, {})
+        self.assertEqual([rule["name"] for rule in rules() if rule["state"] == "firing"], [])
+
+    def test_a_decision_is_one_entry_of_the_log_with_its_record(self) -> None:
+        planner = self.planner("", "--set", "log.format=json")
+        decision = planner.decision(0)
+        entry = json.loads(planner.err.until(r"^(.*decision 0:.*)$"))
+        self.assertEqual(entry["message"], f"decision 0: decode {decision['decode']} ({decision['reason']})")
+        self.assertEqual((entry["level"], entry["decision"]["why"]), ("info", decision["why"]))
+
+
+if __name__ == "__main__":
+    case_runner.run()

@@ -1,0 +1,149 @@
+"""`dynaplan simulate` as a user runs it. Usage: simulate_program_test.py DYNAPLAN MAKE_JOURNAL SOURCE_ROOT"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+DYNAPLAN, MAKE_JOURNAL, ROOT = (pathlib.Path(path).resolve() for path in sys.argv[1:4])
+sys.argv = sys.argv[:1]
+sys.path.insert(0, str(ROOT / "tests" / "lint"))
+
+import case_runner  # noqa: E402
+
+SHORT = ("--minutes", "3", "--no-baselines")
+QUICK = (*SHORT, "--seeds", "1")
+
+
+class SimulateProgram(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.scratch = tempfile.TemporaryDirectory()
+        cls.folder = pathlib.Path(cls.scratch.name)
+        rows = [f"{second / 4},1,{1000 + 10 * (second % 50)},{100 + second % 30}" for second in range(1200)]
+        (cls.folder / "requests.csv").write_text("\n".join(["time,requests,isl,osl", *rows, ""]))
+
+        subprocess.run([MAKE_JOURNAL, "--out", cls.folder / "run.journal", "--hours", "0.5", "--rate", "20"], check=True,
+                       stdout=subprocess.DEVNULL)
+
+    @classmethod
+    def tearDownClass(cls) -> None:
+        cls.scratch.cleanup()
+
+    def simulate(self, *words: str, code: int = 0) -> subprocess.CompletedProcess:
+        done = subprocess.run([DYNAPLAN, "simulate", *words], cwd=self.folder, capture_output=True, text=True, timeout=110)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def refused(self, *words: str, says: str) -> None:
+        done = self.simulate(*words, code=2)
+        self.assertEqual(done.stdout, "")
+        self.assertIn(says, done.stderr)
+
+    def test_policies_are_compared_on_a_trace_with_fleets_that_know_the_future(self) -> None:
+        said = json.loads(self.simulate("requests.csv", "--policy", "slow=load_adjustment_interval=30", "--seeds", "2", "--json").stdout)
+        self.assertEqual([row["name"] for row in said["rows"]],
+                         ["dynaplan", "slow", "dynamo", "tuned HPA", "best static fleet", "clairvoyant schedule", "never short"])
+        self.assertEqual([row["policy"] for row in said["rows"]], [True, True, True, False, False, False, False])
+        for row in said["rows"]:
+            self.assertEqual(row["requests"], 1200)
+            self.assertGreater(row["gpu_hours"], 0)
+        never_short = said["rows"][-1]
+        self.assertGreater(never_short["attainment"], 0.98)
+        self.assertEqual(never_short["shortfall"], 0)
+        self.assertGreaterEqual(never_short["gpu_hours_over_clairvoyant"], 1)
+
+    def test_a_seed_means_the_same_run_with_any_number_of_threads(self) -> None:
+        one = self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "1", "--json").stdout
+        self.assertEqual(one, self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "4", "--json").stdout)
+        self.assertNotEqual(one, self.simulate("spike", *SHORT, "--seeds", "3", "--seed", "7", "--json").stdout)
+
+    def test_more_requests_and_a_faster_trace(self) -> None:
+        twice = json.loads(self.simulate("requests.csv", "--seeds", "1", "--no-baselines", "--scale", "2", "--speed", "2", "--json").stdout)
+        self.assertAlmostEqual(twice["length_s"], 160, delta=1)
+        self.assertEqual(twice["rows"][0]["requests"], 2400)
+
+    def test_the_page_stands_alone(self) -> None:
+        self.simulate("ramp", *QUICK, "--html", "page.html")
+        page = (self.folder / "page.html").read_text()
+        self.assertTrue(page.startswith("<!DOCTYPE html>"))
+        self.assertIn('"courses"', page)
+
+    def test_a_profile_gives_the_engines_their_pass_times(self) -> None:
+        subprocess.run([sys.executable, str(ROOT / "tests" / "tools" / "profile_files.py"), str(self.folder)], check=True)
+        said = self.simulate(*QUICK, "--engine", "profiling_results").stdout
+        self.assertIn("engines of the profile profiling_results", said)
+
+    def test_a_recording_is_played_again_with_what_it_tells_of_fleet_and_requests(self) -> None:
+        said = self.simulate("--from", "run.journal", *QUICK, "--policy", "tight=ttft=200").stdout
+        self.assertRegex(said, r"the recording run\.journal: \d{3,} requests in 3 min")
+        self.assertRegex(said, r"prefill: \d+ passes")
+        longer = json.loads(self.simulate("--from", "run.journal", *QUICK, "--startup", "200", "--json").stdout)
+        self.assertEqual(longer["startup_s"], 200)
+
+    def test_engines_as_given_and_what_goes_wrong(self) -> None:
+        fine = ("constant", *QUICK, "--rate", "20", "--json", "--pass-time", "5,20,20,0.1")
+        rows = [json.loads(self.simulate(*fine, *more).stdout)["rows"][0]
+                for more in ((), ("--fault", "slow,decode,0,0", "--fault", "crash,prefill,0,60"), ("--lost-reports", "0.1"),
+                             ("--traffic-counted", "0.5"), ("--first-passes", "50,10", "--failed-starts", "0.2"))]
+        self.assertGreater(rows[0]["attainment"], 0.95)
+        self.assertLess(rows[1]["attainment"], rows[0]["attainment"])
+        self.assertGreater(min(row["attainment"] for row in rows), 0.5)
+
+    def test_an_fpm_trace_gives_the_engines_their_pass_times(self) -> None:
+        for name, seconds, work in (("prefill", 0.2, {"sum_prefill_tokens": 8000}), ("decode", 0.033, {"num_decode_requests": 256})):
+            fpm = {"worker_id": name, "wall_time": seconds, "scheduled_requests": work}
+            line = json.dumps({"event": {"schema": "dynamo.fpm.trace.v1", "observed_at_unix_ms": 1, "fpm": fpm}})
+            (self.folder / f"{name}.jsonl").write_text(f"{line}\n" * 60 + "damaged\n")
+        done = self.simulate("constant", *QUICK, "--rate", "1", "--engine-trace", "prefill.jsonl", "--engine-trace", "decode.jsonl", "--json")
+        row = json.loads(done.stdout)["rows"][0]
+        self.assertAlmostEqual(row["ttft_ms"][0], 200, delta=1)
+        self.assertAlmostEqual(row["itl_ms"][0], 33, delta=1)
+        self.assertIn("skipped invalid lines: 1", done.stderr)
+        self.refused(*QUICK, "--engine-trace", "prefill.jsonl", says="has 0 passes without prefill")
+        self.refused(*QUICK, "--engine-trace", "requests.csv", says="has no FPM trace record")
+        self.refused(*QUICK, "--engine-trace", "run.journal", says="use --from")
+        self.refused(*QUICK, "--engine-trace", "absent", says="absent")
+        self.refused(*QUICK, "--engine-trace", "decode.jsonl", "--noise", "0.1", says="excludes")
+
+    def test_every_planner_runs_on_fpms_alone_in_each_dialect(self) -> None:
+        for dialect in ("vllm", "sglang", "trtllm"):
+            said = json.loads(self.simulate("--minutes", "1", "--seeds", "1", "--dialect", dialect, "--dp-ranks", "2", "--fpm-only",
+                                            "--unreported-queues", "--json").stdout)
+            self.assertEqual((said["dialect"], said["fpm_only"], len(said["rows"])), (dialect, True, 6))
+        self.refused(*QUICK, "--dialect", "other", says="exact, vllm, sglang, trtllm")
+        self.refused(*QUICK, "--fpm-only", "--traffic-counted", "2", says="excludes")
+
+    def test_router_skew_overloads_one_engine_and_the_output_gives_the_reasons(self) -> None:
+        said = self.simulate("constant", *QUICK, "--rate", "20", "--router-skew", "0.9,30").stdout
+        self.assertRegex(said, r"dynaplan was above target for 1[45]0 s: \w+ \d+ s")
+        for wrong in ("2", "nan", "0.5,", "0.5,-1"):
+            self.refused(*QUICK, "--router-skew", wrong, says="SHARE,FROM")
+
+    def test_what_cannot_be_simulated_is_refused_with_the_way_out(self) -> None:
+        self.refused("absent.csv", says="or one of constant, sine")
+        self.refused(*QUICK, "--policy", "quick", says="NAME=FIELD=VALUE")
+        self.refused(*QUICK, "--policy", "quick=tfft=300", says="ttft")
+        self.refused(*QUICK, "--policy", "other=mode=agg", says="mode of the configuration")
+        self.refused(*QUICK, "--from", "requests.csv", says="is no journal")
+        self.refused(*QUICK, "--from", "run.journal", "--noise", "0.5", says="excludes")
+        self.refused(*QUICK, "--rate", "0.000001", "--peak", "0.000001", says="no request comes")
+        self.refused(*QUICK, "--engine", "absent", says="absent")
+        self.refused(*QUICK, "--policy", "one=itl=30", "--policy", "one=itl=40", says="the name is taken")
+        self.refused(*QUICK, "--policy", "one=", says="NAME=FIELD=VALUE")
+        self.refused("requests.csv", *QUICK, "--rate", "5", says="--scale multiplies")
+        self.refused("spike", *QUICK, "--scale", "5", says="--rate and --peak say")
+        self.refused(*QUICK, "--fault", "tired,decode,0,5", "--fault", "slow,decode,0", says="a kind is slow")
+        self.refused(*QUICK, "--seed", "-1", says="--seed")
+        self.assertIn("--help", self.simulate("--seeds", "0", code=2).stderr)
+
+    def test_help_has_examples_and_exit_codes(self) -> None:
+        said = self.simulate("--help").stdout
+        for part in ("Exit codes: 0 done", "Examples:", "--policy", "--from"):
+            self.assertIn(part, said)
+
+
+if __name__ == "__main__":
+    case_runner.run()

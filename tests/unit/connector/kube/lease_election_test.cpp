@@ -1,0 +1,288 @@
+// The election rules on a fake clock, against a Lease in memory that checks resource versions.
+#include "connector/kube/lease_election.hpp"
+
+#include <algorithm>
+#include <array>
+#include <random>
+#include <string>
+#include <utility>
+
+#include <doctest/doctest.h>
+#include <nlohmann/json.hpp>
+
+#include "connector/kube/lease_history.hpp"
+
+namespace dynaplan::connector {
+namespace {
+
+using nlohmann::json;
+using Response = std::pair<unsigned, std::string>;
+
+constexpr double step_s = 0.25;
+
+port::DecisionRecord decision_with(DecisionId id, DecisionState state = DecisionState::published) {
+    port::DecisionRecord record;
+    record.decision_id = id;
+    record.decode = Replicas{id + 2};
+    record.state = state;
+    return record;
+}
+
+struct Server {
+    json lease = json::object();
+    int version = 0;
+    unsigned refusal = 0;
+
+    void touch() { lease["metadata"]["resourceVersion"] = std::to_string(++version); }
+    Response handle(const wire::KubeCall& call) {
+        if (refusal != 0) return {refusal, "refused"};
+        if (call.method == "GET") return {lease.empty() ? 404 : 200, lease.dump()};
+        const json body = json::parse(call.body);
+        const std::string expected = lease.empty() ? "" : std::to_string(version);
+        if (body["metadata"].value("resourceVersion", "") != expected) return {409, "conflict"};
+        lease = body;
+        touch();
+        return {200, lease.dump()};
+    }
+};
+
+struct Replica {
+    explicit Replica(const std::string& name, bool denied = false)
+        : election{{{"ns", "lease"}, name, Seconds{15.0}, denied}} {
+        election.set_candidate(true);
+    }
+    [[nodiscard]] DecisionId newest_id() const {
+        return election.newest().value_or(decision_with(-1)).decision_id;
+    }
+
+    LeaseElection election;
+    bool paused = false;
+    std::int64_t skew_ms = 0;
+};
+
+// `a` leads and has published decision 4; `b` stands by.
+struct Pair {
+    Pair() {
+        run(3);
+        REQUIRE(a.election.leads(now));
+        a.election.publish(decision_with(4));
+        run(2);
+        REQUIRE(b.newest_id() == 4);
+    }
+    [[nodiscard]] std::int64_t wall_ms() const { return static_cast<std::int64_t>(seconds_of(now) * 1000); }
+    void run(double seconds) {
+        for (const TimePoint end = now + Seconds{seconds}; now < end;) {
+            now += Seconds{step_s};
+            exchange(a);
+            exchange(b);
+            REQUIRE_FALSE((a.election.leads(now) && b.election.leads(now)));
+        }
+    }
+    void exchange(Replica& replica) {
+        if (replica.paused) return;
+        while (const auto call = replica.election.poll(now, wall_ms() + replica.skew_ms)) {
+            const auto [status, text] = server.handle(*call);
+            replica.election.answered(now, status, text);
+        }
+    }
+    wire::KubeCall leader_request() {
+        const auto call = a.election.poll(now, wall_ms());
+        REQUIRE(call.has_value());
+        return call.value_or(wire::KubeCall{});
+    }
+
+    TimePoint now = at_seconds(100'000);
+    Server server;
+    Replica a{"a"};
+    Replica b{"b"};
+};
+
+TEST_CASE_FIXTURE(Pair, "lease: a standby ignores wall clocks and takes over after the duration") {
+    a.skew_ms = -3'600'000;
+    run(40);
+    CHECK(b.election.other_holder() == "a");
+    a.paused = true;
+    run(10);
+    CHECK_FALSE(a.election.leads(now));
+    server.lease["metadata"]["labels"]["team"] = "x";  // not a renewal
+    server.touch();
+    run(3.75);
+    CHECK_FALSE(b.election.leads(now));
+    run(2.25);
+    CHECK(b.election.leads(now));
+    CHECK(server.lease["spec"]["leaseTransitions"].get<int>() == 1);
+    CHECK(server.lease["metadata"].contains("labels"));
+    a.paused = false;
+    run(1);
+    CHECK(a.election.other_holder() == "b");
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: a standby waits for the holder's duration") {
+    a.paused = true;
+    server.lease["spec"].update({{"holderIdentity", "slow"}, {"leaseDurationSeconds", 40}});
+    server.touch();
+    run(39);
+    CHECK_FALSE(b.election.leads(now));
+    run(2);
+    CHECK(b.election.leads(now));
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: only a candidate takes a released Lease") {
+    a.election.set_candidate(false);
+    b.election.set_candidate(false);
+    CHECK_FALSE(a.election.released());
+    run(20);
+    CHECK(a.election.released());
+    CHECK(b.election.released());
+    b.election.set_candidate(true);
+    run(step_s);
+    CHECK(b.election.leads(now));
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: a deleted Lease returns with its decision") {
+    server.lease.clear();
+    SUBCASE("the leader keeps its term, even if a new process looks first") {
+        b = Replica{"new"};
+        exchange(b);
+        run(3);
+        CHECK(a.election.leads(now));
+        CHECK(a.election.term() == 1);
+    }
+    SUBCASE("the standby waits for a silent leader") {
+        a.paused = true;
+        run(16);
+        CHECK(b.election.leads(now));
+    }
+    CHECK(parse_lease(server.lease.dump()).value().decision == decision_with(4));
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: no replica runs alone while the API server restarts") {
+    for (const unsigned status : {503U, 403U, 429U}) {
+        server.refusal = status;
+        run(20);
+        for (const Replica* replica : {&a, &b}) {
+            CHECK_FALSE(replica->election.leads(now));
+            CHECK_FALSE(replica->election.runs_alone());
+            CHECK(replica->election.problem() == "refused");
+        }
+    }
+    server.refusal = 0;
+    run(2);
+    CHECK(a.election.leads(now) != b.election.leads(now));
+    CHECK((a.election.problem() + b.election.problem()).empty());
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: a denied replica runs alone until it gets the right") {
+    b = Replica{"b", true};
+    server.refusal = 403;
+    run(2);
+    CHECK(b.election.runs_alone());
+    server.refusal = 0;
+    run(5);
+    CHECK(b.election.other_holder() == "a");
+    server.refusal = 403;
+    run(30);
+    CHECK_FALSE(b.election.runs_alone());
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: a publication is retried within the term and fenced after it") {
+    a.election.publish(decision_with(5));
+    const wire::KubeCall write = leader_request();
+    SUBCASE("the response is lost") {
+        server.handle(write);
+        a.election.answered(now, 0, "timeout");
+        CHECK(a.election.publishing());
+        run(2);
+        CHECK_FALSE(a.election.publishing());
+        CHECK(a.election.term() == 1);
+        CHECK(b.newest_id() == 5);
+    }
+    SUBCASE("the request arrives after a takeover") {
+        run(16);
+        CHECK(server.handle(write).first == 409);
+        CHECK(b.newest_id() == 4);
+    }
+    SUBCASE("the response arrives after a takeover") {
+        const auto [status, text] = server.handle(write);
+        run(16);
+        a.election.answered(now, status, text);
+        CHECK_FALSE(a.election.leads(now));
+        CHECK(b.newest_id() == 5);
+    }
+}
+
+TEST_CASE_FIXTURE(Pair, "lease: a standby does not overwrite a decision of an unknown version") {
+    a.paused = true;
+    server.lease["metadata"]["annotations"]["dynaplan/decision"] = R"({"version":2})";
+    run(30);
+    CHECK_FALSE(b.election.leads(now));
+    CHECK(b.election.problem().find("unknown version 2") != std::string::npos);
+    server.lease["metadata"].erase("annotations");
+    run(1);
+    CHECK(b.election.leads(now));
+}
+
+// A replica whose messages are delayed or lost, and that is paused at random points.
+struct UnreliableReplica : Replica {
+    using Replica::Replica;
+
+    void step(Server& server, TimePoint now, std::mt19937& random, DecisionId& confirmed) {
+        if (random() % 60 == 0) resumes_at = now + Seconds{static_cast<double>(random() % 30)};
+        if (now < resumes_at) return;
+        if (request) {
+            response = random() % 10 == 0 ? Response{0, "lost"} : server.handle(*request);
+            request.reset();
+        } else if (response) {
+            election.answered(now, random() % 10 == 0 ? 0 : response->first, response->second);
+            response.reset();
+        } else {
+            if (election.leads(now) && !election.publishing()) {
+                REQUIRE(newest_id() >= confirmed);
+                confirmed = newest_id();
+                election.publish(decision_with(confirmed + 1));
+            }
+            request = election.poll(now, static_cast<std::int64_t>(seconds_of(now) * 1000));
+        }
+    }
+
+    TimePoint resumes_at{};
+    std::optional<wire::KubeCall> request;
+    std::optional<Response> response;
+};
+
+TEST_CASE("lease: pauses and lost messages never give two leaders or reuse an id") {
+    for (unsigned seed = 0; seed < 4; ++seed) {
+        CAPTURE(seed);
+        std::mt19937 random{seed};
+        Server server;
+        std::array replicas{UnreliableReplica{"a"}, UnreliableReplica{"b"}, UnreliableReplica{"c"}};
+        DecisionId confirmed = -1;
+        for (int step = 1; step < 1600; ++step) {
+            const TimePoint now = at_seconds(step * step_s);
+            for (UnreliableReplica& replica : replicas) replica.step(server, now, random, confirmed);
+            REQUIRE(std::ranges::count_if(replicas,
+                                          [now](const Replica& r) { return r.election.leads(now); }) <= 1);
+        }
+        CHECK(confirmed > 10);
+        CHECK(server.lease["spec"]["leaseTransitions"].get<int>() > 0);
+    }
+}
+
+TEST_CASE("lease: the history keeps its records and continues from the higher id") {
+    port::StoredState file = with_decision({}, decision_with(3));
+    CHECK(with_decision(file, decision_with(2)) == file);
+    const port::StoredState ended = with_decision(file, decision_with(3, DecisionState::acknowledged));
+    CHECK(ended.acknowledged == 3);
+    CHECK(with_decision(ended, decision_with(3)) == ended);
+
+    const port::StoredState wanted = with_decision(ended, decision_with(9));
+    REQUIRE(port::apply(catch_up(file, wanted), file));
+    CHECK(file.records.size() == 2);
+    CHECK(file.records == wanted.records);
+    CHECK(file.current == 9);
+    CHECK(file.decode == Replicas{11});
+    CHECK(catch_up(file, wanted).put.empty());
+}
+
+}  // namespace
+}  // namespace dynaplan::connector

@@ -1,0 +1,100 @@
+#include "wire/step/explanation.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace dynaplan;
+
+namespace {
+
+DiagnosticsReport quiet_tick() {
+    RoleWhy why;
+    why.ready = Replicas{3};
+    why.expected = Replicas{4};
+    why.engines = 3;
+    why.estimate_min = Millis{28.1234};
+    why.estimate_max = Millis{35.25};
+    why.target = Millis{50.0};
+    why.threshold = Millis{40.0};
+    why.load_reason = Reason::no_change;
+    why.minimum = Replicas{1};
+    DiagnosticsReport report;
+    report.why.role.decode = why;
+    return report;
+}
+
+}  // namespace
+
+TEST_CASE("explanation: an estimate stands beside what it would have to pass") {
+    CHECK(wire::explanation_of(Role::decode, quiet_tick()) ==
+          "3 ready, 4 expected. Load scaling: no_change; ITL is estimated at 28.1 to 35.3 ms on 3 engines: "
+          "more when "
+          "all are above 50 ms, fewer when all are below 40 ms and the others can carry the load. Never "
+          "below 1.");
+    CHECK(wire::explanation_of(Role::prefill, quiet_tick()).empty());
+}
+
+TEST_CASE("explanation: forecast, clamps and holds are named") {
+    DiagnosticsReport report = quiet_tick();
+    RoleWhy& why = *report.why.role.decode;
+    why = RoleWhy{};
+    why.ready = Replicas{2};
+    why.throughput_reason = Reason::set_lower_bound;
+    why.throughput_desired = Replicas{5};
+    why.demand_rps = 30.0;
+    why.engine_rps = 6.66666;
+    why.clamps = {ClampStage::floor, ClampStage::step};
+    why.minimum = Replicas{1};
+    why.floor = Replicas{5};
+    report.holds = {{Role::decode, Reason::decision_pending, at_seconds(5.0), at_seconds(605.0)}};
+    CHECK(wire::explanation_of(Role::decode, report) ==
+          "2 ready. Throughput scaling: set_lower_bound, asks for 5; 30 requests/s are forecast, and an "
+          "engine carries "
+          "6.67 before room is left for how they come. Changed by: floor step. Never below 1 (minimum), nor "
+          "5 (forecast). Held: decision_pending.");
+    std::string json;
+    wire::append_explanation_json(json, at_seconds(185.0), report);
+    CHECK(json.starts_with(R"({"t":185,"roles":{"decode":{"text":"2 ready.)"));
+    CHECK(json.ends_with(
+        R"("holds":[{"role":"decode","reason":"decision_pending","since":5,"deadline":605}]})"));
+}
+
+TEST_CASE("explanation: each stage has a sentence and a JSON member") {
+    DiagnosticsReport report = quiet_tick();
+    RoleWhy& why = *report.why.role.decode;
+    why.demand_rps = 10.0;
+    why.engine_rps = 4.0;
+    why.stages = Stages{{DemandBasis::recurrence, 2.5, 4.5, Seconds{120.0}, false},
+                        {Bottleneck::itl, 0.8, 0.99},
+                        {Replicas{6}, Reason::scale_up},
+                        {Replicas{6}, Reason::scale_up},
+                        {Replicas{6}, Reason::no_change},
+                        {Replicas{5}, Reason::budget_capped},
+                        EngineKey{"7", 1},
+                        EngineKey{"8", 0}};
+    CHECK(wire::explanation_of(Role::decode, report) ==
+          "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. "
+          "Demand: the load is 2.5 replicas (10 requests/s), and the forecast for the next 120 s is 4.5, "
+          "based on a recurring pattern. Capacity: a replica is limited by the ITL target to 4 requests/s, "
+          "planned utilization is 80%, estimated SLO attainment is 99%. "
+          "Recommend: 6 replicas (scale_up). Stabilize: 6 replicas. Hold: 6 replicas. "
+          "Limit: 5 replicas, because the GPU budget allows no more (budget_capped). "
+          "Engine 7 (rank 1) is overloaded while most others are not. "
+          "Engine 8 (rank 0) is much slower than the others.");
+    std::string json;
+    wire::append_explanation_json(json, at_seconds(5.0), report);
+    CHECK(json.find(R"("stages":{"demand":{"basis":"recurrence","load":2.5,"forecast":4.5,"horizon_s":120,)"
+                    R"("traffic_disagrees":false},"capacity":{"bottleneck":"itl","utilization":0.8,)"
+                    R"("attainment":0.99},"recommend":{"replicas":6,"reason":"scale_up"},)"
+                    R"("stabilize":{"replicas":6,"reason":"scale_up"},)"
+                    R"("hold":{"replicas":6,"reason":"no_change"},)"
+                    R"("limit":{"replicas":5,"reason":"budget_capped"},)"
+                    R"("hot_engine":{"worker_id":"7","dp_rank":1},)"
+                    R"("slow_engine":{"worker_id":"8","dp_rank":0}})") != std::string::npos);
+}
+
+TEST_CASE("explanation: stages without data say so") {
+    DiagnosticsReport report;
+    report.why.role.decode.emplace().stages.emplace();
+    CHECK(wire::explanation_of(Role::decode, report)
+              .starts_with("0 ready. Demand: the load is unknown. Capacity: unknown."));
+}

@@ -1,0 +1,1 @@
+../../../../monitoring/alert-rules.yaml

@@ -1,0 +1,80 @@
+# Required. The DynamoGraphDeployment to scale, in the release's namespace.
+graph: ""
+
+image:
+  # Required. Build the image from tools/deploy/Dockerfile.
+  repository: ""
+  # Defaults to the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# With more than one replica, one holds a Lease and the others stand by.
+replicas: 1
+
+# The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/configuration.md.
+config:
+  journal:
+    # Per replica. It must fit in the volume, or in the node's ephemeral storage.
+    kept_mb: 1024
+
+# Additions to the container, for example credentials from a Secret or a volume with a profile.
+extraArgs: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Keeps the journal, the learned models and the reports when a pod is replaced.
+persistence:
+  enabled: false
+  existingClaim: ""
+  # Defaults to the cluster's default class.
+  storageClass: ""
+  # More than one replica requires ReadWriteMany.
+  accessMode: ReadWriteOnce
+  size: 6Gi
+
+serviceAccount:
+  create: true
+  # Defaults to the Deployment's name. Required if create is false.
+  name: ""
+rbac:
+  create: true
+  extraRules: []
+
+metrics:
+  # Serves /metrics and the probes.
+  port: 9085
+
+# These two require the Prometheus Operator. Set the labels that your Prometheus selects.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+prometheusRule:
+  # The rules cover every planner that Prometheus scrapes, so enable them in one release only.
+  enabled: false
+  labels: {}
+
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 512Mi}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+# By default, replicas prefer different nodes.
+affinity: {}
