@@ -5,7 +5,7 @@ project('dynaplan', 'cpp',
     'cpp_std=c++20',
     'warning_level=3',
     'optimization=2',
-    'debug=true',
+    'debug=false',
     'default_library=static',
     'b_ndebug=false',
     # Programs only: position-independent archives would keep the compiler from inlining across functions.
@@ -15,13 +15,15 @@ project('dynaplan', 'cpp',
 cxx = meson.get_compiler('cpp')
 add_project_arguments(
   # Decisions must not depend on how a compiler fuses or reorders arithmetic.
-  ['-ffp-contract=off', '-Wconversion', '-Wshadow', '-Wno-pedantic', '-DMSGPACK_NO_BOOST'],
+  ['-ffp-contract=off', '-Wconversion', '-Wno-pedantic', '-DMSGPACK_NO_BOOST'],
   language: 'cpp')
 # Binutils' second linker takes half the time of its first one.
 add_project_link_arguments(cxx.get_supported_link_arguments('-fuse-ld=gold'), language: 'cpp')
 if cxx.get_id() == 'gcc'
   # Debug information follows no variable through optimised code: that takes a fifth of the time to compile.
   add_project_arguments('-fno-var-tracking', language: 'cpp')
+  # In a unit, a source file is included like a header and sees the constants of the files before it.
+  add_project_arguments(['-Wshadow=local', '-Wno-subobject-linkage'], language: 'cpp')
   # GCC 12 reports false positives from inside std::variant and std::optional at -O1 and -O2.
   add_project_arguments(['-Wno-maybe-uninitialized', '-Wno-restrict', '-Wno-stringop-overflow'], language: 'cpp')
 endif
@@ -44,6 +46,10 @@ spdlog_dep = dependency('spdlog', include_type: 'system')
 zmq_dep = [dependency('libzmq'), dependency('cppzmq', include_type: 'system')]
 nats_dep = dependency('libnats', include_type: 'system')
 prometheus_dep = dependency('prometheus-cpp-core', include_type: 'system')
+
+# A target with several source files compiles them in a few units, which tools/unity.py writes.
+unify = [find_program('python3'), files('tools/unity.py'), '@INPUT@', '--', '@OUTPUT@']
+units = '@0@-1.cpp @0@-2.cpp @0@-3.cpp @0@-4.cpp @0@-5.cpp @0@-6.cpp @0@-7.cpp @0@-8.cpp @0@-9.cpp @0@-10.cpp'
 
 subdir('src')
 if get_option('tests')

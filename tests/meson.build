@@ -12,7 +12,9 @@ check_vectors_src = files('check_vectors/check_arima.cpp', 'check_vectors/check_
   'check_vectors/report.cpp', 'check_vectors/run.cpp', 'check_vectors/virtual_scenario.cpp')
 # connector: what is in etcd's keys, and how a decision is written there.
 check_vectors_deps = [core_dep, wire_dep, global_dep, model_dep, forecast_dep, plan_dep, replay_dep, decision_dep, connector_dep, json_dep]
-check_vectors_lib = static_library('check_vectors_lib', check_vectors_src, include_directories: include_directories('.'),
+check_vectors_lib_units = custom_target(command: unify, output: units.format('check_vectors_lib').split(),
+  input: check_vectors_src)
+check_vectors_lib = static_library('check_vectors_lib', check_vectors_lib_units, include_directories: include_directories('.'),
   dependencies: check_vectors_deps)
 check_vectors = executable('check_vectors', 'check_vectors/main.cpp', include_directories: include_directories('.'),
   link_with: check_vectors_lib, dependencies: check_vectors_deps)
@@ -21,8 +23,10 @@ test('vectors connectors', check_vectors, suite: 'reference',
 foreach kind : ['core', 'models', 'event-plane', 'predictors']
   test('vectors ' + kind, check_vectors, suite: 'reference', timeout: 300, args: [kind, meson.current_source_dir() / 'vectors' / kind])
 endforeach
-test('check_vectors', executable('check_vectors_test',
-  'check_vectors/check_arima_test.cpp', 'check_vectors/check_global_planner_test.cpp', 'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp',
+check_vectors_test_units = custom_target(command: unify, output: units.format('check_vectors_test').split(),
+  input: files('check_vectors/check_arima_test.cpp', 'check_vectors/check_global_planner_test.cpp',
+    'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp'))
+test('check_vectors', executable('check_vectors_test', check_vectors_test_units,
   link_with: check_vectors_lib,
   include_directories: include_directories('.'), dependencies: check_vectors_deps + [test_dep],
   cpp_args: ['-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / 'vectors')]), suite: 'unit')
@@ -57,10 +61,11 @@ subdir('sim')
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
-bench = executable('bench',
-  files('bench/fleet.cpp', 'bench/forecast_rows.cpp', 'bench/main.cpp', 'bench/measure.cpp', 'bench/model_rows.cpp', 'bench/planner_rows.cpp',
-    'bench/profile_rows.cpp', 'bench/samples.cpp',
-    'bench/scenario_rows.cpp', 'bench/search_rows.cpp', 'bench/stream_rows.cpp', 'bench/tick_rows.cpp', 'bench/wire_rows.cpp'),
+bench_units = custom_target(command: unify, output: units.format('bench').split(),
+  input: files('bench/fleet.cpp', 'bench/forecast_rows.cpp', 'bench/main.cpp', 'bench/measure.cpp', 'bench/model_rows.cpp',
+    'bench/planner_rows.cpp', 'bench/profile_rows.cpp', 'bench/samples.cpp', 'bench/scenario_rows.cpp', 'bench/search_rows.cpp',
+    'bench/stream_rows.cpp', 'bench/tick_rows.cpp', 'bench/wire_rows.cpp'))
+bench = executable('bench', bench_units,
   include_directories: include_directories('.'), link_with: check_vectors_lib,
   dependencies: check_vectors_deps + [decision_dep, profile_dep, cli_dep, fmt_dep],
   cpp_args: ['-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / 'vectors'),
@@ -77,8 +82,9 @@ subdir('stored')
 subdir('lint')
 subdir('data')
 # Likewise: build/tests/bus_bench.
-bus_bench = executable('bus_bench',
-  files('bench/bus_bench.cpp', 'bench/bus_nats_rates.cpp', 'bench/bus_rates.cpp', 'bench/bus_zmq_rates.cpp', 'bench/fleet.cpp',
-    'bench/samples.cpp', 'support/server_process.cpp'),
+bus_bench_units = custom_target(command: unify, output: units.format('bus_bench').split(),
+  input: files('bench/bus_bench.cpp', 'bench/bus_nats_rates.cpp', 'bench/bus_rates.cpp', 'bench/bus_zmq_rates.cpp',
+    'bench/fleet.cpp', 'bench/samples.cpp', 'support/server_process.cpp'))
+bus_bench = executable('bus_bench', bus_bench_units,
   include_directories: include_directories('.'), dependencies: [bus_dep, plan_dep, fmt_dep, doctest_dep])
 test('bus_bench', bus_bench, args: ['--quick'], suite: 'reference', timeout: 120)

@@ -10,7 +10,9 @@ app_config_src = files(
   'config/config_schema.cpp', 'config/config_show.cpp', 'config/config_table.cpp', 'config/config_words.cpp',
   'config/config_yaml.cpp',
 )
-app_config_lib = static_library('app_config', app_config_src, kwargs: app_settings, dependencies: [core_dep, json_dep, yaml_dep])
+app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
+  input: app_config_src)
+app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, json_dep, yaml_dep])
 app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep])
 
 app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
@@ -27,7 +29,9 @@ app_serve_src = files(
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/serve_parts.cpp', 'serve/served_deployment.cpp',
 )
-app_serve_lib = static_library('app_serve', app_serve_src, kwargs: app_settings, dependencies: app_uses)
+app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
+  input: app_serve_src)
+app_serve_lib = static_library('app_serve', app_serve_units, kwargs: app_settings, dependencies: app_uses)
 
 app_cli_src = files(
   'cli/command_config.cpp', 'cli/config_flags.cpp',
@@ -46,7 +50,9 @@ app_cli_src = files(
   'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',
   'cli/simulate/simulated_engine.cpp', 'cli/simulate/simulated_recording.cpp', 'cli/simulate/simulated_workload.cpp',
 )
-app_cli_lib = static_library('app_cli', app_cli_src, kwargs: app_settings, dependencies: [app_uses, cli_dep])
+app_cli_units = custom_target(command: unify, output: units.format('app_cli').split(),
+  input: app_cli_src)
+app_cli_lib = static_library('app_cli', app_cli_units, kwargs: app_settings, dependencies: [app_uses, cli_dep])
 app_dep = declare_dependency(link_with: [app_cli_lib, app_serve_lib], dependencies: [app_uses, cli_dep])
 
 dynaplan = executable('dynaplan', 'main.cpp', kwargs: app_settings, dependencies: app_dep, install: true)

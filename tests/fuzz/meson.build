@@ -26,7 +26,9 @@ foreach target, sources : fuzz_targets
   fuzz_src += sources
 endforeach
 # The parsers of the edge are compiled in, so that the sanitized build of src/pure needs no network code.
-fuzz_test = executable('fuzz_test', fuzz_src, connector_lease_src, net_credential_src, 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc,
+fuzz_test_units = custom_target(command: unify, output: units.format('fuzz_test').split(),
+  input: [fuzz_src, connector_lease_src, net_credential_src, files('corpus_test.cpp', 'generator.cpp')])
+fuzz_test = executable('fuzz_test', fuzz_test_units, include_directories: fuzz_inc,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')],
   dependencies: [core_dep, wire_dep, plan_dep, profile_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)

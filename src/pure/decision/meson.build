@@ -1,5 +1,7 @@
-decision_lib = static_library('decision', files('acknowledgement_wait.cpp', 'coordinator.cpp',
-    'coordinator_rules.cpp', 'memory_store.cpp', 'store.cpp', 'wanted_counts.cpp'),
+decision_units = custom_target(command: unify, output: units.format('decision').split(),
+  input: files('acknowledgement_wait.cpp', 'coordinator.cpp', 'coordinator_rules.cpp', 'memory_store.cpp', 'store.cpp',
+    'wanted_counts.cpp'))
+decision_lib = static_library('decision', decision_units,
   include_directories: pure, implicit_include_directories: false,
   dependencies: [core_dep])
 decision_dep = declare_dependency(link_with: decision_lib, include_directories: pure, dependencies: [core_dep])

@@ -16,7 +16,9 @@ plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/de
   'pipeline/pipeline_state.cpp', 'pipeline/recommend.cpp', 'pipeline/recurrence.cpp', 'pipeline/stabilize.cpp',
   'pipeline/traffic.cpp', 'pipeline/batch_limits.cpp')
 
-plan_lib = static_library('plan', plan_sources,
+plan_units = custom_target(command: unify, output: units.format('plan').split(),
+  input: plan_sources)
+plan_lib = static_library('plan', plan_units,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
 plan_dep = declare_dependency(link_with: plan_lib, include_directories: pure,
   dependencies: [core_dep, model_dep, forecast_dep, profile_dep])

@@ -18,7 +18,10 @@ wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp'
 wire_profile_src = files('profile/npy.cpp', 'profile/npy_header.cpp', 'profile/npz.cpp', 'profile/pre_swept.cpp', 'profile/profile_columns.cpp')
 # Metrics of others: Prometheus' answers, and pages of metrics.
 wire_metrics_src = files('metrics/metric_value.cpp', 'metrics/metrics_line.cpp', 'metrics/metrics_text.cpp', 'metrics/prometheus_answer.cpp')
-wire_lib = static_library('wire', wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src, wire_metrics_src, wire_planner_src,
+wire_units = custom_target(command: unify, output: units.format('wire').split(),
+  input: [wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src, wire_metrics_src,
+    wire_planner_src])
+wire_lib = static_library('wire', wire_units,
   include_directories: pure, implicit_include_directories: false,
   dependencies: [core_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep])
 wire_dep = declare_dependency(link_with: wire_lib, include_directories: pure, dependencies: [core_dep])

@@ -1,6 +1,8 @@
-discovery_test = executable('discovery_test',
-  files('allocation_test.cpp', 'file_backend_test.cpp', 'file_view_test.cpp', 'kube_backend_test.cpp', 'roster_channel_test.cpp', 'roster_hostile_test.cpp', 'roster_test.cpp', 'roster_twin_test.cpp', 'scope_test.cpp',
-    'static_list_test.cpp', 'worker_table_test.cpp'),
+discovery_test_units = custom_target(command: unify, output: units.format('discovery_test').split(),
+  input: files('allocation_test.cpp', 'file_backend_test.cpp', 'file_view_test.cpp', 'kube_backend_test.cpp',
+    'roster_channel_test.cpp', 'roster_hostile_test.cpp', 'roster_test.cpp', 'roster_twin_test.cpp', 'scope_test.cpp',
+    'static_list_test.cpp', 'worker_table_test.cpp'))
+discovery_test = executable('discovery_test', discovery_test_units,
   include_directories: include_directories('..', '../..'), dependencies: [discovery_dep, test_dep])
 test('discovery', discovery_test, suite: 'unit', timeout: 60)
 # These need a real etcd, which each case starts for itself: half a second.

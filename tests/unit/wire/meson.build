@@ -14,8 +14,10 @@ wire_event_plane_test_src = files('plane/broker_url_test.cpp', 'kube/command_wor
 wire_metrics_test_src = files('metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
 wire_profile_test_src = files('profile/npz_test.cpp', 'profile/pre_swept_test.cpp', 'profile/profile_columns_test.cpp')
 wire_planner_test_src = files('kube/scale_request_json_test.cpp')
-wire_test = executable('wire_test', wire_event_plane_test_src, wire_metrics_test_src, wire_fpm_test_src, wire_profile_test_src,
-  wire_planner_test_src, wire_request_test_src, wire_step_test_src,
+wire_test_units = custom_target(command: unify, output: units.format('wire_test').split(),
+  input: [wire_event_plane_test_src, wire_metrics_test_src, wire_fpm_test_src, wire_profile_test_src, wire_planner_test_src,
+    wire_request_test_src, wire_step_test_src])
+wire_test = executable('wire_test', wire_test_units,
   cpp_args: ['-DDYNAPLAN_PROTO_DIR="@0@"'.format(meson.project_source_root() / 'proto')],
   include_directories: include_directories('../..'), dependencies: [wire_dep, test_dep, zlib_dep])
 test('wire', wire_test, suite: 'unit')
