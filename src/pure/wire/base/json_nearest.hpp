@@ -7,7 +7,7 @@
 
 namespace dynaplan::wire {
 
-// The name with the fewest insertions, deletions and replacements away from `wrong`, the first of several;
+// The name with the smallest edit distance to `wrong`, the first of several;
 // empty without names. Only the first 64 bytes of `wrong` are looked at: it may be anything.
 [[nodiscard]] std::string_view nearest_name(std::string_view wrong, std::span<const std::string_view> names);
 
