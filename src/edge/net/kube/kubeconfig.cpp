@@ -111,6 +111,16 @@ Result<ExecPlugin> exec_plugin(const YAML::Node& exec, const YAML::Node& cluster
     return plugin;
 }
 
+// The names of the user's non-empty impersonation fields, separated by commas.
+std::string impersonation_fields(const YAML::Node& user) {
+    std::string names;
+    for (const char* name : {"as", "as-uid", "as-groups", "as-user-extra"}) {
+        const bool has_items = user[name] && user[name].size() > 0;
+        if (has_items || !text_at(user, name).empty()) names.append(names.empty() ? "" : ", ").append(name);
+    }
+    return names;
+}
+
 Result<KubeAccess> access_of(const YAML::Node& root, const fs::path& folder) {
     const std::string current = text_at(root, "current-context");
     if (current.empty()) return failure("has no current-context");
@@ -128,10 +138,21 @@ Result<KubeAccess> access_of(const YAML::Node& root, const fs::path& folder) {
     auto authority = certificate(cluster, "certificate-authority", folder);
     if (!authority) return tl::unexpected{authority.error()};
     access.tls.certificate_authority = std::move(*authority);
+    if (!text_at(cluster, "proxy-url").empty()) {
+        access.warnings.push_back(
+            "cluster '" + cluster_name +
+            "': ignoring proxy-url: proxies are not supported, so the planner connects directly; if that "
+            "fails, set server to the address of a local `kubectl proxy`");
+    }
 
     const std::string user_name = text_at(context, "user");
     const YAML::Node user = named(root["users"], user_name, "user");
     if (!user.IsDefined()) return access;  // as for a proxy that needs nobody
+    if (const std::string fields = impersonation_fields(user); !fields.empty()) {
+        access.warnings.push_back("user '" + user_name + "': ignoring " + fields +
+                                  ": impersonation is not supported, so requests use this user's own "
+                                  "permissions; use the credentials of the intended account instead");
+    }
     auto own = certificate(user, "client-certificate", folder);
     if (!own) return tl::unexpected{own.error()};
     auto key = certificate(user, "client-key", folder);
@@ -161,6 +182,7 @@ Result<KubeAccess> read_kubeconfig(const std::string& path) {
     try {
         auto access = access_of(YAML::LoadFile(path), fs::path{path}.parent_path());
         if (!access) return failure("kubeconfig " + path + ": " + access.error().message);
+        for (std::string& warning : access->warnings) warning.insert(0, "kubeconfig " + path + ": ");
         return access;
     } catch (const YAML::Exception& error) {
         return failure("kubeconfig " + path + ": " + error.what());
