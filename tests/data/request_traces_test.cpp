@@ -134,7 +134,7 @@ TEST_CASE("data: a trace without the lengths of the answers is refused, not read
 TEST_CASE("data: a folder with a trace in both forms would count its requests twice") {
     const auto history = read("");
     REQUIRE(!history);
-    CHECK(history.error().message.find("is there compressed as well") != std::string::npos);
+    CHECK(history.error().message.find("also exists as .gz") != std::string::npos);
 }
 
 }  // namespace dynaplan

@@ -74,11 +74,11 @@ class SimulateProgram(unittest.TestCase):
     def test_a_profile_gives_the_engines_their_pass_times(self) -> None:
         subprocess.run([sys.executable, str(ROOT / "tests" / "tools" / "profile_files.py"), str(self.folder)], check=True)
         said = self.simulate(*QUICK, "--engine", "profiling_results").stdout
-        self.assertIn("engines of the profile profiling_results", said)
+        self.assertIn("engines from the profile profiling_results", said)
 
     def test_a_recording_is_played_again_with_what_it_tells_of_fleet_and_requests(self) -> None:
         said = self.simulate("--from", "run.journal", *QUICK, "--policy", "tight=ttft=200").stdout
-        self.assertRegex(said, r"the recording run\.journal: \d{3,} requests in 3 min")
+        self.assertRegex(said, r"journal run\.journal: \d{3,} requests in 3 min")
         self.assertRegex(said, r"prefill: \d+ passes")
         longer = json.loads(self.simulate("--from", "run.journal", *QUICK, "--startup", "200", "--json").stdout)
         self.assertEqual(longer["startup_s"], 200)
@@ -103,7 +103,7 @@ class SimulateProgram(unittest.TestCase):
         self.assertAlmostEqual(row["itl_ms"][0], 33, delta=1)
         self.assertIn("skipped invalid lines: 1", done.stderr)
         self.refused(*QUICK, "--engine-trace", "prefill.jsonl", says="has 0 passes without prefill")
-        self.refused(*QUICK, "--engine-trace", "requests.csv", says="has no FPM trace record")
+        self.refused(*QUICK, "--engine-trace", "requests.csv", says="contains no FPM records")
         self.refused(*QUICK, "--engine-trace", "run.journal", says="use --from")
         self.refused(*QUICK, "--engine-trace", "absent", says="absent")
         self.refused(*QUICK, "--engine-trace", "decode.jsonl", "--noise", "0.1", says="excludes")
@@ -129,19 +129,19 @@ class SimulateProgram(unittest.TestCase):
         self.refused(*QUICK, "--policy", "other=mode=agg", says="mode of the configuration")
         self.refused(*QUICK, "--from", "requests.csv", says="is no journal")
         self.refused(*QUICK, "--from", "run.journal", "--noise", "0.5", says="excludes")
-        self.refused(*QUICK, "--rate", "0.000001", "--peak", "0.000001", says="no request comes")
+        self.refused(*QUICK, "--rate", "0.000001", "--peak", "0.000001", says="no requests arrive")
         self.refused(*QUICK, "--engine", "absent", says="absent")
-        self.refused(*QUICK, "--policy", "one=itl=30", "--policy", "one=itl=40", says="the name is taken")
+        self.refused(*QUICK, "--policy", "one=itl=30", "--policy", "one=itl=40", says="duplicate policy name")
         self.refused(*QUICK, "--policy", "one=", says="NAME=FIELD=VALUE")
-        self.refused("requests.csv", *QUICK, "--rate", "5", says="--scale multiplies")
-        self.refused("spike", *QUICK, "--scale", "5", says="--rate and --peak say")
-        self.refused(*QUICK, "--fault", "tired,decode,0,5", "--fault", "slow,decode,0", says="a kind is slow")
+        self.refused("requests.csv", *QUICK, "--rate", "5", says="use --scale")
+        self.refused("spike", *QUICK, "--scale", "5", says="use --rate and --peak")
+        self.refused(*QUICK, "--fault", "tired,decode,0,5", "--fault", "slow,decode,0", says="KIND is slow")
         self.refused(*QUICK, "--seed", "-1", says="--seed")
         self.assertIn("--help", self.simulate("--seeds", "0", code=2).stderr)
 
     def test_help_has_examples_and_exit_codes(self) -> None:
         said = self.simulate("--help").stdout
-        for part in ("Exit codes: 0 done", "Examples:", "--policy", "--from"):
+        for part in ("Exit codes: 0 success", "Examples:", "--policy", "--from"):
             self.assertIn(part, said)
 
 

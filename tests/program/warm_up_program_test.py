@@ -74,7 +74,7 @@ class Step(Case):
     def test_the_preset_of_the_reference_goes_on_without_it(self) -> None:
         april = ["--preset", "dynamo", "--set", "optimization_target=sla", "--set", "load_predictor=constant"]
         done = self.run_program("step", *DECODE, *april, *self.warmed_with("none.csv"))
-        self.assertIn("none.csv: No such file or directory; the forecasts begin without it", done.stderr)
+        self.assertIn("none.csv: No such file or directory; starting without warm-up", done.stderr)
 
     def test_easy_targets_ignore_it_and_say_so(self) -> None:
         done = self.run_program("step", *DECODE, "--set", "optimization_target=latency", *self.warmed_with("none.csv"))
@@ -97,7 +97,7 @@ class Replay(Case):
         steps, journal = self.folder / "steps.jsonl", self.folder / "run.journal"
         steps.write_text(traffic([288, 306]))
         said = self.run_program("replay", str(steps), *DECODE, *self.warmed_with("past.csv"), "--journal", str(journal)).stdout
-        self.assertIn("forecasts begin with 10 windows of 180 s, 1710 requests, from ", said)
+        self.assertIn("warmed up predictors with 10 windows of 180 s, 1710 requests, from ", said)
         (self.folder / "past.csv").unlink()
         self.assertRegex(self.run_program("replay", str(journal)).stdout, r"verified +\d+ effects, all the same")
 
@@ -117,11 +117,11 @@ class Serve(Case):
     def test_a_restart_goes_on_from_its_journal_and_is_not_warmed_again(self) -> None:
         first = self.serve()
         self.assertEqual(first.stop(), 0)
-        self.assertIn("forecasts begin with 10 windows of 180 s, 1710 requests", first.err.text)
+        self.assertIn("warmed up predictors with 10 windows of 180 s, 1710 requests", first.err.text)
         second = self.serve()
         self.assertEqual(second.stop(), 0)
         self.assertIn("going on from", second.err.text)
-        self.assertNotIn("forecasts begin with", second.err.text)
+        self.assertNotIn("warmed up predictors with", second.err.text)
         segments = sorted(map(str, (self.folder / "journal").iterdir()))
         self.run_program("replay", *segments)
 

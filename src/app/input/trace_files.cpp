@@ -79,16 +79,18 @@ Result<std::vector<std::string>> find_trace_files(const std::string& source) {
     }
     if (!search.problem().empty()) return failure(search.problem());
     if (search.found().empty()) {
-        return failure(source + (has_glob(source) ? ": no file matches"
-                                                  : ": has no *.jsonl and no *.jsonl.gz in it; name other "
-                                                    "files by a glob, such as '" +
-                                                        source + "/*.csv'"));
+        return failure(
+            source +
+            (has_glob(source)
+                 ? ": no file matches"
+                 : ": contains no *.jsonl or *.jsonl.gz files; select other files with a glob, such as '" +
+                       source + "/*.csv'"));
     }
     constexpr std::string_view compressed = ".gz";
     for (const std::string& path : search.found()) {
         const std::string plain = path.substr(0, path.size() - std::min(path.size(), compressed.size()));
         if (path.ends_with(compressed) && search.found().contains(plain))
-            return failure(plain + ": is there compressed as well, and would count twice: remove one");
+            return failure(plain + ": also exists as .gz and would be counted twice; remove one");
     }
     return std::vector<std::string>{search.found().begin(), search.found().end()};
 }

@@ -24,9 +24,8 @@ Result<void> add_profile(const AppConfig& config, WarmUp& warm_up) {
                         !std::filesystem::exists(name, error) && (!error || name == usual_profile);
     if (name.empty() || absent) {
         if (config.planner.throughput_method == ThroughputMethod::interpolation) {
-            return failure(
-                "throughput_method: interpolation needs a profile: name its folder in profile_results_dir" +
-                (absent ? " (" + name + " does not exist)" : ""));
+            return failure("throughput_method: interpolation needs a profile; set profile_results_dir" +
+                           (absent ? " (" + name + " does not exist)" : ""));
         }
         if (absent && name != usual_profile)
             warm_up.warnings.push_back("profile_results_dir: " + name +
@@ -42,7 +41,7 @@ Result<void> add_profile(const AppConfig& config, WarmUp& warm_up) {
     for (const std::string& note : profile.notes) warm_up.warnings.push_back("profile_results_dir: " + note);
     warm_up.prefill = std::move(profile.prefill.sweep);
     warm_up.decode = std::move(profile.decode.sweep);
-    warm_up.remarks.push_back("models begin with the profile " + name);
+    warm_up.remarks.push_back("initialized models from the profile " + name);
     return {};
 }
 
@@ -79,10 +78,10 @@ Result<WarmUp> read_warm_up(const AppConfig& config) {
     if (!history) {
         const std::string why = "load_predictor_warmup_trace: " + history.error().message;
         if (!reference) return failure(why);
-        warm_up.warnings.push_back(why + "; the forecasts begin without it");
+        warm_up.warnings.push_back(why + "; starting without warm-up");
         return warm_up;
     }
-    warm_up.remarks.push_back("forecasts begin with " + history->summary());
+    warm_up.remarks.push_back("warmed up predictors with " + history->summary());
     for (const std::string& remark : history->remarks())
         warm_up.warnings.push_back("load_predictor_warmup_trace: " + remark);
     warm_up.windows = std::move(history->traffic.windows);

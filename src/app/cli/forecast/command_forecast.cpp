@@ -94,19 +94,19 @@ Result<void> write_page(const std::vector<ForecastTrial>& rows, const std::vecto
 std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
     const auto best =
         std::ranges::min_element(rows, {}, [](const ForecastTrial& r) { return r.score.pinball(); });
-    std::string out =
-        fmt::format("{:<10} {:>8} {:>12} {:>9} {:>10} {:>10} {:>12}\n", "predictor", "MAPE",
-                    fmt::format("P{:g} loss", a.quantile * 100.0), "covered", "over", "under", "ms/forecast");
+    std::string out = fmt::format("{:<10} {:>8} {:>12} {:>9} {:>10} {:>10} {:>12}\n", "predictor", "MAPE",
+                                  fmt::format("P{:g} loss", a.quantile * 100.0), "coverage", "over", "under",
+                                  "ms/forecast");
     for (const ForecastTrial& r : rows) {
         out += fmt::format("{:<10} {:>6.1f} % {:>12.4g} {:>7.1f} % {:>10.4g} {:>10.4g} {:>12.3f}{}\n",
                            r.predictor, r.score.mape * 100.0, r.score.pinball(), r.score.coverage * 100.0,
                            r.score.surplus, r.score.shortage, r.ms_per_forecast,
-                           r.predictor == best->predictor && rows.size() > 1 ? "  <- least loss" : "");
+                           r.predictor == best->predictor && rows.size() > 1 ? "  <- lowest loss" : "");
     }
     out += fmt::format("{} forecasts of {}, {} window{} of {:g} s ahead\n", rows.front().score.evaluated,
                        a.series, a.horizon, a.horizon == 1 ? "" : "s", a.interval_s);
     for (const ForecastTrial& r : rows) {
-        if (!r.reason.empty()) out += fmt::format("{} at the end: {}\n", r.predictor, r.reason);
+        if (!r.reason.empty()) out += fmt::format("{} (final state): {}\n", r.predictor, r.reason);
     }
     return out;
 }
@@ -146,8 +146,8 @@ int run(const Arguments& a) {
     constexpr std::size_t values_least = 16;
     if (values.size() < values_least) {
         std::fprintf(stderr,
-                     "forecast: %zu windows are too few to try a forecast on, %zu are needed: give a longer "
-                     "trace, or a shorter --interval\n",
+                     "forecast: too few windows (%zu, at least %zu required); use a longer trace or a "
+                     "shorter --interval\n",
                      values.size(), values_least);
         return failed;
     }
@@ -174,40 +174,37 @@ int run(const Arguments& a) {
 }  // namespace
 
 void add_forecast_command(CLI::App& app, int& exit_code) {
-    CLI::App* forecast =
-        app.add_subcommand("forecast", "Try the predictors on traffic of the past (backtest)");
+    CLI::App* forecast = app.add_subcommand("forecast", "Backtest the load predictors on a request trace");
     const auto a = std::make_shared<Arguments>();
     std::vector<std::string> names = predictors;
     names.emplace_back("all");
-    forecast->add_option("TRACE", a->trace, "Trace of requests: a file, a glob or a folder (docs/traces.md)")
-        ->required();
-    forecast->add_option("--predictor", a->predictor, "load_predictor, or all")
+    forecast->add_option("TRACE", a->trace, "Request trace: a file, glob or directory")->required();
+    forecast->add_option("--predictor", a->predictor, "Predictor to test")
         ->check(CLI::IsMember(names))
         ->capture_default_str();
-    forecast->add_option("--series", a->series, "What is forecast")
+    forecast->add_option("--series", a->series, "Series to forecast")
         ->check(CLI::IsMember({"num_req", "isl", "osl"}))
         ->capture_default_str();
-    forecast->add_option("--interval", a->interval_s, "throughput_adjustment_interval, s")
+    forecast->add_option("--interval", a->interval_s, "Window length in seconds")
         ->check(CLI::Range(1.0, 86'400.0))
         ->capture_default_str();
-    forecast->add_option("--horizon", a->horizon, "Windows ahead")
+    forecast->add_option("--horizon", a->horizon, "Number of windows to forecast ahead")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{100}))
         ->capture_default_str();
-    forecast->add_option("--quantile", a->quantile, "Whose forecast is provisioned for")
+    forecast->add_option("--quantile", a->quantile, "Forecast quantile to provision for")
         ->check(CLI::Range(0.01, 0.999))
         ->capture_default_str();
-    forecast->add_flag("--json", a->json, "As JSON");
-    forecast->add_option("--html", a->html, "Also a page that shows what came beside what was forecast")
+    forecast->add_flag("--json", a->json, "Print JSON");
+    forecast->add_option("--html", a->html, "Write an HTML report of actual and forecast values")
         ->type_name("FILE");
     forecast->footer(
-        "Every predictor gets the windows one after the other, as it would have live, and is asked each "
-        "time.\n"
-        "The first quarter is only learnt from. docs/forecasting.md explains the columns.\n"
-        "Exit codes: 0 done, 1 the trace cannot be used, 2 wrong usage, 130 interrupted.\n"
+        "Each predictor sees the windows in order. The first quarter of the trace is not scored.\n"
         "Examples:\n"
         "  dynaplan forecast requests.csv --interval 60\n"
         "  dynaplan forecast requests.csv --html forecast.html\n"
-        "  dynaplan forecast 'logs/**/*.jsonl.gz' --predictor auto --horizon 3 --json");
+        "  dynaplan forecast 'logs/**/*.jsonl.gz' --predictor auto --horizon 3 --json\n"
+        "Exit codes: 0 success, 1 invalid trace, 2 invalid usage, 130 interrupted.\n"
+        "See docs/concepts/forecasting.md and docs/reference/traces.md.");
     forecast->callback([a, &exit_code] { exit_code = run(*a); });
 }
 

@@ -15,9 +15,9 @@ std::string forecast_page(const ForecastPageTitle& title, const std::vector<Fore
         for (const auto& told : t.told) forecasts.push_back({told.index, told.middle, told.provisioned});
         predictors.push_back(
             {{"name", t.predictor},
-             {"about", fmt::format("off by {:.1f} % in the mean; {:.1f} % of what came lay at or below the "
-                                   "{:g} % forecast",
-                                   100.0 * t.score.mape, 100.0 * t.score.coverage, 100.0 * title.quantile)},
+             {"about",
+              fmt::format("MAPE {:.1f} %; {:.1f} % of actual values were at or below the p{:g} forecast",
+                          100.0 * t.score.mape, 100.0 * t.score.coverage, 100.0 * title.quantile)},
              {"forecasts", std::move(forecasts)}});
     }
     const ordered_json data{{"values", title.values},     {"interval_s", title.interval_s},

@@ -46,11 +46,12 @@ std::string introduction(const Simulation& s, const RunOptions& o, const std::ve
     const trial::Setup& setup = s.contestants.front().setup;
     const sim::FleetConfig& fleet = setup.fleet;
     std::string text = fmt::format(
-        "{}: {} requests in {:.0f} min, {} seed{}\n{}, {}, start-up {:g} s; targets TTFT {:g} ms, ITL {:g} "
+        "{}: {} request{} in {:.0f} min, {} seed{}\n{}, {}, startup time {:g} s; targets TTFT {:g} ms, ITL "
+        "{:g} "
         "ms\n",
-        s.workload, rows.front().requests, setup.length.count() / 60.0, o.seeds, o.seeds == 1 ? "" : "s",
-        to_string(fleet.mode), s.engines, fleet.role.decode.startup.typical.count(), fleet.ttft.count(),
-        fleet.itl.count());
+        s.workload, rows.front().requests, rows.front().requests == 1 ? "" : "s", setup.length.count() / 60.0,
+        o.seeds, o.seeds == 1 ? "" : "s", to_string(fleet.mode), s.engines,
+        fleet.role.decode.startup.typical.count(), fleet.ttft.count(), fleet.itl.count());
     if (s.dialect != "exact") text += "FPM dialect: " + s.dialect + "\n";
     if (!fleet.traffic_source) text += "planners see FPMs only, without a traffic source\n";
     for (const std::string& note : s.notes) text += note + "\n";
@@ -58,10 +59,10 @@ std::string introduction(const Simulation& s, const RunOptions& o, const std::ve
 }
 
 constexpr const char* legend =
-    "\nin time: requests that met both targets. ratio: GPU-hours over the clairvoyant schedule's. good/GPU: "
-    "requests/s\nthat met both, for each GPU. silent: longest time above target without a change or a "
-    "reason. "
-    "docs/simulation.md\nhas the details.\n";
+    "\nSLO attainment: requests that met both targets. spread: its range over the seeds, in points.\n"
+    "vs oracle: GPU-hours relative to a schedule that knows the future load.\n"
+    "goodput/GPU: requests/s per GPU that met both targets.\n"
+    "silent: longest time above target with no scaling and no stated reason.\n";
 
 Result<void> write_page(const std::string& path, const std::string& page) {
     auto file = OutputFile::create(path);
@@ -96,7 +97,7 @@ int run(Arguments& a) {
     if (comparison.interrupted) return stopped;
     const std::vector<SummaryRow> rows = summarise(comparison);
     if (rows.front().cut > 0) {
-        std::fprintf(stderr, "warning: %lld of %lld requests are longer than an engine holds, and were cut\n",
+        std::fprintf(stderr, "warning: truncated %lld of %lld requests to fit the engine\n",
                      static_cast<long long>(rows.front().cut), static_cast<long long>(rows.front().requests));
     }
     if (a.html) {
@@ -110,22 +111,23 @@ int run(Arguments& a) {
 }
 
 void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
-    constexpr const char* group = "Workload";
-    simulate.add_option(
-        "WORKLOAD", w.source,
-        fmt::format("Trace of requests (docs/traces.md), or one of {}; default: sine", workload_shapes));
+    simulate.add_option("WORKLOAD", w.source,
+                        fmt::format("Request trace, or a load shape: {} (default: sine)", workload_shapes));
     const auto add = [&](const char* name, auto& value, const char* help, double least, double most) {
-        simulate.add_option(name, value, help)->check(CLI::Range(least, most))->group(group);
+        return simulate.add_option(name, value, help)->check(CLI::Range(least, most));
     };
-    add("--minutes", w.minutes, "Length; default: an hour, or the whole trace", 0.1, 1e6);
-    add("--rate", w.rate, "Shapes: requests/s, 10 by default", 0.0, 1e5);
-    add("--peak", w.peak, "Shapes: requests/s at the top; default: three times the rate", 0.0, 1e5);
-    add("--isl", w.isl, "Shapes: mean prompt length, tokens", 1.0, 1e6);
-    add("--osl", w.osl, "Shapes: mean answer length, tokens", 1.0, 1e5);
-    add("--spread", w.spread, "Deviation of the logarithm of lengths where only means are known", 0.0, 3.0);
-    add("--scale", w.scale, "Traces: so many times as many requests, with their pattern", 1e-6, 1e6);
-    add("--speed", w.speed, "Traces: so many times as fast", 1e-3, 1e6);
-    add("--kv-hit-rate", w.kv_hit_rate, "Part of each prompt that the prefix cache holds", 0.0, 0.95);
+    constexpr const char* advanced = "Advanced options";
+    add("--minutes", w.minutes, "Duration (default: 60, or the whole trace up to 24 hours)", 0.1, 1e6);
+    add("--rate", w.rate, "Base requests/s of a shape (default: 10)", 0.0, 1e5);
+    add("--peak", w.peak, "Peak requests/s of a shape (default: 3 times --rate)", 0.0, 1e5);
+    add("--isl", w.isl, "Mean input length of a shape, in tokens (default: 3000)", 1.0, 1e6);
+    add("--osl", w.osl, "Mean output length of a shape, in tokens (default: 300)", 1.0, 1e5);
+    add("--scale", w.scale, "Request count multiplier for a trace", 1e-6, 1e6);
+    add("--speed", w.speed, "Speed multiplier for a trace", 1e-3, 1e6)->group(advanced);
+    add("--spread", w.spread, "Log-normal sigma of lengths when only means are known (default: 0.5)", 0.0,
+        3.0)
+        ->group(advanced);
+    add("--kv-hit-rate", w.kv_hit_rate, "Prefix cache hit rate, 0 to 0.95", 0.0, 0.95)->group(advanced);
 }
 
 }  // namespace
@@ -135,35 +137,30 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     const auto a = std::make_shared<Arguments>();
     add_workload_options(*simulate, a->request.workload);
     a->flags.add_to(*simulate, false);
-    simulate
-        ->add_option("--policy", a->policies,
-                     "Another policy to compare: settings on top of the configuration; may be repeated")
+    simulate->add_option("--policy", a->policies, "Also compare a policy with these settings (repeatable)")
         ->type_name("NAME=FIELD=VALUE,...")
         ->allow_extra_args(false);
     a->fleet.add_to(*simulate);
-    simulate->add_option("--seeds", a->run.seeds, "Runs of each policy, 3 by default")
+    simulate->add_option("--seeds", a->run.seeds, "Runs per policy (default: 3)")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1000}));
-    simulate->add_option("--seed", a->run.seed, "The first seed")->check(CLI::NonNegativeNumber);
-    simulate->add_option("--threads", a->run.threads, "Runs at a time; default: one for each processor")
+    simulate->add_option("--seed", a->run.seed, "First random seed; a seed always gives the same run")
+        ->group("Advanced options")
+        ->check(CLI::NonNegativeNumber);
+    simulate->add_option("--threads", a->run.threads, "Parallel runs (default: number of CPUs)")
+        ->group("Advanced options")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1024}));
     simulate->add_flag("--no-baselines", a->no_baselines,
-                       "Only the policies: no preset dynamo, HPA or fleets that know the future");
-    simulate->add_flag("--json", a->json, "As JSON");
-    simulate
-        ->add_option("--html", a->html, "Also a page with load, replicas, latencies and decisions over time")
+                       "Skip the Dynamo, HPA, static, oracle and overprovisioned baselines");
+    simulate->add_flag("--json", a->json, "Print JSON");
+    simulate->add_option("--html", a->html, "Write an HTML report of load, replicas, latency and decisions")
         ->type_name("FILE");
     simulate->footer(
-        "One seed gives one run, to the last bit; judge a policy by several. docs/simulation.md tells what "
-        "the "
-        "fleet is,\nand what it is not.\n"
-        "Exit codes: 0 done, 1 the page cannot be written, 2 wrong usage, configuration or trace, 130 "
-        "interrupted.\n"
         "Examples:\n"
-        "  dynaplan simulate requests.csv\n"
         "  dynaplan simulate requests.csv --policy quick=load_adjustment_interval=2 --html compared.html\n"
         "  dynaplan simulate spike --rate 20 --peak 80 --startup 300 --set itl=30\n"
-        "  dynaplan simulate sine --engine-trace fpm.jsonl.gz --dialect vllm --fpm-only\n"
-        "  dynaplan simulate --from journal --policy tight=ttft=300,itl=25");
+        "  dynaplan simulate --from journal --policy tight=ttft=300,itl=25\n"
+        "Exit codes: 0 success, 1 failed to write the report, 2 invalid usage or input, 130 interrupted.\n"
+        "See docs/guides/simulation.md and docs/reference/traces.md.");
     simulate->callback([a, &exit_code] { exit_code = run(*a); });
 }
 

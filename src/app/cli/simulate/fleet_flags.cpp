@@ -13,8 +13,7 @@ namespace dynaplan::app {
 
 namespace {
 
-constexpr const char* group = "Fleet";
-constexpr const char* fault_group = "What goes wrong";
+constexpr const char* group = "Advanced options";
 
 template <class Value, class Limit>
 void add_between(CLI::App& app, const char* name, Value& value, const char* help, Limit least, Limit most,
@@ -55,42 +54,38 @@ bool read_skew(const std::string& text, sim::RouterSkew& to) {
 
 void FleetFlags::add_to(CLI::App& simulate) {
     add_between(simulate, "--startup", said_.startup_s,
-                "Seconds from a decision until a replica serves, 60 by default, or as recorded", 0.0,
-                86'400.0);
-    add_between(simulate, "--startup-spread", said_.startup_spread,
-                "Deviation of the logarithm of start-up times", 0.0, 3.0);
+                "Replica startup time in seconds (default: 60, or as recorded)", 0.0, 86'400.0, "Options");
+    add_between(simulate, "--startup-spread", said_.startup_spread, "Log-normal sigma of the startup time",
+                0.0, 3.0);
     simulate
         .add_option("--engine", said_.engine,
-                    "Profile whose pass times the engines have; default: profile_results_dir")
-        ->type_name("DIR")
-        ->group(group);
+                    "Profile to take pass times from (default: profile_results_dir)")
+        ->type_name("DIR");
     simulate
-        .add_option(
-            "--pass-time", pass_time_,
-            "Milliseconds of each pass, then microseconds for each token of prompts, each answer and each "
-            "token of their contexts; default: 6,29,20,0.1")
-        ->type_name("PASS,PROMPT,ANSWER,CONTEXT")
+        .add_option("--pass-time", pass_time_,
+                    "Pass time: fixed ms, then microseconds per prompt token, decode request and context "
+                    "token (default: 6,29,20,0.1)")
+        ->type_name("PASS,PROMPT,DECODE,CONTEXT")
         ->delimiter(',')
         ->expected(4)
         ->check(CLI::Range(0.0, 1e6))
         ->group(group);
     add_between(simulate, "--prefill", said_.replicas.prefill,
-                "Prefill replicas at the start; default: what the beginning needs", std::int64_t{0},
+                "Initial prefill replicas (default: sized for the first 5 minutes)", std::int64_t{0},
                 std::int64_t{10'000});
-    add_between(simulate, "--decode", said_.replicas.decode, "Decode (or aggregated) replicas at the start",
+    add_between(simulate, "--decode", said_.replicas.decode, "Initial decode or aggregated replicas",
                 std::int64_t{0}, std::int64_t{10'000});
-    add_between(simulate, "--noise", said_.noise, "Deviation of pass times", 0.0, 1.0);
+    add_between(simulate, "--noise", said_.noise, "Relative standard deviation of pass times (default: 0.02)",
+                0.0, 1.0);
     simulate
         .add_option("--departure", departure_,
-                    "What a replica that is taken away does with its requests: drain, requeue or abrupt")
+                    "Handling of in-flight requests on scale-down (default: drain)")
         ->check(CLI::IsMember({"drain", "requeue", "abrupt"}))
         ->group(group);
     CLI::Option* recording =
         simulate
-            .add_option("--from", said_.recording,
-                        "Journal of `serve`: its requests, pass times, start-up times and configuration")
-            ->type_name("JOURNAL")
-            ->group(group);
+            .add_option("--from", said_.recording, "Take traffic, engines and configuration from a journal")
+            ->type_name("JOURNAL");
     for (const char* measured : {"--engine", "--pass-time", "--noise"})
         recording->excludes(simulate.get_option(measured));
     simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
@@ -101,17 +96,17 @@ void FleetFlags::add_to(CLI::App& simulate) {
 void FleetFlags::add_engines(CLI::App& simulate) {
     simulate
         .add_option("--engine-trace", said_.engine_traces,
-                    "FPM trace to learn pass times, noise and stalls from; may be repeated")
+                    "FPM trace to learn pass times, noise and stalls from (repeatable)")
         ->type_name("TRACE")
         ->allow_extra_args(false)
         ->excludes("--engine", "--pass-time", "--noise")
         ->group(group);
     simulate
         .add_option("--dialect", said_.dialect,
-                    "How engines report, exact by default: " + std::string{sim::dialect_names})
+                    "FPM dialect (default: exact): " + std::string{sim::dialect_names})
         ->type_name("NAME")
         ->group(group);
-    add_between(simulate, "--dp-ranks", said_.dp_ranks, "Data-parallel ranks per replica, 1 by default",
+    add_between(simulate, "--dp-ranks", said_.dp_ranks, "Data-parallel ranks per replica (default: 1)",
                 std::int64_t{1}, std::int64_t{64});
     simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
         ->group(group);
@@ -125,30 +120,27 @@ void FleetFlags::add_faults(CLI::App& simulate) {
         ->delimiter(',')
         ->expected(2)
         ->check(CLI::Range(0.0, 1e6))
-        ->group(fault_group);
-    add_between(simulate, "--failed-starts", said_.failed_starts, "Part of new replicas that never serve",
-                0.0, 1.0, fault_group);
-    add_between(simulate, "--lost-reports", said_.lost_reports,
-                "Part of the engines' reports that never arrive", 0.0, 1.0, fault_group);
+        ->group(group);
+    add_between(simulate, "--failed-starts", said_.failed_starts,
+                "Fraction of new replicas that fail to start", 0.0, 1.0);
+    add_between(simulate, "--lost-reports", said_.lost_reports, "Fraction of FPMs that are lost", 0.0, 1.0);
     add_between(simulate, "--traffic-counted", said_.traffic_counted,
-                "Requests that readings of the traffic tell of, for each that came: 0.5 misses half", 0.0,
-                1000.0, fault_group);
+                "Ratio of measured to actual requests (default: 1)", 0.0, 1000.0);
     simulate.get_option("--traffic-counted")->excludes("--fpm-only");
     simulate.add_flag("--unreported-queues", said_.unreported_queues, "Engines always report empty queues")
-        ->group(fault_group);
+        ->group(group);
     simulate
         .add_option("--router-skew", router_skew_,
                     "Send this share of requests to one engine of each role, from second FROM on")
         ->type_name("SHARE[,FROM]")
-        ->group(fault_group);
+        ->group(group);
     simulate
         .add_option("--fault", faults_,
-                    "From then on the role's replica of this number (from 0) is slow (three times), silent, "
-                    "stuck, or "
-                    "gone (crash); seconds; may be repeated")
+                    "Inject a fault: slow (3x), silent, stuck or crash. REPLICA counts from 0; times are in "
+                    "seconds (repeatable)")
         ->type_name("KIND,ROLE,REPLICA,FROM[,UNTIL]")
         ->allow_extra_args(false)
-        ->group(fault_group);
+        ->group(group);
 }
 
 Result<FleetOptions> FleetFlags::options() const {
@@ -178,10 +170,9 @@ Result<FleetOptions> FleetFlags::options() const {
 }
 
 Result<sim::Fault> parse_fault(const std::string& text) {
-    const auto refused =
-        failure("--fault " + text +
-                ": is not KIND,ROLE,REPLICA,FROM or KIND,ROLE,REPLICA,FROM,UNTIL; a kind is slow, "
-                "silent, stuck or crash, a role prefill or decode");
+    const auto refused = failure("--fault " + text +
+                                 ": expected KIND,ROLE,REPLICA,FROM[,UNTIL], where KIND is slow, silent, "
+                                 "stuck or crash, and ROLE is prefill or decode");
     std::vector<std::string> words;
     std::istringstream parts{text};
     for (std::string word; std::getline(parts, word, ',');) words.push_back(word);

@@ -99,6 +99,7 @@ private:
         c.setup.planner = loaded.config.planner;
         auto warm_up = read_warm_up(loaded.config);
         if (!warm_up) return tl::unexpected{warm_up.error()};
+        if (policy.name.empty()) made_.warnings = warm_up->warnings;
         plan::Planner probe{c.setup.planner};
         if (const auto usable = warm_up->give_to(probe); !usable) return tl::unexpected{usable.error()};
         c.setup.knowledge = {std::move(warm_up->windows), std::move(warm_up->prefill),
@@ -109,14 +110,13 @@ private:
     Result<void> add(const PolicyArgument& policy) {
         for (const Contestant& other : made_.contestants) {
             if (other.name == policy.name)
-                return failure("--policy " + policy.name + ": the name is taken; give it another");
+                return failure("--policy " + policy.name + ": duplicate policy name");
         }
         auto other = contestant(policy);
         if (!other) return failure("--policy " + policy.name + ": " + other.error().message);
         trial::Setup& setup = other->setup;
         if (setup.planner.mode != fleet_.mode)
-            return failure("--policy " + policy.name +
-                           ": all policies have to have the mode of the configuration");
+            return failure("--policy " + policy.name + ": cannot change the mode of the configuration");
         // Another policy may aim lower than what is scored: the fleet keeps the targets of the configuration.
         trial::match(setup);
         setup.fleet = fleet_;
@@ -167,28 +167,29 @@ private:
             if (auto busy = play_workload(setup); !busy) return busy;
         } else if (!recording_->learnt.has_traffic(setup.fleet.mode)) {
             return failure(*o.recording +
-                           ": tells of no request, neither in readings of the traffic nor in reports of "
-                           "engines; give them "
-                           "too: dynaplan simulate requests.csv --from " +
+                           ": contains no requests in its traffic metrics or FPMs; add a request trace: "
+                           "dynaplan simulate requests.csv --from " +
                            *o.recording);
         }
         const std::vector<std::string> wrong = sim::problems(setup.fleet);
         if (!wrong.empty()) return failure(joined(wrong));
         if (sim::arrivals_of(setup.fleet, request_.seed, setup.fleet.start + setup.length).empty())
-            return failure("no request comes within " + std::to_string(setup.length.count()) +
-                           " s: give a higher --scale or --rate, or more --minutes");
+            return failure(
+                fmt::format("no requests arrive within {:g} s; increase --scale, --rate or --minutes",
+                            setup.length.count()));
         size_at_start(setup);
         return {};
     }
 
     Result<void> time_engines(trial::Setup& setup) {
         made_.engines = request_.fleet.pass_time ? "engines with the given pass time"
-                                                 : "engines like an 8B model on one large GPU";
+                                                 : "default engines (8B model on one large GPU)";
         if (request_.fleet.pass_time) return {};
         trial::Knowledge measured = setup.knowledge;
         if (request_.fleet.engine) {
             LoadedProfile profile = load_profile(*request_.fleet.engine);
             if (!profile.problems.empty()) return failure("--engine: " + joined(profile.problems));
+            for (const std::string& note : profile.notes) made_.warnings.push_back("--engine: " + note);
             measured.prefill = std::move(profile.prefill.sweep);
             measured.decode = std::move(profile.decode.sweep);
         }
@@ -202,7 +203,7 @@ private:
             if (measured.decode && !setup.planner.capabilities[role].max_kv_tokens)
                 engine.max_kv_tokens = static_cast<std::int64_t>(measured.decode->max_kv_tokens);
         }
-        made_.engines = "engines of the profile " +
+        made_.engines = "engines from the profile " +
                         request_.fleet.engine.value_or("in the configuration (profile_results_dir)");
         return {};
     }
@@ -231,7 +232,7 @@ private:
     void play_recording(trial::Setup& setup) {
         const trial::Recording& learnt = recording_->learnt;
         setup.fleet.traffic.isl.sigma = setup.fleet.traffic.osl.sigma = request_.workload.spread;
-        made_.warnings = learnt.give_to(setup.fleet);
+        for (std::string& warning : learnt.give_to(setup.fleet)) made_.warnings.push_back(std::move(warning));
         if (const auto& startup = request_.fleet.startup_s) {  // what if it took longer?
             for (const Role role : all_roles) setup.fleet.role[role].startup.typical = Seconds{*startup};
         }
@@ -241,7 +242,7 @@ private:
         constexpr double minute = 60.0;
         if (const auto& minutes = request_.workload.minutes)
             setup.length = std::min(setup.length, Seconds{minute * *minutes});
-        made_.workload = "the recording " + *request_.fleet.recording;
+        made_.workload = "journal " + *request_.fleet.recording;
         made_.engines = "engines as recorded";
         made_.notes = learnt.findings(setup.fleet.mode);
     }
@@ -275,7 +276,7 @@ private:
 }  // namespace
 
 Result<PolicyArgument> parse_policy(const std::string& text) {
-    const std::string form = "--policy " + text + ": is not NAME=FIELD=VALUE,FIELD=VALUE";
+    const std::string form = "--policy " + text + ": expected NAME=FIELD=VALUE[,FIELD=VALUE...]";
     const std::size_t equals = text.find('=');
     if (equals == std::string::npos || equals == 0) return failure(form);
     PolicyArgument policy{text.substr(0, equals), {}};

@@ -64,8 +64,9 @@ Cards cards_of(const Outcomes& outcomes) {
 }
 
 std::string size_text(const PerRole<Replicas>& n) {
-    if (n.prefill.count() == 0) return fmt::format("{} replicas", n.decode.count());
-    if (n.decode.count() == 0) return fmt::format("{} replicas", n.prefill.count());
+    const auto total = n.prefill.count() + n.decode.count();
+    if (n.prefill.count() == 0 || n.decode.count() == 0)
+        return fmt::format("{} replica{}", total, total == 1 ? "" : "s");
     return fmt::format("{} prefill, {} decode", n.prefill.count(), n.decode.count());
 }
 
@@ -83,6 +84,13 @@ SummaryRow hpa_row(const std::vector<trial::HpaRun>& runs) {
     return row;
 }
 
+// Row names are values in the JSON output, so the table has its own labels.
+std::string label_of(const SummaryRow& row) {
+    if (row.policy) return row.name;
+    if (row.name == "clairvoyant schedule") return "oracle";
+    return row.name == "never short" ? "overprovisioned" : row.name;
+}
+
 // What each policy was doing while most requests were late, if that lasted a minute or more.
 std::string late_text(const std::vector<SummaryRow>& rows) {
     std::string out;
@@ -91,7 +99,7 @@ std::string late_text(const std::vector<SummaryRow>& rows) {
         std::vector<std::pair<Reason, Seconds>> reasons{r.above_target_by_reason.begin(),
                                                         r.above_target_by_reason.end()};
         std::ranges::stable_sort(reasons, std::greater{}, &std::pair<Reason, Seconds>::second);
-        out += fmt::format("{} was above target for {:.0f} s", r.name, r.above_target.count());
+        out += fmt::format("{} was above target for {:.0f} s", label_of(r), r.above_target.count());
         const char* separator = ":";
         for (const auto& [reason, time] : reasons)
             out +=
@@ -129,20 +137,21 @@ std::vector<SummaryRow> summarise(const Comparison& comparison) {
 
 std::string summary_text(const std::vector<SummaryRow>& rows) {
     std::size_t width = 8;
-    for (const SummaryRow& r : rows) width = std::max(width, r.name.size());
-    std::string out = fmt::format("{:<{}} {:>8} {:>7} {:>9} {:>8} {:>9} {:>7} {:>8} {:>9} {:>9} {:>7}\n",
-                                  "policy", width, "in time", "spread", "TTFT p95", "ITL p95", "GPU-hours",
-                                  "ratio", "good/GPU", "changes/h", "reversals", "silent");
+    for (const SummaryRow& r : rows) width = std::max(width, label_of(r).size());
+    std::string out =
+        fmt::format("{:<{}} {:>14} {:>7} {:>9} {:>8} {:>9} {:>9} {:>11} {:>9} {:>9} {:>7}\n", "policy", width,
+                    "SLO attainment", "spread", "TTFT p95", "ITL p95", "GPU-hours", "vs oracle",
+                    "goodput/GPU", "changes/h", "reversals", "silent");
     for (const SummaryRow& r : rows) {
         out += fmt::format(
-            "{:<{}} {:>6.1f} % {:>7.1f} {:>6.0f} ms {:>5.1f} ms {:>9.2f} {:>7} {:>8.2f} {:>9.1f} {:>9.1f} "
+            "{:<{}} {:>12.1f} % {:>7.1f} {:>6.0f} ms {:>5.1f} ms {:>9.2f} {:>9} {:>11.2f} {:>9.1f} {:>9.1f} "
             "{:>5.0f} s{}\n",
-            r.name, width, 100.0 * r.attainment, 100.0 * r.attainment_spread, r.ttft_p95.count(),
+            label_of(r), width, 100.0 * r.attainment, 100.0 * r.attainment_spread, r.ttft_p95.count(),
             r.itl_p95.count(), r.gpu_hours, r.gpu_ratio ? fmt::format("{:.2f}", *r.gpu_ratio) : "-",
             r.goodput_per_gpu, r.actions_per_hour, r.reversals_per_hour, r.silent_hold.count(),
             r.about.empty() ? "" : "  " + r.about);
         if (r.below_minimum + r.over_budget > 0) {
-            out += fmt::format("{:<{}} {} decisions below the minimum, {} over the budget\n", "", width,
+            out += fmt::format("{:<{}} decisions below the minimum: {}, over the budget: {}\n", "", width,
                                r.below_minimum, r.over_budget);
         }
     }

@@ -38,7 +38,7 @@ Result<void> read_trace(const std::string& path, sim::PassLearner& learner,
         bytes += piece->size();
         progress.show("reading " + path, bytes, input->size());
     }
-    if (reader.counts().records == 0) return failure(path + ": has no FPM trace record");
+    if (reader.counts().records == 0) return failure(path + ": contains no FPM records");
     for (const wire::TraceDamage& damage : reader.damage()) warnings.push_back(damage_line(path, damage));
     if (invalid > 0) warnings.push_back(fmt::format("{}: skipped invalid lines: {}", path, invalid));
     return {};

@@ -49,8 +49,8 @@ sim::Load load_of(sim::Shape shape, const WorkloadOptions& o, Seconds length) {
 Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, Workload workload) {
     const auto files = find_trace_files(source);
     if (!files) {
-        return failure(fmt::format("{}; a workload is a trace of requests (docs/traces.md) or one of {}",
-                                   files.error().message, workload_shapes));
+        return failure(fmt::format("{}; WORKLOAD must be a request trace or one of {}", files.error().message,
+                                   workload_shapes));
     }
     if (auto usable = check_trace_options(o); !usable) return tl::unexpected{usable.error()};
     std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
@@ -60,7 +60,7 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     if (!read) return tl::unexpected{read.error()};
     workload.warnings = read->file_remarks();
     workload.about = fmt::format("{} ({})", source, to_string(read->format));
-    if (workload.traffic.trace.expected() <= 0.0) return failure(source + ": tells of no request");
+    if (workload.traffic.trace.expected() <= 0.0) return failure(source + ": contains no valid requests");
 
     workload.traffic.trace.rate = o.scale;
     workload.traffic.trace.speed = o.speed;
@@ -76,8 +76,7 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     workload.length = o.minutes ? Seconds{60.0 * *o.minutes} : std::min(whole, trace_length_most);
     if (!o.minutes && whole > trace_length_most) {
         workload.warnings.push_back(
-            fmt::format("{}: goes on for {:.0f} h, of which the first 24 are played; --minutes takes more, "
-                        "--speed plays it faster",
+            fmt::format("{}: simulating the first 24 of {:.0f} hours; use --minutes or --speed to cover more",
                         source, whole.count() / 3600.0));
     }
     return workload;
@@ -87,7 +86,7 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
 
 Result<void> check_trace_options(const WorkloadOptions& o) {
     if (!o.rate && !o.peak) return {};
-    return failure("--rate and --peak are for shapes; --scale multiplies the requests of a trace");
+    return failure("--rate and --peak apply only to load shapes; use --scale with a trace");
 }
 
 Result<Workload> make_workload(const WorkloadOptions& o) {
@@ -101,7 +100,7 @@ Result<Workload> make_workload(const WorkloadOptions& o) {
     const auto shape = shape_named(source);
     if (!shape) return read_trace(source, o, std::move(workload));
     if (o.scale != 1.0 || o.speed != 1.0)
-        return failure("--scale and --speed are for traces; --rate and --peak say how much a shape has");
+        return failure("--scale and --speed apply only to traces; use --rate and --peak with a load shape");
     workload.length = Seconds{60.0 * o.minutes.value_or(60.0)};
     workload.traffic.load = load_of(*shape, o, workload.length);
     workload.about = *shape == sim::Shape::constant

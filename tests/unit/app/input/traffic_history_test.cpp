@@ -109,10 +109,10 @@ TEST_CASE("trace files: nothing found is an error, and so is a shard that is the
     CHECK(folder.found("none.jsonl") == Lines{"none.jsonl: No such file or directory"});
     CHECK(folder.found("*.jsonl") == Lines{"*.jsonl: no file matches"});
     CHECK(folder.found("nowhere/*.jsonl") == Lines{"nowhere/*.jsonl: no file matches"});
-    CHECK(folder.found("day").front().starts_with("day: has no *.jsonl and no *.jsonl.gz in it"));
+    CHECK(folder.found("day").front().starts_with("day: contains no *.jsonl or *.jsonl.gz files"));
     folder.put("day/t.jsonl", "x");
     folder.put("day/t.jsonl.gz", "x");
-    const Lines twice{"day/t.jsonl: is there compressed as well, and would count twice: remove one"};
+    const Lines twice{"day/t.jsonl: also exists as .gz and would be counted twice; remove one"};
     CHECK(folder.found("day") == twice);
     CHECK(folder.found("**/t.*") == twice);
     CHECK(folder.found("day/*.gz") == Lines{"day/t.jsonl.gz"});
