@@ -26,8 +26,6 @@ concept Plain = std::is_arithmetic_v<T> || std::is_enum_v<T> || std::is_same_v<T
 template <class Self>
 class ArchiveBase {
 public:
-    static constexpr bool is_archive = true;
-
     template <class... Ts>
     void operator()(Ts&... members) {
         (one(members), ...);

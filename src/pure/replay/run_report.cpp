@@ -20,8 +20,6 @@ void RunReport::take(const Event& event, const Effects& effects) {
             take(effect.at, *scale);
         } else if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
             take(effect.at, *report, decisions_.size() - decided_before);
-        } else if (std::holds_alternative<ConfigRefused>(effect.body)) {
-            ++config_refused_;
         }
     }
 }
@@ -73,10 +71,7 @@ void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t 
         const auto same = std::find_if(open_holds_.begin(), open_holds_.end(), [&](std::size_t i) {
             return holds_[i].role == hold.role && holds_[i].reason == hold.reason;
         });
-        if (same == open_holds_.end() && holds_.size() >= holds_kept) {
-            ++holds_not_kept_;
-            continue;
-        }
+        if (same == open_holds_.end() && holds_.size() >= holds_kept) continue;
         const std::size_t i = same == open_holds_.end() ? holds_.size() : *same;
         if (same == open_holds_.end())
             holds_.push_back({hold.role, hold.reason, hold.since, at, hold.deadline, 0});

@@ -60,13 +60,11 @@ public:
 
     [[nodiscard]] const std::vector<DecisionRow>& decisions() const { return decisions_; }
     [[nodiscard]] const std::vector<HoldRow>& holds() const { return holds_; }
-    [[nodiscard]] std::int64_t holds_not_kept() const { return holds_not_kept_; }
     [[nodiscard]] std::int64_t passes() const { return passes_; }
     [[nodiscard]] std::int64_t other_events() const { return other_events_; }
     [[nodiscard]] std::int64_t ticks() const { return ticks_; }
     [[nodiscard]] std::int64_t load_ticks() const { return load_ticks_; }
     [[nodiscard]] std::int64_t throughput_ticks() const { return throughput_ticks_; }
-    [[nodiscard]] std::int64_t config_refused() const { return config_refused_; }
     // How often a tick gave the reason, by Reason.
     using Counts = std::array<std::int64_t, reason_count>;
     [[nodiscard]] const Counts& load_reasons() const { return load_reasons_; }
@@ -87,13 +85,11 @@ private:
     std::vector<DecisionRow> decisions_;
     std::vector<HoldRow> holds_;
     std::vector<std::size_t> open_holds_;  // of the last tick, indices into holds_
-    std::int64_t holds_not_kept_ = 0;
     std::int64_t passes_ = 0;
     std::int64_t other_events_ = 0;
     std::int64_t ticks_ = 0;
     std::int64_t load_ticks_ = 0;
     std::int64_t throughput_ticks_ = 0;
-    std::int64_t config_refused_ = 0;
     Counts load_reasons_{};
     Counts throughput_reasons_{};
     std::optional<DiagnosticsReport> last_report_;

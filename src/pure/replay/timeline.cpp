@@ -83,7 +83,7 @@ void Timeline::collect(const std::vector<std::optional<Role>>& roles, Mode mode)
                 item.at = seconds_of(line.event.at);
                 if (item.at < -gap_max.count() || item.at > latest_line) {
                     recording_.refusals().add("time_jump", file.name, line.line,
-                                              "t is more than a week away from the reports");
+                                              "t is more than 7 days from the FPM timestamps");
                     continue;
                 }
             }
@@ -108,10 +108,6 @@ void Timeline::order_within_files() {
             ++late_;
         }
     }
-}
-
-Seconds Timeline::span() const {
-    return items_.empty() ? Seconds{0.0} : Seconds{items_.back().at - items_.front().at};
 }
 
 void Timeline::event(std::size_t i, Event& out) const {

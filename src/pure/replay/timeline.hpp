@@ -42,7 +42,6 @@ public:
     [[nodiscard]] std::uint64_t passes() const { return passes_; }
     [[nodiscard]] std::uint64_t late() const { return late_; }           // beyond disorder_max
     [[nodiscard]] std::int64_t origin_ms() const { return origin_ms_; }  // time 0, milliseconds since 1970
-    [[nodiscard]] Seconds span() const;
 
 private:
     void collect(const std::vector<std::optional<Role>>& roles, Mode);

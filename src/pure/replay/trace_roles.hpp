@@ -22,7 +22,6 @@ public:
     void set(std::string component, Role role) { given_[std::move(component)] = role; }
     void set_mode(Mode mode) { mode_ = mode; }
     [[nodiscard]] std::optional<Role> role_of(std::string_view component) const;
-    [[nodiscard]] const std::map<std::string, Role, std::less<>>& given() const { return given_; }
 
 private:
     std::map<std::string, Role, std::less<>> given_;

@@ -62,7 +62,6 @@ public:
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
     [[nodiscard]] const model::RoleModel& models(Role role) const { return models_[role]; }
     [[nodiscard]] std::optional<double> last_kv_hit_rate() const { return throughput_.last_kv_hit_rate(); }
-    [[nodiscard]] Replicas floor(Role role) const { return floors_[role]; }
     [[nodiscard]] bool arrivals() const override { return throughput_.arrivals(); }
     [[nodiscard]] DemandForecast& demand() override { return throughput_.demand(); }
     [[nodiscard]] const DemandForecast& demand() const override { return throughput_.demand(); }
