@@ -32,9 +32,9 @@ void fill(ProfileColumn& column, std::span<const NamedArray> arrays, std::size_t
     }
     std::optional<std::vector<double>> values = numbers_of(*array);
     if (!values) {
-        column.problem = "holds something else than numbers";
+        column.problem = "must contain only numbers";
     } else if (array->shape.size() > 2) {
-        column.problem = "has " + std::to_string(array->shape.size()) + " axes, at most 2 can be read";
+        column.problem = "has " + std::to_string(array->shape.size()) + " dimensions, expected at most 2";
     } else if (array->shape.size() < 2) {
         column.values = std::move(*values);
     } else if (row >= array->shape[0]) {
@@ -60,6 +60,40 @@ NamedArray array_of(const std::string& name, const json& value) {
     return {name, {values.size()}, std::move(values)};
 }
 
+// Records where parsing stops. Exceptions would not do: the one for a number that overflows has no position.
+struct SyntaxErrorFinder final : json::json_sax_t {
+    std::size_t offset = std::string_view::npos;
+
+    bool null() override { return true; }
+    bool boolean(bool) override { return true; }
+    bool number_integer(number_integer_t) override { return true; }
+    bool number_unsigned(number_unsigned_t) override { return true; }
+    bool number_float(number_float_t, const string_t&) override { return true; }
+    bool string(string_t&) override { return true; }
+    bool binary(binary_t&) override { return true; }
+    bool start_object(std::size_t) override { return true; }
+    bool key(string_t&) override { return true; }
+    bool end_object() override { return true; }
+    bool start_array(std::size_t) override { return true; }
+    bool end_array() override { return true; }
+    bool parse_error(std::size_t bytes_read, const std::string&, const json::exception&) override {
+        offset = bytes_read - 1;
+        return false;
+    }
+};
+
+std::string syntax_error_of(std::string_view text) {
+    SyntaxErrorFinder finder;
+    json::sax_parse(text, &finder);
+    // The parser treats a NUL byte as the end of the input.
+    const std::string_view before = text.substr(0, std::min(finder.offset, text.find('\0')));
+    std::string message = "has invalid JSON at line " + std::to_string(std::ranges::count(before, '\n') + 1);
+    const std::string_view rest = text.substr(before.size());
+    if (rest.starts_with("NaN") || rest.starts_with("Infinity"))
+        message += ": NaN and Infinity are not allowed; use null for unknown values";
+    return message;
+}
+
 }  // namespace
 
 PrefillColumns prefill_columns(std::span<const NamedArray> arrays, std::size_t row) {
@@ -79,10 +113,8 @@ DecodeColumns decode_columns(std::span<const NamedArray> arrays, std::size_t row
 
 Result<std::vector<NamedArray>> read_profile_json(std::string_view text) {
     const json root = json_of(text);
-    if (root.is_discarded())
-        return failure(
-            "is not JSON (which has no NaN and no Infinity either; write null for what is unknown)");
-    if (!root.is_object()) return failure("is not a JSON object of lists");
+    if (root.is_discarded()) return failure(syntax_error_of(text));
+    if (!root.is_object()) return failure("must be a JSON object of arrays");
     std::vector<NamedArray> arrays;
     for (const auto& [name, value] : root.items()) arrays.push_back(array_of(name, value));
     return arrays;

@@ -30,8 +30,8 @@ TEST_CASE("profile columns: what cannot be used says so in its place") {
     const std::vector<NamedArray> arrays{{"prefill_isl", {1}, Texts{"long"}},
                                          {"prefill_ttft", {1, 1, 1}, Doubles{1}}};
     const PrefillColumns columns = prefill_columns(arrays);
-    CHECK(columns.isl.problem == "holds something else than numbers");
-    CHECK(columns.ttft_ms.problem == "has 3 axes, at most 2 can be read");
+    CHECK(columns.isl.problem == "must contain only numbers");
+    CHECK(columns.ttft_ms.problem == "has 3 dimensions, expected at most 2");
     CHECK(columns.throughput_per_gpu.problem == "is missing");
     CHECK(columns.throughput_per_gpu.name == "prefill_thpt_per_gpu");
 }
@@ -46,13 +46,25 @@ TEST_CASE("profile columns: the JSON form has lists, and a scalar for the capaci
     CHECK(columns.max_kv_tokens.values == Doubles{32768});
     REQUIRE(columns.itl_ms.values.size() == 2);
     CHECK(std::isnan(columns.itl_ms.values[1]));
-    CHECK(columns.throughput_per_gpu.problem == "holds something else than numbers");
+    CHECK(columns.throughput_per_gpu.problem == "must contain only numbers");
 }
 
 TEST_CASE("profile columns: text that is no JSON object is refused") {
-    CHECK(read_profile_json("[1,2]").error().message == "is not a JSON object of lists");
+    CHECK(read_profile_json("[1,2]").error().message == "must be a JSON object of arrays");
     for (const char* text : {"", "{\"prefill_isl\": [NaN]}", "{\"prefill_isl\": [1,]}", "PK"})
-        CHECK(read_profile_json(text).error().message.starts_with("is not JSON (which has no NaN"));
+        CHECK(read_profile_json(text).error().message.starts_with("has invalid JSON at line 1"));
+}
+
+TEST_CASE("profile columns: a syntax error names its line, and mentions NaN only if that is the cause") {
+    const auto error = [](std::string_view text) { return read_profile_json(text).error().message; };
+    CHECK(error("{\n\"NaN\": [1],\n}\n") == "has invalid JSON at line 3");
+    CHECK(error("{\n\"a\n\": 1}") == "has invalid JSON at line 2");
+    CHECK(error("{\n\"a\": [1e999]\n}") == "has invalid JSON at line 2");
+    CHECK(error("{\n\"a\": [1") == "has invalid JSON at line 2");
+    CHECK(error(std::string_view{"{}\n\0\n", 5}) == "has invalid JSON at line 2");
+    for (const char* text : {"{\n\"a\": [NaN]}", "{\n\"a\": [-Infinity]\n}"})
+        CHECK(error(text) ==
+              "has invalid JSON at line 2: NaN and Infinity are not allowed; use null for unknown values");
 }
 
 }  // namespace
