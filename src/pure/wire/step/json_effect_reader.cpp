@@ -94,6 +94,26 @@ void read_holds(Members& m, std::vector<Hold>& out) {
     }
 }
 
+// Of a tick's explanation, only the request rate and its origin are read.
+void read_demand(Members& m, Why& out) {
+    const auto roles = m.get<object>("why");
+    if (!roles) return;
+    for (const Role role : all_roles) {
+        const auto of_role = (*roles)[to_string(role)];
+        double rps = 0.0;
+        std::string_view basis;
+        if (of_role["demand_rps"].get(rps) != simdjson::SUCCESS ||
+            of_role["stages"]["demand"]["basis"].get(basis) != simdjson::SUCCESS)
+            continue;
+        RoleWhy& why = out.role[role].emplace();
+        why.demand_rps = rps;
+        DemandResult& demand = why.stages.emplace().demand;
+        for (int i = 0; i <= static_cast<int>(DemandBasis::traffic); ++i) {
+            if (to_string(static_cast<DemandBasis>(i)) == basis) demand.basis = static_cast<DemandBasis>(i);
+        }
+    }
+}
+
 DiagnosticsReport read_diagnostics(Members& m) {
     DiagnosticsReport e;
     Diagnostics& d = e.diagnostics;
@@ -125,6 +145,7 @@ DiagnosticsReport read_diagnostics(Members& m) {
     e.predicted_num_req_high = m.get<double>("predicted_num_req_high");
     e.ttft_over_estimate = m.get<double>("ttft_over_estimate");
     e.itl_over_estimate = m.get<double>("itl_over_estimate");
+    read_demand(m, e.why);
     read_holds(m, e.holds);
     e.ran_load = m.get<bool>("ran_load").value_or(false);
     e.ran_throughput = m.get<bool>("ran_throughput").value_or(false);
@@ -170,13 +191,13 @@ Result<Effect> EffectLineReader::read(std::string_view line) {
     impl_->why.clear();
     object root;
     if (impl_->parser.parse(line).get(root) != simdjson::SUCCESS)
-        return failure("an effect that is no JSON object");
+        return failure("effect is not a JSON object");
     Members members{root};
     const auto at = members.time_at("t");
     const auto name = members.get<std::string_view>("effect");
-    if (!at || !name) return failure("an effect without time or name");
+    if (!at || !name) return failure("effect has no timestamp or name");
     auto body = read_body(*name, members, impl_->why);
-    if (!body) return failure("an effect that is not known here");
+    if (!body) return failure("unknown effect");
     return Effect{*at, std::move(*body)};
 }
 
