@@ -23,11 +23,11 @@ std::string problem_of(const ArbiterConfig& config) {
         arithmetic += (i > 0 ? " + " : "") + plain(config.minimum[i]) + " (" + config.names[i] + ")";
     }
     if (all > config.most) {
-        return "the minimums of the deployments do not fit: " + arithmetic + " = " + plain(all) +
+        return "deployment minimums exceed the GPU budget: " + arithmetic + " = " + plain(all) +
                " GPUs, budget " + plain(config.most);
     }
     if (config.least > config.most) {
-        return "at least " + plain(config.least) + " GPUs do not fit a budget of " + plain(config.most);
+        return "the GPU minimum of " + plain(config.least) + " exceeds the budget of " + plain(config.most);
     }
     return {};
 }
@@ -328,14 +328,14 @@ Result<Arbiter> Arbiter::load(std::string_view state) {
     std::uint32_t version = 0;
     in(version);
     if (!in.ok() || version != state_version) {
-        return failure("budget: state version " + std::to_string(version) + " is not " +
-                       std::to_string(state_version) + ", the one that this program reads");
+        return failure("budget: unsupported state version " + std::to_string(version) + " (expected " +
+                       std::to_string(state_version) + ")");
     }
     Arbiter arbiter{ArbiterConfig{}};
     in(arbiter.config_, arbiter.seats_, arbiter.settles_at_, arbiter.settled_, arbiter.due_);
     const std::size_t n = arbiter.config_.names.size();
     if (!in.at_end() || n == 0 || arbiter.config_.minimum.size() != n || arbiter.seats_.size() != n)
-        return failure("budget: the state is damaged");
+        return failure("budget: corrupt state");
     return arbiter;
 }
 

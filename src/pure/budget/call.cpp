@@ -70,10 +70,10 @@ Result<Call> call_of(std::string_view bytes) {
     Call call;
     in(version);
     if (!in.ok() || version != call_version)
-        return failure("budget call of version " + std::to_string(version) + ", expected " +
+        return failure("unsupported budget call version " + std::to_string(version) + ", expected " +
                        std::to_string(call_version));
     in(call);
-    if (!in.at_end()) return failure("budget call is damaged");
+    if (!in.at_end()) return failure("corrupt budget call");
     return call;
 }
 

@@ -25,8 +25,8 @@ Result<WantedCounts> wanted_counts(std::optional<std::int64_t> prefill, std::opt
         const auto& given = role == Role::prefill ? prefill : decode;
         if (!given) continue;
         if (*given < 0) {
-            return failure("wanted " + std::string{to_string(role)} + " replicas: " + std::to_string(*given) +
-                           " is negative; give 0 or more");
+            return failure("invalid " + std::string{to_string(role)} +
+                           " replica count: " + std::to_string(*given) + " (must not be negative)");
         }
         (role == Role::prefill ? out.prefill : out.decode) = Replicas{*given};
     }

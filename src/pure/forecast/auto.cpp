@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "core/plural.hpp"
 
 namespace dynaplan::forecast {
 
@@ -162,7 +163,7 @@ Outlook Auto::gone_on(std::size_t candidate, Outlook& tested) const {
 
 std::string Auto::reason() const {
     if (comparison_.points == 0)
-        return candidates_.front().name + ": the first candidate, until there are enough values to compare";
+        return candidates_.front().name + ": default until there is enough history to compare predictors";
     std::string who;
     std::string losses;
     for (std::size_t i = 0; i < candidates_.size(); ++i) {
@@ -172,9 +173,9 @@ std::string Auto::reason() const {
             who += (who.empty() ? "" : ", ") + name + ' ' + text_of(std::round(100.0 * shares_[i])) + " %";
         if (std::isfinite(loss)) losses += (losses.empty() ? "" : ", ") + name + ' ' + text_of(loss);
     }
-    return who + ", by the loss at quantile " + text_of(config_.quantile) + ", " +
-           std::to_string(comparison_.horizon) + " ahead, over " + std::to_string(comparison_.evaluated) +
-           " forecasts: " + losses;
+    return who + ", weighted by loss at quantile " + text_of(config_.quantile) + ", " +
+           pluralized(comparison_.horizon, "step") + " ahead, over " +
+           pluralized(comparison_.evaluated, "forecast") + ": " + losses;
 }
 
 void Auto::archive_own(StateWriter& a) {

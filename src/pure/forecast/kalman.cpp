@@ -57,7 +57,7 @@ Result<double> Kalman::forecast(std::int64_t windows) {
     if (!config_.log1p) return level;
     const double value = std::expm1(level);
     if (std::isinf(value) && std::isfinite(level)) {
-        return failure("kalman: the forecast on the logarithmic scale is too large for a number");
+        return failure("kalman: the log-scale forecast overflowed");
     }
     return std::max(0.0, value);
 }

@@ -18,8 +18,8 @@ std::optional<std::string> fault_of(const std::vector<PoolTarget>& targets) {
     PerRole<bool> seen;
     for (const PoolTarget& target : targets) {
         const std::string role{to_string(target.role)};
-        if (target.desired < Replicas{0}) return role + ": the number of replicas is negative";
-        if (std::exchange(seen[target.role], true)) return role + " stands twice in target_replicas";
+        if (target.desired < Replicas{0}) return role + ": replica count must not be negative";
+        if (std::exchange(seen[target.role], true)) return role + " is listed twice in target_replicas";
     }
     return std::nullopt;
 }
@@ -45,7 +45,7 @@ Result<std::vector<PoolChange>> changes_of(const ScaleRequest& request, std::siz
             return failure(to_string(graph.id) + " has no pool for " + std::string{to_string(target.role)});
         const bool taken = std::ranges::any_of(changes, [&](const PoolChange& c) { return c.pool == *pool; });
         if (taken)
-            return failure(to_string(graph.id) + ": both roles name the pool " + graph.pools[*pool].name);
+            return failure(to_string(graph.id) + ": both roles refer to pool " + graph.pools[*pool].name);
         const PoolReading& now = graph.pools[*pool];
         changes.push_back(
             {number, *pool, target.role, now.replicas, target.desired, now.gpus_each.value_or(Gpus{0})});
@@ -59,7 +59,7 @@ std::string unknown_part(const GraphReading& graph) {
     for (const PoolReading& pool : graph.pools) {
         // A pool without a role may well take none, as a frontend does.
         if (!pool.gpus_each || *pool.gpus_each < Gpus{pool.role ? 1 : 0})
-            return to_string(graph.id) + ": " + pool.name + " does not say how many GPUs a replica takes";
+            return to_string(graph.id) + ": " + pool.name + " does not specify GPUs per replica";
     }
     return {};
 }
@@ -99,10 +99,10 @@ bool fits_alone(const BudgetBand& band, Gpus before, Gpus after, Gpus slack) {
 }
 
 std::string budget_message(const BudgetBand& band, Gpus before, Gpus after) {
-    std::string text = "the graphs together would take " + std::to_string(after.count()) +
-                       " GPUs instead of " + std::to_string(before.count()) + "; allowed are ";
+    std::string text = "total GPU count would be " + std::to_string(after.count()) + " (currently " +
+                       std::to_string(before.count()) + "); allowed: ";
     if (band.floor) text += std::to_string(band.floor->count()) + " to ";
-    return text + (band.ceiling ? std::to_string(band.ceiling->count()) : "any number");
+    return text + (band.ceiling ? std::to_string(band.ceiling->count()) : "unlimited");
 }
 
 Ruling granted(const ScaleRequest& request, std::size_t own, const std::vector<PoolChange>& partners,
@@ -121,8 +121,8 @@ Ruling granted(const ScaleRequest& request, std::size_t own, const std::vector<P
         step->second.change = step->second.change + partner.gpus();
     }
     std::ranges::stable_sort(steps, {}, [](const auto& s) { return s.second.change; });
-    Ruling ruling{RulingKind::scaled, to_string(request.graph) + " is scaled", {}};
-    if (!partners.empty()) ruling.message += ", and with it what others had asked for";
+    Ruling ruling{RulingKind::scaled, to_string(request.graph) + " scaled", {}};
+    if (!partners.empty()) ruling.message += ", together with pending requests for other pools";
     for (auto& [number, step] : steps) ruling.steps.push_back(std::move(step.step));
     return ruling;
 }
@@ -183,11 +183,12 @@ bool GlobalPlanner::may_ask(const ScaleRequest& request) const {
 std::optional<Ruling> GlobalPlanner::admit(const ScaleRequest& request) const {
     if (!may_ask(request)) {
         return refusal(RulingKind::not_authorized, "namespace " + request.caller_namespace +
-                                                       " may not scale " + to_string(request.graph));
+                                                       " is not authorized to scale " +
+                                                       to_string(request.graph));
     }
     if (config_.no_operation) {
         return refusal(RulingKind::no_operation,
-                       "no operation: " + to_string(request.graph) + " stays as it is");
+                       "no-operation mode: " + to_string(request.graph) + " was not scaled");
     }
     if (auto fault = fault_of(request.targets)) return refusal(RulingKind::invalid, std::move(*fault));
     return std::nullopt;
@@ -267,7 +268,7 @@ Ruling GlobalPlanner::rule(const ScaleRequest& request, TimePoint now,
         const std::string unknown = unknown_part(graph);
         if (unknown.empty()) continue;
         if (!band.floor && only_shrinks(*changes)) return granted(request, own, {}, *changes, graphs);
-        return refusal(RulingKind::graph_unknown, "the budget cannot be checked: " + unknown);
+        return refusal(RulingKind::graph_unknown, "failed to check the GPU budget: " + unknown);
     }
 
     const Gpus before = gpus_of(graphs);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/fields/config_field.hpp"
+#include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 
 namespace dynaplan::plan {
@@ -106,7 +107,7 @@ bool copy_policy(ScalingPolicy& from, ScalingPolicy& to, const Compatible& same,
             log.kept.push_back(name);
         } else if (same_work && !after.easy()) {
             to.bootstrap(role, samples);
-            log.kept.push_back(name + " (refitted from " + std::to_string(samples.size()) + " samples)");
+            log.kept.push_back(name + " (refitted from " + pluralized(samples.size(), "sample") + ")");
             log.lost.push_back("per-engine " + name + "s");
         } else {
             log.lost.push_back(name);
@@ -128,7 +129,7 @@ bool copy_policy(ScalingPolicy& from, ScalingPolicy& to, const Compatible& same,
     if (!windows.empty()) {
         log.kept.push_back(same.predictors
                                ? "forecasts"
-                               : "forecasts (rebuilt from " + std::to_string(windows.size()) + " windows)");
+                               : "forecasts (rebuilt from " + pluralized(windows.size(), "window") + ")");
     }
     (same.policy ? log.kept : log.lost).emplace_back("policy state");
     return !same.policy || copy(PolicySection::policy);
@@ -157,7 +158,7 @@ CarriedState StoredState::carry_over(Planner& old, const PlannerConfig& config) 
         std::vector<std::string>& log = same_mode ? next.kept : next.lost;
         log.emplace_back("fleet");
         if (old.startup(Role::prefill) || old.startup(Role::decode))
-            log.emplace_back("measured start-up time");
+            log.emplace_back("measured startup time");
         return next;
     };
     CarriedState next = with_fleet();

@@ -104,12 +104,12 @@ Result<Container> split(std::string_view rest) {
         Section& s = container.sections.emplace_back();
         whole = take(rest, s.id.name) && take(rest, s.id.version) && take(rest, s.content);
     }
-    if (!whole) return failure("checkpoint: the state is cut short");
+    if (!whole) return failure("checkpoint: the state is truncated");
     for (const SectionId& id :
          {configuration_section, fleet_section, models_section, forecasts_section, policy_section}) {
         const auto count = std::count_if(container.sections.begin(), container.sections.end(),
                                          [&](const Section& s) { return s.id.name == id.name; });
-        if (count != 1) return bad_section(id, count == 0 ? "is missing" : "is repeated");
+        if (count != 1) return bad_section(id, count == 0 ? "is missing" : "is duplicated");
     }
     return container;
 }
@@ -117,10 +117,10 @@ Result<Container> split(std::string_view rest) {
 Result<PlannerConfig> read_config(StateReader& in, std::vector<std::string>& differences) {
     std::vector<NamedValue> fields;
     in(fields);
-    if (!in.ok()) return failure("checkpoint: the configuration is cut short");
+    if (!in.ok()) return failure("checkpoint: the configuration is truncated");
     std::erase_if(fields, [&](const NamedValue& field) {
         if (find_field(field.first) != nullptr) return false;
-        differences.push_back("the unknown setting " + printable(field.first) + " is ignored");
+        differences.push_back("unknown setting " + printable(field.first) + " is ignored");
         return true;
     });
     PlannerConfig config;
@@ -135,8 +135,8 @@ void compare_revision(LoadedState& loaded, std::string_view policy, std::uint32_
     const std::uint32_t own_revision = loaded.planner.policy().revision();
     if (policy == own_policy && revision == own_revision) return;
     loaded.differences.push_back("written by policy " + printable(policy) + " revision " +
-                                 std::to_string(revision) + ", and this program has " + own_policy +
-                                 " revision " + std::to_string(own_revision));
+                                 std::to_string(revision) + "; now running " + own_policy + " revision " +
+                                 std::to_string(own_revision));
 }
 
 }  // namespace
@@ -168,7 +168,7 @@ std::string StoredState::write(Planner& planner) {
 
 Result<LoadedState> StoredState::read(std::string_view state) {
     std::uint32_t version = 0;
-    if (!take(state, version)) return failure("checkpoint: the state is cut short");
+    if (!take(state, version)) return failure("checkpoint: the state is truncated");
     if (version == unsectioned_version) return read_version_9(state);
     if (version == state_version) return read_version_10(state);
     return failure("checkpoint: state version " + std::to_string(version) +
@@ -191,7 +191,7 @@ Result<LoadedState> StoredState::read_version_9(std::string_view body) {
     LoadedState loaded{Planner{*config}, std::move(differences)};
     for (const auto& part : policy_sections) loaded.planner.policy_->load(part.first, in);
     read_fleet_version_1(loaded.planner, in);
-    if (!in.at_end()) return failure("checkpoint: the state is damaged, or of another configuration");
+    if (!in.at_end()) return failure("checkpoint: the state is corrupt or does not match the configuration");
     compare_revision(loaded, "classic", 1);
     return loaded;
 }
@@ -209,7 +209,7 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     std::vector<std::string> differences;
     const Result<PlannerConfig> config = read_config(in, differences);
     if (!config) return tl::unexpected{config.error()};
-    if (!in.at_end()) return bad_section(configuration_section, "is damaged");
+    if (!in.at_end()) return bad_section(configuration_section, "is corrupt");
     LoadedState loaded{Planner{*config}, std::move(differences)};
     Planner& planner = loaded.planner;
     compare_revision(loaded, stored->policy, stored->revision);
@@ -220,7 +220,7 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     } else {
         planner.archive(in);
     }
-    if (!in.at_end()) return bad_section(fleet_section, "is damaged");
+    if (!in.at_end()) return bad_section(fleet_section, "is corrupt");
     planner.refresh_capabilities();
     for (const auto& [part, id] : policy_sections) {
         const auto content = stored->find(id);
@@ -231,7 +231,7 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
         }
         in = StateReader{*content};
         planner.policy_->load(part, in);
-        if (!in.at_end()) return bad_section(id, "is damaged");
+        if (!in.at_end()) return bad_section(id, "is corrupt");
     }
     return loaded;
 }

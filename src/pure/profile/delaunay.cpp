@@ -79,7 +79,7 @@ private:
 
 Result<std::vector<Triangle>> delaunay(std::span<const PlanePoint> points) {
     constexpr std::size_t corners = 3;
-    if (points.size() < corners) return failure("fewer than three points span no area");
+    if (points.size() < corners) return failure("at least 3 points are required for interpolation");
     std::vector<double> coordinates;
     coordinates.reserve(2 * points.size());
     for (const PlanePoint& p : points) {
@@ -87,9 +87,9 @@ Result<std::vector<Triangle>> delaunay(std::span<const PlanePoint> points) {
         coordinates.push_back(p.y);
     }
     const auto hull = std::make_unique<Hull>();  // Qhull's state has some kilobytes
-    if (!hull->build(coordinates)) return failure("the points span no area that could be divided");
+    if (!hull->build(coordinates)) return failure("failed to triangulate the points");
     std::vector<Triangle> triangles = hull->triangles();
-    if (triangles.empty()) return failure("the points span no area that could be divided");
+    if (triangles.empty()) return failure("failed to triangulate the points");
     for (Triangle& triangle : triangles) std::sort(triangle.begin(), triangle.end());
     std::sort(triangles.begin(), triangles.end());
     return triangles;

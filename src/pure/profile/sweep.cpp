@@ -8,6 +8,7 @@
 #include <initializer_list>
 #include <limits>
 
+#include "core/plural.hpp"
 #include "profile/triangulation.hpp"
 
 namespace dynaplan::profile {
@@ -24,7 +25,7 @@ std::string text_of(double value) {
 struct Bounds {
     double least = 0.0;
     double most = 1e12;
-    std::string_view above = "nobody can have measured that";  // what to say of values beyond `most`
+    std::string_view above = "value is too large";  // what to say of values beyond `most`
 };
 
 // The first value that breaks a bound stands for all; the number of the point counts from 1.
@@ -38,10 +39,9 @@ bool check_column(const ProfileColumn& column, Bounds bounds, Findings& findings
     for (std::size_t i = 0; i < column.values.size(); ++i) {
         const double value = column.values[i];
         const std::string place = " at point " + std::to_string(i + 1);
-        if (!std::isfinite(value)) return refuse("has no number" + place);
+        if (!std::isfinite(value)) return refuse("has a missing or non-finite value" + place);
         if (value < bounds.least)
-            return refuse("is " + text_of(value) + place + ", at least " + text_of(bounds.least) +
-                          " is possible");
+            return refuse("is " + text_of(value) + place + ": must be at least " + text_of(bounds.least));
         if (value > bounds.most)
             return refuse("is " + text_of(value) + place + ": " + std::string{bounds.above});
     }
@@ -61,12 +61,12 @@ bool check_lengths(std::initializer_list<const ProfileColumn*> columns, Findings
                    std::to_string(column->values.size());
     }
     if (longest > points_max) {
-        findings.problems.push_back("there are " + std::to_string(longest) + " points, " +
-                                    std::to_string(points_max) + " at most");
+        findings.problems.push_back("too many points: " + std::to_string(longest) + " (limit " +
+                                    std::to_string(points_max) + ")");
         return false;
     }
     if (shortest < longest) {
-        findings.problems.push_back("the columns differ in length: " + lengths);
+        findings.problems.push_back("column lengths differ: " + lengths);
         return false;
     }
     return true;
@@ -74,9 +74,9 @@ bool check_lengths(std::initializer_list<const ProfileColumn*> columns, Findings
 
 void note_few(std::size_t points, Findings& findings) {
     switch (points) {
-        case 1: findings.notes.push_back("there is one point: it is taken for every prompt length"); return;
-        case 2: findings.notes.push_back("there are two points: a straight line joins them"); return;
-        case 3: findings.notes.push_back("there are three points: a parabola joins them"); return;
+        case 1: findings.notes.push_back("only 1 point: using it for every input length"); return;
+        case 2: findings.notes.push_back("only 2 points: using linear interpolation"); return;
+        case 3: findings.notes.push_back("only 3 points: using quadratic interpolation"); return;
         default: return;
     }
 }
@@ -117,8 +117,8 @@ void drop_repeated(std::vector<DecodePoint>& points, Findings& findings) {
         if (!known) kept.push_back(p);
     }
     if (kept.size() < points.size()) {
-        findings.notes.push_back(std::to_string(points.size() - kept.size()) +
-                                 " points repeat the load of an earlier one and are left out");
+        findings.notes.push_back(pluralized(points.size() - kept.size(), "duplicate point") +
+                                 " ignored (same load as an earlier point)");
     }
     points = std::move(kept);
 }
@@ -149,7 +149,8 @@ std::optional<PrefillSweep> check(const PrefillColumns& c, Findings& findings) {
     const auto shorter = [](const PrefillPoint& a, const PrefillPoint& b) { return a.isl < b.isl; };
     if (!std::is_sorted(sweep.points.begin(), sweep.points.end(), shorter)) {
         std::sort(sweep.points.begin(), sweep.points.end(), shorter);
-        findings.notes.push_back(std::string{c.isl.name} + " does not rise: the points were sorted");
+        findings.notes.push_back(std::string{c.isl.name} +
+                                 " is not in ascending order: the points were sorted");
     }
     note_few(sweep.points.size(), findings);
     return sweep;
@@ -157,7 +158,7 @@ std::optional<PrefillSweep> check(const PrefillColumns& c, Findings& findings) {
 
 std::optional<DecodeSweep> check(const DecodeColumns& c, Findings& findings) {
     // The profiler's own shares end below 1; a little more is a cache that was full to the last block.
-    const Bounds share{0.0, 1.5, "it has to be a share from 0 to 1, not percent"};
+    const Bounds share{0.0, 1.5, "must be a fraction from 0 to 1, not a percentage"};
     bool fine = check_column(c.kv_usage, share, findings);
     fine = check_column(c.context_length, {1.0}, findings) && fine;
     fine = check_column(c.itl_ms, {}, findings) && fine;
@@ -168,7 +169,7 @@ std::optional<DecodeSweep> check(const DecodeColumns& c, Findings& findings) {
         fine = false;
     } else if (c.max_kv_tokens.values.size() > 1) {
         findings.problems.push_back(std::string{c.max_kv_tokens.name} + " has " +
-                                    std::to_string(c.max_kv_tokens.values.size()) + " values, one is wanted");
+                                    std::to_string(c.max_kv_tokens.values.size()) + " values, expected 1");
         fine = false;
     }
     if (!fine) return std::nullopt;
@@ -182,7 +183,7 @@ std::optional<DecodeSweep> check(const DecodeColumns& c, Findings& findings) {
     drop_repeated(sweep.points, findings);
     if (on_one_line(sweep.points)) {
         findings.problems.push_back(
-            "the points lie on one line: measure two context lengths at least, under several loads each");
+            "the points are collinear: measure at least 2 context lengths, each under several loads");
         return std::nullopt;
     }
     return sweep;

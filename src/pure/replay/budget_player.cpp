@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "budget/call.hpp"
+#include "core/plural.hpp"
 #include "wire/journal/journal_reader.hpp"
 
 namespace dynaplan::replay {
@@ -40,15 +41,15 @@ Result<void> BudgetPlayer::play(std::string_view segment) {
                 if (item->note == wire::JournalNote::budget_call) {
                     taken = take_call(item->text, item->offset);
                 } else if (item->note == wire::JournalNote::dropped) {
-                    remarks_.push_back(at_offset(item->offset) + std::to_string(item->count) +
-                                       " calls are not in the journal; nothing is compared until the next "
-                                       "checkpoint");
+                    remarks_.push_back(
+                        at_offset(item->offset) + pluralized(item->count, "call") +
+                        " missing from the journal; skipping comparison until the next checkpoint");
                     arbiter_.reset();
                 }
                 break;
             case wire::JournalItemKind::effect: take_line(item->text, item->offset); break;
             case wire::JournalItemKind::event:
-                return failure(at_offset(item->offset) + "an event of a planner in a journal of a budget");
+                return failure(at_offset(item->offset) + "unexpected planner event in a budget journal");
             case wire::JournalItemKind::torn_tail:
                 remarks_.push_back(at_offset(item->offset) + "torn tail, " + std::string{item->text});
                 arbiter_.reset();
@@ -68,8 +69,8 @@ Result<void> BudgetPlayer::take_state(std::string_view state, std::size_t offset
     expect_none(offset);
     if (difference_) return {};
     if (arbiter_ && arbiter_->save() != state) {
-        difference_ =
-            Difference{offset, at_, "a checkpoint with another state", "the state that the calls lead to"};
+        difference_ = Difference{offset, at_, "a checkpoint with a different state",
+                                 "the state after replaying the calls"};
         return {};
     }
     auto loaded = budget::Arbiter::load(state);

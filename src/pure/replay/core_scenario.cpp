@@ -33,7 +33,7 @@ PlannerConfig read_config(const At& effective) {
         const Field* field = find_field(name);
         if (field == nullptr) {
             const std::string near = nearest_field(name);
-            at.fail("no such field" + (near.empty() ? "" : "; did you mean " + near + "?"));
+            at.fail("unknown field" + (near.empty() ? "" : "; did you mean " + near + "?"));
         }
         const Result<FieldValue> taken = coerce(*field, at.field_value());
         if (!taken) at.fail(taken.error().message);
@@ -119,7 +119,7 @@ PerRole<std::vector<ForwardPass>> read_bootstrap(const At& file, Mode mode) {
     for (const auto& [name, list] : lists->object().items()) {
         const At at = lists->member(name);
         const auto role = role_from(name);
-        if (!role) at.fail("no such role; known are prefill, decode and agg");
+        if (!role) at.fail("unknown role; expected prefill, decode or agg");
         const bool of_mode = (name == "agg") == (mode == Mode::agg);
         for (std::size_t i = 0; i < at.list_size(); ++i) {
             const ForwardPass pass = read_pass(at.item(i));
@@ -147,7 +147,7 @@ std::string parse_problem(const json::exception& e) {
     for (char& c : text) {
         if (c < 0x20 || c > 0x7e) c = '?';
     }
-    return "not JSON: " + text;
+    return "invalid JSON: " + text;
 }
 
 }  // namespace

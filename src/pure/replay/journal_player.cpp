@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/time_gate.hpp"
 #include "wire/step/json_effect.hpp"
@@ -21,11 +22,11 @@ Result<void> JournalPlayer::open(std::string_view segment) {
     const wire::JournalHeader& header = reader->header();
     if (last_segment_ && header.segment != *last_segment_ + 1) {
         remarks_.push_back("segment " + std::to_string(header.segment) + " follows segment " +
-                           std::to_string(*last_segment_) + ": the state is taken from its checkpoint");
+                           std::to_string(*last_segment_) + ": restoring state from its checkpoint");
         take_state_ = true;
     } else if (last_segment_ && header.config_json != last_config_) {
         remarks_.push_back("segment " + std::to_string(header.segment) +
-                           " has another configuration: the state is taken from its checkpoint");
+                           " has a different configuration: restoring state from its checkpoint");
         take_state_ = true;
     }
     last_segment_ = header.segment;
@@ -51,12 +52,11 @@ JournalPlayer::Status JournalPlayer::play(std::size_t records) {
                     events_dropped_ += item->count;
                     comparing_ = false;
                     take_state_ = true;
-                    remarks_.push_back("offset " + std::to_string(item->offset) + ": " +
-                                       std::to_string(item->count) +
-                                       " events are not in the journal; effects are not compared until the "
-                                       "next checkpoint");
+                    remarks_.push_back(
+                        "offset " + std::to_string(item->offset) + ": " + pluralized(item->count, "event") +
+                        " missing from the journal; skipping comparison until the next checkpoint");
                 } else {
-                    remarks_.push_back("remark: " + std::string{item->text});
+                    remarks_.push_back("note: " + std::string{item->text});
                 }
                 break;
             case wire::JournalItemKind::torn_tail:
@@ -84,7 +84,8 @@ JournalPlayer::Status JournalPlayer::take_event(std::size_t offset) {
         return diverge(offset, {}, render(effects_[next_effect_]));
     }
     if (!planner_)
-        return damaged("journal offset " + std::to_string(offset) + ": an event before the first checkpoint");
+        return damaged("journal offset " + std::to_string(offset) +
+                       ": unexpected event before the first checkpoint");
     if (const std::string problem = time_problem(event_.at, last_at_, started_); !problem.empty())
         return damaged("journal offset " + std::to_string(offset) + ": " + problem);
     started_ = true;
@@ -146,7 +147,8 @@ JournalPlayer::Status JournalPlayer::take_checkpoint(const wire::JournalItem& it
     if (continues && (!loaded || loaded->differences.empty())) {
         // An older program stores the same state in other bytes.
         if (loaded && loaded->planner.save() == planner_->save()) return Status::more;
-        return diverge(item.offset, "a checkpoint with another state", "the state that the events lead to");
+        return diverge(item.offset, "a checkpoint with a different state",
+                       "the state after replaying the events");
     }
     if (!loaded) {
         planner_.reset();

@@ -85,14 +85,14 @@ public:
             const auto x = value_->get<double>();
             if (std::trunc(x) == x && x >= -beyond && x < beyond) return static_cast<std::int64_t>(x);
         }
-        wrong("a whole number below 2^63");
+        wrong("an integer below 2^63");
     }
     [[nodiscard]] bool flag() const {
         if (!value_->is_boolean()) wrong("true or false");
         return value_->get<bool>();
     }
     [[nodiscard]] std::string text() const {
-        if (!value_->is_string()) wrong("a text");
+        if (!value_->is_string()) wrong("a string");
         return value_->get<std::string>();
     }
     [[nodiscard]] const nlohmann::json& object() const {

@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 8> names{"scale_to", "traffic_wanted", "d
 bool is_known(std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); }
 
 std::string unknown(const std::string& name) {
-    std::string message = "unknown name '" + name + "', known are no, holds";
+    std::string message = "unknown name '" + name + "', expected one of: no, holds";
     for (const std::string_view known : names) message += ", " + std::string{known};
     return message;
 }
@@ -91,7 +91,7 @@ private:
 
 Result<std::string> absent(const json& wanted, const Came& came) {
     for (const json& name : wanted.is_array() ? wanted : json::array({wanted})) {
-        if (!name.is_string()) return failure("expect.no: a name, or a list of names");
+        if (!name.is_string()) return failure("expect.no: must be a name or a list of names");
         const auto forbidden = name.get<std::string>();
         if (!is_known(forbidden)) return failure("expect.no: " + unknown(forbidden));
         if (const json there = came.last(forbidden); !there.is_null())
@@ -123,7 +123,7 @@ Result<std::string> one_key(const std::string& key, const json& wanted, const Ca
 
 Result<std::string> match_expectation(std::string_view text, const std::vector<std::string>& lines) {
     const json expected = json::parse(text.begin(), text.end(), nullptr, false);
-    if (!expected.is_object()) return failure("expect: is no JSON object");
+    if (!expected.is_object()) return failure("expect: must be a JSON object");
     const Came came{lines};
     for (const auto& [key, wanted] : expected.items()) {
         auto problem = one_key(key, wanted, came);

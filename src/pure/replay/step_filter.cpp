@@ -70,12 +70,12 @@ void StepFilter::take_line(std::string_view line, std::string& out) {
     }
     if (std::holds_alternative<DecisionPublished>(event_.body) ||
         std::holds_alternative<DecisionRefused>(event_.body)) {
-        refuse("malformed", "event: 'published' and 'refused' come from the coordinator of this program",
-               out);
+        refuse("malformed",
+               "event: 'published' and 'refused' are generated internally and are not valid input", out);
         return done(session_.now(), out);
     }
     if (started_ && event_.at < session_.now()) {
-        refuse("earlier", "t: is earlier than the line before", out);
+        refuse("earlier", "t: is earlier than on the previous line", out);
         return done(session_.now(), out);
     }
     if (const std::string problem = time_problem(event_.at, session_.now(), started_); !problem.empty()) {

@@ -18,8 +18,8 @@ inline constexpr double time_max_s = 1e11;
 
 // Empty when `t` may follow `before`; else what is wrong. `started` is false for the very first time.
 [[nodiscard]] inline std::string time_problem(TimePoint t, TimePoint before, bool started) {
-    if (!(std::abs(seconds_of(t)) <= time_max_s)) return "the time is beyond 1e11 s";
-    if (started && t - before > time_step_max) return "the time is more than 31 days after the one before";
+    if (!(std::abs(seconds_of(t)) <= time_max_s)) return "timestamp is out of range (limit 1e11 s)";
+    if (started && t - before > time_step_max) return "timestamp is more than 31 days after the previous one";
     return {};
 }
 

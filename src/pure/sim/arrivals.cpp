@@ -68,7 +68,7 @@ std::vector<std::string> problems(const TrafficConfig& t) {
     std::vector<std::string> found = problems(t.trace);
     for (const double rate : {t.load.rate, t.load.peak}) {
         if (!std::isfinite(rate) || rate < 0.0 || rate > 1e6) {
-            found.emplace_back("traffic: rates lie between 0 and 1,000,000 requests/s");
+            found.emplace_back("traffic: rates must be between 0 and 1,000,000 requests/s");
         }
     }
     if (!(t.load.duration.count() > 0.0) || !(t.load.period.count() > 0.0)) {
@@ -79,10 +79,10 @@ std::vector<std::string> problems(const TrafficConfig& t) {
     }
     if (!(t.load.from.count() >= 0.0)) found.emplace_back("traffic: from must be 0 s or later");
     if (!length_ok(t.isl) || !length_ok(t.osl)) {
-        found.emplace_back("traffic: mean lengths are at least 1 token, sigma is 0 or more");
+        found.emplace_back("traffic: mean lengths must be at least 1 token, and sigma must not be negative");
     }
     if (!(t.kv_hit_rate >= 0.0 && t.kv_hit_rate <= 0.95)) {
-        found.emplace_back("traffic: kv_hit_rate lies between 0 and 0.95");
+        found.emplace_back("traffic: kv_hit_rate must be between 0 and 0.95");
     }
     return found;
 }

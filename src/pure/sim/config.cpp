@@ -13,11 +13,12 @@ void role_problems(const RoleConfig& r, Role role, std::vector<std::string>& fou
     const std::string name{to_string(role)};
     for (const std::string& p : problems(r.engine)) found.push_back(name + ": " + p);
     if (r.replicas < 0 || r.replicas > 100'000)
-        found.push_back(name + ": replicas lie between 0 and 100,000");
+        found.push_back(name + ": replicas must be between 0 and 100,000");
     if (!duration(r.startup.typical) || !(r.startup.spread >= 0.0 && r.startup.spread <= 3.0) ||
         !probability(r.startup.never)) {
         found.push_back(name +
-                        ": start-up: time at least 0 s, spread between 0 and 3, never between 0 and 1");
+                        ": startup time must be at least 0 s, its spread between 0 and 3, and its failure "
+                        "probability between 0 and 1");
     }
 }
 
@@ -32,18 +33,20 @@ std::vector<std::string> problems(const FleetConfig& c) {
     }
     for (const Seconds s : {c.handover, c.inventory_interval, c.traffic_delay, c.crash_noticed,
                             c.acknowledge.delay, c.channel.lateness}) {
-        if (!duration(s)) found.emplace_back("fleet: a delay is negative or not finite");
+        if (!duration(s)) found.emplace_back("fleet: delays must be finite and not negative");
     }
     if (!(c.heartbeat.count() > 0.0)) found.emplace_back("fleet: heartbeat must be above 0 s");
     if (!probability(c.channel.lost) || !probability(c.channel.doubled) || !probability(c.channel.late)) {
-        found.emplace_back("channel: lost, doubled and late lie between 0 and 1");
+        found.emplace_back("channel: loss, duplication and delay probabilities must be between 0 and 1");
     }
     if (!(c.traffic_counted >= 0.0 && c.traffic_counted <= 1000.0))
-        found.emplace_back("fleet: traffic_counted lies between 0 and 1000");
+        found.emplace_back("fleet: traffic_counted must be between 0 and 1000");
     for (const Fault& f : c.faults) {
         if (!has_role(c.mode, f.role) || f.replica < 0 || !(f.from.count() >= 0.0) || f.until < f.from ||
             !(f.factor > 0.0)) {
-            found.emplace_back("fault: role of the mode, replica from 0, from <= until, factor above 0");
+            found.emplace_back(
+                "fault: requires a role that exists in this mode, replica >= 0, 0 <= from <= until and "
+                "factor > 0");
         }
     }
     if (!(c.dialect.wall_time_share > 0.0 && c.dialect.wall_time_share <= 1.0))

@@ -21,17 +21,15 @@ std::vector<std::string> problems(const EngineConfig& e) {
         found.emplace_back(
             "engine: max_num_batched_tokens, max_num_seqs, num_gpu and dp_ranks must be at least 1");
     } else if (e.max_num_batched_tokens < e.max_num_seqs) {
-        found.emplace_back(
-            "engine: a pass must have a token for each sequence: max_num_batched_tokens is below "
-            "max_num_seqs");
+        found.emplace_back("engine: max_num_batched_tokens must be at least max_num_seqs");
     }
     if (e.context_length < 2 || e.max_kv_tokens < 2) {
         found.emplace_back("engine: context_length and max_kv_tokens must be at least 2 tokens");
     }
-    if (!(e.noise >= 0.0 && e.noise <= 2.0)) found.emplace_back("engine: noise lies between 0 and 2");
+    if (!(e.noise >= 0.0 && e.noise <= 2.0)) found.emplace_back("engine: noise must be between 0 and 2");
     if (e.warmup_passes < 0 || !(e.warmup_factor > 0.0 && e.warmup_factor <= 1e6)) {
         found.emplace_back(
-            "engine: warmup_passes must not be negative, warmup_factor lies between 0 and 1e6");
+            "engine: warmup_passes must not be negative, and warmup_factor must be above 0 and at most 1e6");
     }
     return found;
 }

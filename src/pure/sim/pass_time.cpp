@@ -74,16 +74,18 @@ std::vector<std::string> problems(const PassTime& p) {
     for (const Seconds s :
          {p.affine.base, p.affine.per_prefill_token, p.affine.per_decode_request, p.affine.per_kv_token}) {
         if (!usable(s) || s.count() < 0.0)
-            found.emplace_back("pass time: a coefficient is negative or not finite");
+            found.emplace_back("pass time: coefficients must be finite and not negative");
     }
     if (!rising(p.prefill))
-        found.emplace_back("pass time: the prefill points must be finite and rise in tokens");
+        found.emplace_back("pass time: prefill points must be finite and in ascending token order");
     double last = -1.0;
     for (const DecodeTable::Row& row : p.decode.rows) {
         if (row.over_kv.empty() || !rising(row.over_kv)) {
-            found.emplace_back("pass time: a decode row must have finite points that rise in KV tokens");
+            found.emplace_back(
+                "pass time: each decode row must have finite points in ascending KV token order");
         }
-        if (!(row.requests > last)) found.emplace_back("pass time: the decode rows must rise in requests");
+        if (!(row.requests > last))
+            found.emplace_back("pass time: decode rows must be in ascending order of request count");
         last = row.requests;
     }
     return found;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/plural.hpp"
+
 namespace dynaplan::sim {
 
 namespace {
@@ -19,7 +21,7 @@ BinnedTime::Input prefill_input(const Work& work, const std::optional<BinnedTime
 }
 
 std::string too_few(std::size_t count, const std::string& kind, Mode mode) {
-    return "has " + std::to_string(count) + " passes " + kind + " after warm-up, but mode " +
+    return "has " + pluralized(count, "pass") + " " + kind + " after warm-up, but mode " +
            std::string{to_string(mode)} + " needs at least " + std::to_string(PassLearner::min_passes);
 }
 

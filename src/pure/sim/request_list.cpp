@@ -82,9 +82,9 @@ std::vector<std::string> problems(const RequestList& list) {
         return usable(e.at.count()) && usable(e.length.count()) && usable(e.requests) && usable(e.isl) &&
                usable(e.osl) && e.isl <= length_most && e.osl <= length_most;
     });
-    if (!sound) found.emplace_back("trace: a time, a number or a length is negative or beyond all bounds");
+    if (!sound) found.emplace_back("trace: a timestamp, request count or length is negative or out of range");
     if (sound && list.expected() > requests_most)
-        found.emplace_back("trace: gives more than 50,000,000 requests; lower the rate or cut the trace");
+        found.emplace_back("trace: more than 50,000,000 requests; lower the rate or shorten the trace");
     return found;
 }
 

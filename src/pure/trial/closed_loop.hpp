@@ -113,7 +113,7 @@ private:
         wakes_here_ = now == last_wake_ ? wakes_here_ + 1 : 1;
         last_wake_ = now;
         if (wakes_here_ <= wakes_at_one_time_most) return;
-        violate(now, "time stands still: a wake-up asks for another at the same time");
+        violate(now, "simulation stalled: a wake-up was rescheduled for the same time");
         failed_ = true;
     }
 
@@ -134,7 +134,7 @@ private:
         }
         for (const Effect& effect : planner_.step(event)) {
             digest_.add(effect);
-            if (effect.at != event.at) violate(event.at, "an effect has another time than its event");
+            if (effect.at != event.at) violate(event.at, "effect timestamp differs from its event");
             std::visit([&](const auto& body) { take(event.at, body); }, effect.body);
         }
     }
@@ -190,7 +190,7 @@ private:
         for (const Role role : all_roles) {
             const std::string name{to_string(role)};
             if (!has_role(config.mode, role)) {
-                if (wanted[role]) violate(now, name + ": the mode has no such role");
+                if (wanted[role]) violate(now, name + ": role does not exist in this mode");
                 continue;
             }
             const Replicas n = wanted[role].value_or(fleet_.target(role));
@@ -203,15 +203,16 @@ private:
             if (n == fleet_.target(role) || !limits_.explained) continue;
             const auto& why = s.why.role[role];
             if (!why || (!why->load_reason && !why->throughput_reason && why->clamps.empty())) {
-                violate(now, name + ": a change without a reason");
+                violate(now, name + ": target changed without a reason");
             }
         }
         if (limits_.budget && gpus > *limits_.budget) {
             ++breaches_.budget;
-            violate(now, "targets take " + std::to_string(gpus.count()) + " GPUs: over the budget");
+            violate(now,
+                    "targets require " + std::to_string(gpus.count()) + " GPUs, which exceeds the budget");
         }
         if (s.reason == Reason::no_change || s.reason == Reason::disabled) {
-            violate(now, "a decision whose reason is " + std::string{to_string(s.reason)});
+            violate(now, "invalid decision reason " + std::string{to_string(s.reason)});
         }
     }
 

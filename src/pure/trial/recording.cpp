@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "core/plural.hpp"
+
 namespace dynaplan::trial {
 
 void Recording::take(const Event& event) {
@@ -83,7 +85,7 @@ std::vector<std::string> Recording::give_to(sim::FleetConfig& fleet) const {
             engine.pass_time = {fit->time, {}, {}};
             engine.noise = std::min(fit->noise, 0.5);
         } else {
-            missing.push_back(name + ": too few reports to learn pass times from");
+            missing.push_back(name + ": too few FPMs to estimate pass times");
         }
         const Capabilities& c = learnt.capabilities;
         engine.max_num_batched_tokens = c.max_num_batched_tokens.value_or(engine.max_num_batched_tokens);
@@ -95,7 +97,7 @@ std::vector<std::string> Recording::give_to(sim::FleetConfig& fleet) const {
         if (const auto seen = startup(learnt)) {
             fleet.role[role].startup.typical = *seen;
         } else {
-            missing.push_back(name + ": no start-up was recorded");
+            missing.push_back(name + ": no startup time was recorded");
         }
     }
     return missing;
@@ -104,18 +106,17 @@ std::vector<std::string> Recording::give_to(sim::FleetConfig& fleet) const {
 std::vector<std::string> Recording::findings(Mode mode) const {
     std::vector<std::string> lines;
     if (requests_.empty()) {
-        lines.push_back(
-            "nobody read the traffic: " + std::to_string(static_cast<std::int64_t>(reported_.count(mode))) +
-            " requests are counted from the reports of engines");
+        lines.push_back("no traffic metrics were recorded: " +
+                        pluralized(static_cast<std::int64_t>(reported_.count(mode)), "request") +
+                        " counted from FPMs");
     }
     for (const Role role : all_roles) {
         const Learnt& learnt = learnt_[role];
         if (learnt.passes.passes() == 0) continue;
-        std::string line =
-            std::string{to_string(role)} + ": " + std::to_string(learnt.passes.passes()) + " passes";
+        std::string line = std::string{to_string(role)} + ": " + pluralized(learnt.passes.passes(), "pass");
         if (const auto seen = startup(learnt)) {
-            line += ", start-up " + std::to_string(static_cast<std::int64_t>(seen->count())) + " s (" +
-                    std::to_string(learnt.startups.size()) + " seen)";
+            line += ", startup time " + std::to_string(static_cast<std::int64_t>(seen->count())) + " s (" +
+                    std::to_string(learnt.startups.size()) + " observed)";
         }
         lines.push_back(line);
     }

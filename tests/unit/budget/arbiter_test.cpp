@@ -46,7 +46,7 @@ TEST_SUITE("unit") {
         const auto refused = Arbiter::create(c);
         REQUIRE(!refused);
         CHECK(refused.error().message ==
-              "the minimums of the deployments do not fit: 8 (chat) + 4 (code) = 12 GPUs, budget 10");
+              "deployment minimums exceed the GPU budget: 8 (chat) + 4 (code) = 12 GPUs, budget 10");
     }
 
     TEST_CASE("arbiter: nothing grows before it is known what runs, and nothing shrinks for it") {

@@ -13,8 +13,8 @@ TEST_CASE("wanted counts: zero is a count, a role that is not given is left alon
 }
 
 TEST_CASE("wanted counts: a negative count is refused, and named") {
-    CHECK(wanted_counts(-1, 2).error().message == "wanted prefill replicas: -1 is negative; give 0 or more");
-    CHECK(wanted_counts(2, -3).error().message == "wanted decode replicas: -3 is negative; give 0 or more");
+    CHECK(wanted_counts(-1, 2).error().message == "invalid prefill replica count: -1 (must not be negative)");
+    CHECK(wanted_counts(2, -3).error().message == "invalid decode replica count: -3 (must not be negative)");
 }
 
 TEST_CASE("wanted counts: one more and one less of what is remembered, whatever is discovered") {

@@ -116,7 +116,7 @@ TEST_CASE("auto: it says who counts how much, and by which numbers") {
     const std::string reason = p.reason();
     CAPTURE(reason);
     CHECK(reason.starts_with(
-        "kalman 100 %, by the loss at quantile 0.9, 4 ahead, over 150 forecasts: constant "));
+        "kalman 100 %, weighted by loss at quantile 0.9, 4 steps ahead, over 150 forecasts: constant "));
     CHECK(reason.find(", kalman ") != std::string::npos);
     CHECK(reason.find("daily") == std::string::npos);
     CHECK(std::isinf(p.comparison().losses[2]));

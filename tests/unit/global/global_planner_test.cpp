@@ -65,13 +65,13 @@ TEST_CASE("global planner: a count of GPUs is read or the request is refused (A2
     CHECK(graphs.scale(planner, ask("a", {to(decode, 2)})).kind == RulingKind::scaled);
     const Ruling refused = graphs.scale(planner, ask("a", {to(decode, 3)}));
     CHECK(refused.kind == RulingKind::budget_exceeded);
-    CHECK(refused.message == "the graphs together would take 8 GPUs instead of 6; allowed are 6");
+    CHECK(refused.message == "total GPU count would be 8 (currently 6); allowed: 6");
     for (const std::optional<Gpus> nonsense : {std::optional<Gpus>{}, std::optional{Gpus{0}}}) {
         graphs["a"].pools[1].gpus_each = nonsense;
         const Ruling unknown = graphs.scale(planner, ask("a", {to(decode, 3)}));
         CHECK(unknown.kind == RulingKind::graph_unknown);
         CHECK(unknown.message ==
-              "the budget cannot be checked: ns/a: decode does not say how many GPUs a replica takes");
+              "failed to check the GPU budget: ns/a: decode does not specify GPUs per replica");
     }
 }
 
@@ -95,7 +95,7 @@ TEST_CASE("global planner: a graph that cannot be read forbids all that could cr
     GlobalPlanner planner = with_budget(100);
     const Ruling refused = graphs.scale(planner, ask("a", {to(decode, 5)}));
     CHECK(refused.kind == RulingKind::graph_unknown);
-    CHECK(refused.message == "the budget cannot be checked: ns/b: 503");
+    CHECK(refused.message == "failed to check the GPU budget: ns/b: 503");
     CHECK(graphs.scale(planner, ask("a", {to(decode, 3)})).kind == RulingKind::scaled);
     GlobalPlanner floored = with_budget(100, 1);
     CHECK(graphs.scale(floored, ask("a", {to(decode, 2)})).kind == RulingKind::graph_unknown);

@@ -65,7 +65,7 @@ TEST_CASE("sweep: all that is wrong is said at once") {
     c.throughput_per_gpu = {"prefill_thpt_per_gpu", {}, "is missing"};
     CHECK(problems_of(c) ==
           "prefill_isl has 1000 more than once\n"
-          "prefill_ttft has no number at point 3\n"
+          "prefill_ttft has a missing or non-finite value at point 3\n"
           "prefill_thpt_per_gpu is missing\n");
 
     DecodeColumns d = decode();
@@ -75,11 +75,10 @@ TEST_CASE("sweep: all that is wrong is said at once") {
     d.throughput_per_gpu.values[3] = -1;
     d.max_kv_tokens.values = {1, 2};
     CHECK(problems_of(d) ==
-          "x_kv_usage is 90 at point 2: it has to be a share from 0 to 1, not percent\n"
-          "y_context_length is 0 at point 1, at least 1 is possible\n"
-          "z_thpt_per_gpu is -1 at point 4, at least 0 is possible\n"
-          "the columns differ in length: x_kv_usage 4, y_context_length 4, z_itl 3, z_thpt_per_gpu 4\n"
-          "max_kv_tokens has 2 values, one is wanted\n");
+          "x_kv_usage is 90 at point 2: must be a fraction from 0 to 1, not a percentage\ny_context_length "
+          "is 0 at point 1: must be at least 1\nz_thpt_per_gpu is -1 at point 4: must be at least 0\ncolumn "
+          "lengths differ: x_kv_usage 4, y_context_length 4, z_itl 3, z_thpt_per_gpu 4\nmax_kv_tokens has 2 "
+          "values, expected 1\n");
 }
 
 TEST_CASE("sweep: prompts out of order are sorted, and that is said") {
@@ -91,7 +90,7 @@ TEST_CASE("sweep: prompts out of order are sorted, and that is said") {
     REQUIRE(sweep.has_value());
     CHECK(sweep->points.front().isl == 100);
     CHECK(sweep->points.front().ttft == Millis{20});
-    CHECK(joined(findings.notes) == "prefill_isl does not rise: the points were sorted\n");
+    CHECK(joined(findings.notes) == "prefill_isl is not in ascending order: the points were sorted\n");
 }
 
 TEST_CASE("sweep: one prompt is taken for all, and that is said (case A10)") {
@@ -101,7 +100,7 @@ TEST_CASE("sweep: one prompt is taken for all, and that is said (case A10)") {
     c.throughput_per_gpu.values = {37'500};
     Findings findings;
     CHECK(check(c, findings).has_value());
-    CHECK(joined(findings.notes) == "there is one point: it is taken for every prompt length\n");
+    CHECK(joined(findings.notes) == "only 1 point: using it for every input length\n");
     // Of one load nobody can tell how ITL grows with it.
     DecodeColumns d;
     d.kv_usage.values = {0.5};
@@ -109,16 +108,16 @@ TEST_CASE("sweep: one prompt is taken for all, and that is said (case A10)") {
     d.itl_ms.values = {20};
     d.throughput_per_gpu.values = {1000};
     d.max_kv_tokens.values = {100'000};
-    CHECK(problems_of(d).starts_with("the points lie on one line"));
+    CHECK(problems_of(d).starts_with("the points are collinear"));
 }
 
 TEST_CASE("sweep: loads on one line span no area") {
     DecodeColumns d = decode();
     d.context_length.values = {3000, 3000, 3000, 3000};
     d.kv_usage.values = {0.1, 0.3, 0.5, 0.7};
-    CHECK(problems_of(d).starts_with("the points lie on one line"));
+    CHECK(problems_of(d).starts_with("the points are collinear"));
     d.context_length.values = {1000, 3000, 5000, 7000};
-    CHECK(problems_of(d).starts_with("the points lie on one line"));
+    CHECK(problems_of(d).starts_with("the points are collinear"));
     d.context_length.values = {1000, 3000, 5000, 7100};
     CHECK(problems_of(d).empty());
 }
@@ -139,14 +138,14 @@ TEST_CASE("sweep: a load that was measured twice counts once") {
 TEST_CASE("sweep: numbers that nobody can have measured, and more points than any sweep has, are refused") {
     PrefillColumns c = prefill();
     c.isl.values[3] = 1e300;
-    CHECK(problems_of(c) == "prefill_isl is 1e+300 at point 4: nobody can have measured that\n");
+    CHECK(problems_of(c) == "prefill_isl is 1e+300 at point 4: value is too large\n");
     PrefillColumns many;
     for (int i = 1; i <= 2001; ++i) {
         many.isl.values.push_back(i);
         many.ttft_ms.values.push_back(1);
         many.throughput_per_gpu.values.push_back(1);
     }
-    CHECK(problems_of(many) == "there are 2001 points, 2000 at most\n");
+    CHECK(problems_of(many) == "too many points: 2001 (limit 2000)\n");
 }
 
 }  // namespace

@@ -172,17 +172,16 @@ TEST_CASE("core scenario: what is wrong is told with its place and what is wante
              Damage{"scenario/1", "scenario/2",
                     R"(schema: must be "planner-core-scenario/1", not "planner-core-scenario/2")"},
              Damage{R"("schema")", R"("scheme")", "schema: is missing"},
-             Damage{R"("ttft")", R"("ttfd")", "effective_config.ttfd: no such field; did you mean ttft?"},
-             Damage{"40.5", "[]", "effective_config.itl: must be a text, not a list"},
+             Damage{R"("ttft")", R"("ttfd")", "effective_config.ttfd: unknown field; did you mean ttft?"},
+             Damage{"40.5", "[]", "effective_config.itl: must be a string, not a list"},
              Damage{"40.5", "-1", "effective_config.itl: must be above 0, not -1"},
              Damage{"8192", "8192.5",
-                    "capabilities.prefill.max_num_batched_tokens: must be a whole number below 2^63, "
-                    "not 8192.5"},
+                    "capabilities.prefill.max_num_batched_tokens: must be an integer below 2^63, not 8192.5"},
              Damage{"9007199254740993", "9223372036854775808",
-                    "ticks[0].update_capabilities.decode.max_kv_tokens: must be a whole number below 2^63, "
-                    "not 9223372036854775808"},
+                    "ticks[0].update_capabilities.decode.max_kv_tokens: must be an integer below 2^63, not "
+                    "9223372036854775808"},
              Damage{R"("prefill": [["w")", R"("draft": [["w")",
-                    "bootstrap.draft: no such role; known are prefill, decode and agg"},
+                    "bootstrap.draft: unknown role; expected prefill, decode or agg"},
              Damage{"[8, 9, 10, 11, 12, 13]", "[8]",
                     "bootstrap.prefill[0][4]: must be a list of the 6 queued numbers, not a list"},
              Damage{R"("warmup": [)", R"("warmup": [3, )", "warmup[0]: must be an object, not 3"},
@@ -195,12 +194,12 @@ TEST_CASE("core scenario: what is wrong is told with its place and what is wante
                     "ticks[0].in.traffic.isl: must be a number, \"NaN\", \"Infinity\" or \"-Infinity\", "
                     "not \"nan\""},
              Damage{R"("duration_s": 5, )", "", "ticks[0].in.traffic.duration_s: is missing"},
-             Damage{R"(["b", 1, 1)", "[7, 1, 1", "ticks[0].in.fpm.prefill[1][0]: must be a text, not 7"},
+             Damage{R"(["b", 1, 1)", "[7, 1, 1", "ticks[0].in.fpm.prefill[1][0]: must be a string, not 7"},
              Damage{R"(["b", 1, 1)", R"(["b", 1e300, 1)",
-                    "ticks[0].in.fpm.prefill[1][1]: must be a whole number below 2^63, not 1e+300"},
+                    "ticks[0].in.fpm.prefill[1][1]: must be an integer below 2^63, not 1e+300"},
              Damage{R"("out": {"raises")", R"("ouch": {"raises")", "ticks[1].out: is missing"},
              Damage{R"("num_decode": 2)", R"("num_decode": "2")",
-                    R"(ticks[0].out.scale_to.num_decode: must be a whole number below 2^63, not "2")"},
+                    R"(ticks[0].out.scale_to.num_decode: must be an integer below 2^63, not "2")"},
          }) {
         CAPTURE(from);
         CHECK(problem_of(changed(from, to)) == problem);
@@ -212,19 +211,19 @@ TEST_CASE("core scenario: what is wrong is told with its place and what is wante
 
 TEST_CASE("core scenario: bytes that are no JSON, cut or nested without end are refused on one line") {
     const std::string cut = problem_of(std::string{whole.substr(0, 300)});
-    CHECK(cut.starts_with("not JSON: parse error at line "));
+    CHECK(cut.starts_with("invalid JSON: parse error at line "));
     CHECK(problem_of(R"({"schema":")" + std::string(100'000, 'x')).size() < 300);
     for (const std::string& text :
          {std::string{}, std::string{"\x80\n\x1b["}, std::string{R"({"schema":"a)"} + '\n',
           std::string{R"({"schema":1e999})"}}) {
         const std::string problem = problem_of(text);
-        CHECK(problem.starts_with("not JSON: "));
+        CHECK(problem.starts_with("invalid JSON: "));
         CHECK(problem.find_first_of("\n\x1b\x80") == std::string::npos);
     }
     const std::string deep(200'000, '[');
     CHECK(problem_of(deep + std::string(200'000, ']')) == "the file: must be an object, not a list");
     CHECK(problem_of(R"({"schema":)" + deep + std::string(200'000, ']') + "}") ==
-          "schema: must be a text, not a list");
+          "schema: must be a string, not a list");
 }
 
 }  // namespace

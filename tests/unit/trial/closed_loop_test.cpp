@@ -118,7 +118,7 @@ TEST_CASE("closed loop: broken rules are seen") {
                            [&](const std::string& v) { return v.find(what) != std::string::npos; });
     };
     CHECK(seen("below the minimum"));
-    CHECK(seen("over the budget"));
+    CHECK(seen("exceeds the budget"));
     CHECK(seen("without a reason"));
 }
 
@@ -156,5 +156,5 @@ TEST_CASE("closed loop: a planner that never lets time go on is stopped") {
     ClosedLoop loop{planner, fleet, {}};
     loop.run_until(at_seconds(10));
     REQUIRE(loop.violations().size() == 1);
-    CHECK(loop.violations().front().find("stands still") != std::string::npos);
+    CHECK(loop.violations().front().find("simulation stalled") != std::string::npos);
 }

@@ -85,7 +85,7 @@ TEST_CASE("recording: a fleet made of what another reported serves the same requ
     for (const Role role : all_roles) made.role[role].engine.pass_time.affine = {Seconds{1.0}, {}, {}, {}};
     const std::vector<std::string> missing = recording.give_to(made);
     REQUIRE(missing.size() == 1);
-    CHECK(missing[0].find("prefill: no start-up") != std::string::npos);
+    CHECK(missing[0].find("prefill: no startup time") != std::string::npos);
     CHECK(made.role.decode.replicas == 2);
     CHECK(made.role.decode.startup.typical.count() == doctest::Approx(45.0).epsilon(0.02));
     CHECK(made.traffic.kv_hit_rate == doctest::Approx(0.25));
@@ -110,7 +110,7 @@ TEST_CASE("recording: where nobody read the traffic, the engines' reports tell h
         Recording recording;
         for (const Event& event : events) recording.take(event);
         REQUIRE(recording.has_traffic(Mode::disagg));
-        CHECK(recording.findings(Mode::disagg)[0].find("nobody read the traffic") == 0);
+        CHECK(recording.findings(Mode::disagg)[0].find("no traffic metrics were recorded") == 0);
         sim::FleetConfig made;
         recording.give_to(made);
         PerRole<double> halves;  // the first, the second

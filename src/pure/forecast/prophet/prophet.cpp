@@ -33,7 +33,7 @@ Result<double> Prophet::forecast(std::int64_t windows) {
     }
     const double level = model_->fit.value_at(model_->terms, size - 1 + windows);
     const double value = config_.log1p ? std::expm1(level) : level;
-    if (!std::isfinite(value)) return failure("prophet: the forecast is too large for a number");
+    if (!std::isfinite(value)) return failure("prophet: the forecast overflowed");
     return std::max(0.0, value);
 }
 

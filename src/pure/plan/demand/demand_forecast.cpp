@@ -101,7 +101,7 @@ Result<std::string> study(const PlannerConfig& config, std::string_view state) {
     const auto predictor = forecast::make_predictor(config);
     StateReader in{state};
     predictor->archive(in);
-    if (!in.at_end()) return failure("study: the predictor's state is damaged, or of another configuration");
+    if (!in.at_end()) return failure("predictor state is corrupt or does not match the configuration");
     predictor->study();
     StateWriter out;
     predictor->archive(out);

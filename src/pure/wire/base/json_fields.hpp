@@ -54,7 +54,7 @@ public:
                 i = static_cast<std::size_t>(found - names_.begin());
             }
             if (i == names_.size()) return fail(unknown_name("key", key, names_));
-            if (has_[i]) return fail("repeated key " + in_quotes(key));
+            if (has_[i]) return fail("duplicate key " + in_quotes(key));
             has_[i] = true;
             values_[i] = value;
             expected = i + 1;
@@ -143,7 +143,7 @@ public:
         for (const simdjson::dom::element e : array) {
             double v = 0.0;
             if (!e.is_number() || e.get(v) != simdjson::SUCCESS || !std::isfinite(v) || v < 0.0) {
-                fail_at(i, "expected finite numbers, none of them negative");
+                fail_at(i, "expected finite, non-negative numbers");
                 return std::nullopt;
             }
             out.push_back(v);

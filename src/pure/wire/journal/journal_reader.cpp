@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t magic_and_format = journal_magic.size() + 2;
 // The core orders what happens by time; the lines of the step protocol cannot even write such a one.
-constexpr const char* time_is_none = " has a time that is not finite";
+constexpr const char* time_is_none = " has a non-finite timestamp";
 constexpr std::size_t record_frame_min = 2 + 4 + 1 + 1;  // sync, crc32, kind, the shortest length
 
 enum class Frame : std::uint8_t { valid, cut, damaged };
@@ -84,22 +84,21 @@ Result<JournalReader> JournalReader::open(std::string_view segment) {
     if (segment.empty()) return failure("the journal segment is empty");
     const std::string_view magic{journal_magic.data(), journal_magic.size()};
     if (!segment.starts_with(magic)) {
-        if (magic.starts_with(segment)) return failure_at(segment.size(), "the header is cut off");
+        if (magic.starts_with(segment)) return failure_at(segment.size(), "truncated header");
         return failure_at(0, "not a journal segment");
     }
     ByteCursor in{segment.substr(magic.size())};
     const auto format = in.fixed<std::uint16_t>();
     if (in.ok() && format != journal_format) {
-        return failure_at(magic.size(), "format version " + std::to_string(format) +
-                                            " is not known here, only version " +
-                                            std::to_string(journal_format));
+        return failure_at(magic.size(), "unsupported format version " + std::to_string(format) +
+                                            ", expected " + std::to_string(journal_format));
     }
     const auto crc = in.fixed<std::uint32_t>();
     const auto length = in.fixed<std::uint32_t>();
     ByteCursor body{in.take(length)};
-    if (!in.ok()) return failure_at(segment.size(), "the header is cut off");
+    if (!in.ok()) return failure_at(segment.size(), "truncated header");
     if (crc != crc32_of(segment.substr(magic_and_format + 4, 4 + std::size_t{length}))) {
-        return failure_at(magic_and_format, "the header's checksum is wrong");
+        return failure_at(magic_and_format, "header checksum mismatch");
     }
 
     JournalReader reader{segment};
@@ -107,7 +106,7 @@ Result<JournalReader> JournalReader::open(std::string_view segment) {
     reader.header_.started_unix_ms = static_cast<std::int64_t>(body.fixed<std::uint64_t>());
     reader.header_.program_version = body.take(body.varint());
     reader.header_.config_json = body.rest();
-    if (!body.ok()) return failure_at(magic_and_format, "the header is too short for what it should hold");
+    if (!body.ok()) return failure_at(magic_and_format, "header is too short");
     reader.position_ = segment.size() - in.left();
     return reader;
 }
@@ -119,8 +118,9 @@ Result<bool> JournalReader::read_engine(std::string_view body, std::size_t offse
     const std::int64_t dp_rank = unzigzag(in.varint());
     if (!in.ok() || role > 1) return failure_at(offset, "the engine record is malformed");
     if (index != engines_.size()) {
-        return failure_at(offset, "engine " + std::to_string(index) + " is named where engine " +
-                                      std::to_string(engines_.size()) + " is due");
+        return failure_at(offset, "engine " + std::to_string(index) +
+                                      " is defined out of order (expected engine " +
+                                      std::to_string(engines_.size()) + ")");
     }
     engines_.push_back({static_cast<Role>(role), {std::string{in.rest()}, dp_rank}});
     return false;
@@ -135,7 +135,7 @@ Result<bool> JournalReader::read_fpm(std::string_view body, std::size_t offset, 
     unpack_fpm(in, fpm->fpm);
     if (!in.ok() || in.left() != 0) return failure_at(offset, "the fpm record is malformed");
     if (index >= engines_.size()) {
-        return failure_at(offset, "engine " + std::to_string(index) + " has not been named in this segment");
+        return failure_at(offset, "engine " + std::to_string(index) + " is not defined in this segment");
     }
     if (!std::isfinite(seconds_of(out.at)))
         return failure_at(offset, std::string{"the fpm record"} + time_is_none);
@@ -158,7 +158,7 @@ Result<bool> JournalReader::read(const Record& record, Event& out, JournalItem& 
             item.kind = JournalItemKind::event;
             const auto line = lines_.parse(record.body, out);
             if (!line) return failure_at(record.offset, "event: " + line.error().message);
-            if (line->fpm_refused) return failure_at(record.offset, "event: an FPM that is not admitted");
+            if (line->fpm_refused) return failure_at(record.offset, "event: invalid FPM");
             return true;
         }
         case JournalRecordKind::effect:
@@ -179,9 +179,8 @@ Result<bool> JournalReader::read(const Record& record, Event& out, JournalItem& 
             item.text = in.rest();
             break;
         default:
-            return failure_at(
-                record.offset,
-                "record kind " + std::to_string(static_cast<unsigned>(record.kind)) + " is not known here");
+            return failure_at(record.offset,
+                              "unknown record kind " + std::to_string(static_cast<unsigned>(record.kind)));
     }
     const std::string the_record = "the " + std::string{name_of(record.kind)} + " record";
     if (!in.ok()) return failure_at(record.offset, the_record + " is malformed");
@@ -192,8 +191,7 @@ Result<bool> JournalReader::read(const Record& record, Event& out, JournalItem& 
 // Torn or damaged in the middle? That depends on whether anything valid follows.
 Result<JournalItem> JournalReader::bad_record() const {
     const Frame first = frame_at(segment_.substr(position_), segment_.size()).frame;
-    const std::string_view what =
-        first == Frame::cut ? "the record is cut off" : "the record's checksum is wrong";
+    const std::string_view what = first == Frame::cut ? "truncated record" : "record checksum mismatch";
     // Bytes may be crafted so that every place looks like a long record. Real rubbish costs far less than
     // this.
     std::size_t budget = 4 * (segment_.size() - position_) + (std::size_t{1} << 20);
@@ -205,11 +203,11 @@ Result<JournalItem> JournalReader::bad_record() const {
         const Framed next = frame_at(segment_.substr(i), budget);
         if (next.frame == Frame::valid) {
             return failure_at(position_, std::string{what} + ", but valid records follow at offset " +
-                                             std::to_string(i) + ": the segment is damaged");
+                                             std::to_string(i) + ": the segment is corrupt");
         }
         if (next.size > budget) {
             return failure_at(position_,
-                              std::string{what} + ", and what follows is too damaged to be searched");
+                              std::string{what} + ", and the rest of the segment is too corrupt to scan");
         }
         budget -= next.size;
     }

@@ -69,28 +69,29 @@ std::string text_of(const GraphProblem& problem) {
     const std::string role = problem.role ? std::string{to_string(*problem.role)} : std::string{"any role"};
     switch (problem.fault) {
         case GraphFault::role_not_found:
-            return "no pool serves " + role +
-                   ": give one the subComponentType (v1alpha1) or type (v1beta1) " + role;
+            return "no pool found for " + role +
+                   ": set a pool's subComponentType (v1alpha1) or type (v1beta1) to " + role;
         case GraphFault::role_duplicate:
-            return "several pools say that they serve " + role + ": " + with_quotes(problem.names) +
-                   "; only one may";
+            return "multiple pools have the role " + role + ": " + with_quotes(problem.names) +
+                   "; only one is allowed";
         case GraphFault::model_not_found:
-            return "no pool's arguments name a model (--served-model-name, --model-name, --model): set "
+            return "no model name found in pool arguments (--served-model-name, --model-name, --model): set "
                    "model_name";
         case GraphFault::model_mismatch:
-            return "prefill serves the model " + name_at(problem, 0) + ", decode " + name_at(problem, 1);
+            return "model mismatch: prefill serves " + name_at(problem, 0) + ", decode serves " +
+                   name_at(problem, 1);
         case GraphFault::user_model_mismatch:
-            return "the graph serves the model " + name_at(problem, 0) + ", model_name says " +
+            return "model mismatch: the graph serves " + name_at(problem, 0) + ", but model_name is " +
                    name_at(problem, 1);
         case GraphFault::gpus_not_given:
             return "the " + role + " pool " + name_at(problem, 0) +
-                   " sets no GPUs in its resources: set them there, or " + role + "_engine_num_gpu";
+                   " has no GPU count: set it in the pool's resources, or set " + role + "_engine_num_gpu";
         case GraphFault::gpus_invalid:
-            return "the " + role + " pool " + name_at(problem, 0) + " asks for " +
-                   in_quotes(problem.written) + " GPUs: a whole number above 0 is needed";
-        case GraphFault::no_targets: return "a scaling request must name at least one role";
+            return "the " + role + " pool " + name_at(problem, 0) + " has an invalid GPU count " +
+                   in_quotes(problem.written) + ": must be a positive integer";
+        case GraphFault::no_targets: return "a scale request must specify at least one role";
         case GraphFault::target_invalid:
-            return "a scaling request must name " + role + " once, with a count that is not below 0";
+            return "a scale request must specify " + role + " once, with a non-negative replica count";
     }
     return "";
 }

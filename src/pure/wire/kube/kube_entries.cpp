@@ -69,7 +69,7 @@ Result<KubeEntries> parse_kube_entries(std::string_view object) {
     if (data == nullptr) return out;
     const json inner = data->is_string() ? json_of(data->get_ref<const std::string&>()) : *data;
     if (!inner.is_object())
-        return failure("DynamoWorkerMetadata: spec.data is no object, nor a text that holds one");
+        return failure("DynamoWorkerMetadata: spec.data must be an object or a JSON-encoded object");
     read_map(inner, "model_cards", out);
     read_map(inner, "event_channels", out);
     return out;

@@ -34,10 +34,10 @@ void read_map(const json& data, const char* name, std::vector<Record>& out, std:
 Result<KubeRecords> records_of(const json& data) {
     if (data.is_string()) {
         const json inner = json_of(data.get_ref<const std::string&>());
-        if (!inner.is_object()) return failure("spec.data: the text is not a JSON object");
+        if (!inner.is_object()) return failure("spec.data: the string is not a JSON object");
         return records_of(inner);
     }
-    if (!data.is_object()) return failure("spec.data: not an object, nor a text that holds one");
+    if (!data.is_object()) return failure("spec.data: must be an object or a JSON-encoded object");
     KubeRecords out;
     read_map(data, "endpoints", out.endpoints, out.skipped);
     read_map(data, "model_cards", out.model_cards, out.skipped);
@@ -49,7 +49,7 @@ Result<KubeRecords> records_of(const json& data) {
 
 Result<KubeRecords> parse_kube_records(std::string_view data) {
     const json value = json_of(data);
-    if (value.is_discarded()) return failure("spec.data: not JSON");
+    if (value.is_discarded()) return failure("spec.data: invalid JSON");
     return records_of(value);
 }
 

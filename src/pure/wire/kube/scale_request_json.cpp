@@ -25,7 +25,7 @@ private:
 
 std::string needed_text(const json& object, std::string_view name, Faults& faults) {
     auto text = text_at(object, {name});
-    if (!text || text->empty()) faults.add(std::string{name} + " must be a text");
+    if (!text || text->empty()) faults.add(std::string{name} + " must be a non-empty string");
     return std::move(text).value_or("");
 }
 
@@ -61,7 +61,7 @@ std::vector<PoolTarget> targets_of(const json& request, Faults& faults) {
         const auto role = word ? role_from(*word) : std::nullopt;
         const auto desired = replicas_of(at_path(item, {"desired_replicas"}));
         if (!role) faults.add(place + ".sub_component_type must be prefill or decode");
-        if (!desired) faults.add(place + ".desired_replicas must be a count up to 1000000");
+        if (!desired) faults.add(place + ".desired_replicas must be an integer from 0 to 1000000");
         targets.push_back(
             {role.value_or(Role::decode), text_at(item, {"component_name"}), desired.value_or(Replicas{0})});
     }
@@ -133,10 +133,10 @@ std::string scale_request_json(const ScaleRequest& request) {
 
 Result<ScaleAnswer> parse_scale_answer(std::string_view text) {
     const json body = json_of(text);
-    if (!body.is_object()) return failure("not an answer to a scale request: " + in_quotes(text));
+    if (!body.is_object()) return failure("invalid response to a scale request: " + in_quotes(text));
     const std::string word = text_at(body, {"status"}).value_or("");
     const auto status = scale_status_from(word);
-    if (!status) return failure("an answer with the unknown status " + in_quotes(word));
+    if (!status) return failure("unknown response status " + in_quotes(word));
     ScaleAnswer answer;
     answer.status = *status;
     answer.message = text_at(body, {"message"}).value_or("");

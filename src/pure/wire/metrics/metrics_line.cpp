@@ -66,21 +66,21 @@ std::string take_labels(std::string_view& text, MetricLabels& out) {
         text = without_blanks(text);
         if (text.starts_with('}')) break;
         const std::size_t equals = text.find('=');
-        if (equals == std::string_view::npos) return "a label without a value";
+        if (equals == std::string_view::npos) return "missing label value";
         std::string_view before = text.substr(0, equals);
         const std::string_view name = take_word(before);
-        if (!is_label_name(name) || !without_blanks(before).empty()) return "a label without a name";
+        if (!is_label_name(name) || !without_blanks(before).empty()) return "invalid label name";
         text = without_blanks(text.substr(equals + 1));
-        if (!text.starts_with('"')) return "a label's value without quotes";
+        if (!text.starts_with('"')) return "unquoted label value";
         text.remove_prefix(1);
         auto value = take_quoted(text);
-        if (!value) return "a label's value without an end";
-        if (!out.emplace(name, std::move(*value)).second) return "the label " + std::string{name} + " twice";
+        if (!value) return "unterminated label value";
+        if (!out.emplace(name, std::move(*value)).second) return "duplicate label " + std::string{name};
         text = without_blanks(text);
         if (text.starts_with(',')) {
             text.remove_prefix(1);
         } else if (!text.starts_with('}')) {
-            return "labels without an end";
+            return "unterminated label set";
         }
     }
     text.remove_prefix(1);
@@ -107,15 +107,15 @@ Result<MetricsLine> parse_metrics_line(std::string_view line) {
     }
     const std::string_view number = take_word(rest);
     const auto value = parse_metric_value(number);
-    if (!value) return failure(in_quotes(number) + " is no number");
+    if (!value) return failure(in_quotes(number) + " is not a number");
     out.value = *value;
     rest = without_blanks(rest);
     if (!rest.empty() && !rest.starts_with('#')) {
         const std::string_view timestamp = take_word(rest);
-        if (!parse_metric_value(timestamp)) return failure(in_quotes(timestamp) + " is no timestamp");
+        if (!parse_metric_value(timestamp)) return failure(in_quotes(timestamp) + " is not a timestamp");
         rest = without_blanks(rest);
     }
-    if (!rest.empty() && !rest.starts_with('#')) return failure("something stands behind the value");
+    if (!rest.empty() && !rest.starts_with('#')) return failure("unexpected text after the value");
     return out;
 }
 

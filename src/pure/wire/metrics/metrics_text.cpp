@@ -47,7 +47,7 @@ public:
         auto sample = parse_metrics_line(text);
         if (!sample) return std::string{name} + ": " + sample.error().message;
         if (!std::isfinite(sample->value) || sample->value < 0.0)
-            return std::string{name} + ": a value that cannot have been counted";
+            return std::string{name} + ": value is negative or not finite";
         const std::string problem = take(wanted->second, std::move(*sample));
         return problem.empty() ? "" : std::string{name} + ": " + problem;
     }
@@ -55,12 +55,11 @@ public:
     Result<MetricsPage> finish() {
         for (auto& [key, parts] : gathered_) {
             const auto& [name, labels] = key;
-            if (!parts.sum || !parts.count)
-                return failure(name + ": a histogram without its _sum and _count");
+            if (!parts.sum || !parts.count) return failure(name + ": histogram is missing _sum or _count");
             HistogramSeries series{name, labels, {}, {}, *parts.sum, *parts.count};
             for (const auto& [bound, up_to] : parts.buckets) {
                 if (!series.up_to.empty() && up_to < series.up_to.back())
-                    return failure(name + ": a bucket that holds less than a smaller one");
+                    return failure(name + ": histogram buckets are not cumulative");
                 series.bounds.push_back(bound);
                 series.up_to.push_back(up_to);
             }
@@ -86,12 +85,12 @@ private:
         if (!histogram && !parts_.contains(name)) return "";
         const std::string_view expected = histogram ? "histogram" : "counter";
         if (type == expected || type == "untyped" || type == "unknown") return "";
-        return std::string{name} + ": is a " + in_quotes(type) + ", not a " + std::string{expected};
+        return std::string{name} + ": has type " + in_quotes(type) + ", expected " + std::string{expected};
     }
 
     std::string take(const Wanted& wanted, MetricsLine sample) {
         if (wanted.part == Part::counter) {
-            if (!seen_.emplace(wanted.metric, sample.labels).second) return "the same series twice";
+            if (!seen_.emplace(wanted.metric, sample.labels).second) return "duplicate series";
             out_.counters.push_back({wanted.metric, std::move(sample.labels), sample.value});
             return "";
         }
@@ -102,7 +101,7 @@ private:
         }
         const bool has_bound = bound && !std::isnan(*bound);
         if (has_bound != (wanted.part == Part::bucket))
-            return "an upper bound belongs to each bucket, and to nothing else";
+            return "the 'le' label is required on buckets and not allowed on other series";
         Gathered& histogram = gathered_[{wanted.metric, std::move(sample.labels)}];
         bool first = true;
         if (wanted.part == Part::bucket) {
@@ -112,7 +111,7 @@ private:
             first = !place.has_value();
             place = sample.value;
         }
-        return first ? "" : "the same series twice";
+        return first ? "" : "duplicate series";
     }
 
     std::string prefix_;
@@ -131,7 +130,7 @@ Result<MetricsPage> parse_metrics_text(std::string_view page, const WantedMetric
     for (; !page.empty(); ++number) {
         const std::size_t end = page.find('\n');
         if (end == std::string_view::npos)
-            return failure("line " + std::to_string(number) + ": has no end, the page is cut off");
+            return failure("line " + std::to_string(number) + ": missing newline; the response is truncated");
         if (const std::string problem = reader.line(page.substr(0, end)); !problem.empty())
             return failure("line " + std::to_string(number) + ": " + problem);
         page.remove_prefix(end + 1);

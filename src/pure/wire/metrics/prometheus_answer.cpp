@@ -54,13 +54,12 @@ std::string refusal_of(const json& body) {
 
 Result<PrometheusAnswer> parse_prometheus_answer(std::string_view text) {
     const json body = json_of(text);
-    if (body.is_discarded()) return failure("not a whole JSON answer: " + in_quotes(text));
+    if (body.is_discarded()) return failure("invalid or truncated JSON response: " + in_quotes(text));
     PrometheusAnswer out;
     out.refusal = refusal_of(body);
     const json* result = at_path(body, {"data", "result"});
     if (result == nullptr || !result->is_array()) {
-        return failure(out.refusal.empty() ? "an answer without data.result: " + in_quotes(text)
-                                           : out.refusal);
+        return failure(out.refusal.empty() ? "response has no data.result: " + in_quotes(text) : out.refusal);
     }
     std::set<MetricLabels> seen;
     for (const json& element : *result) {

@@ -36,7 +36,7 @@ Result<BrokerUrl> parse_broker_url(std::string_view text) {
     };
     const std::size_t comma = text.find(',');
     if (comma == std::string_view::npos || text.find(',', comma + 1) != std::string_view::npos) {
-        return wrong(in_quotes(text) + " does not have two parts with one comma between them");
+        return wrong(in_quotes(text) + " must have two comma-separated parts");
     }
     BrokerUrl out;
     for (const std::string_view raw : {text.substr(0, comma), text.substr(comma + 1)}) {
@@ -44,7 +44,7 @@ Result<BrokerUrl> parse_broker_url(std::string_view text) {
         constexpr std::size_t name_size = 5;  // of both names
         const std::string_view name = part.substr(0, name_size);
         if (name != "xsub=" && name != "xpub=") {
-            return wrong("the part " + in_quotes(part) + " begins with neither 'xsub=' nor 'xpub='");
+            return wrong("part " + in_quotes(part) + " must start with 'xsub=' or 'xpub='");
         }
         // Of a part that is given twice the last one counts; the other list is empty then, and refused below.
         (name == "xsub=" ? out.xsub : out.xpub) = addresses_of(part.substr(name_size));

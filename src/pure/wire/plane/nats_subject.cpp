@@ -23,10 +23,10 @@ std::string_view problem_of(Era era, std::string_view name) {
         const auto byte = static_cast<unsigned char>(c);
         return byte <= 0x20 || byte == 0x7f;
     });
-    if (control) return "holds a blank or a control character";
-    if (name.find_first_of("*>") != std::string_view::npos) return "holds a wildcard of NATS";
+    if (control) return "contains whitespace or a control character";
+    if (name.find_first_of("*>") != std::string_view::npos) return "contains a NATS wildcard";
     if (name.starts_with('.') || name.ends_with('.') || name.find("..") != std::string_view::npos) {
-        return "has an empty part between dots";
+        return "has an empty token between dots";
     }
     return {};
 }
@@ -47,7 +47,7 @@ Result<std::string> subject(Era era, const EventScope& scope, std::string_view t
     const auto look_at = [&](std::string_view what, std::string_view name) {
         const std::string_view problem = problem_of(era, name);
         if (problem.empty() || !refused.empty()) return;
-        refused.append("no NATS subject: the ").append(what).append(" ").append(in_quotes(name));
+        refused.append("invalid NATS subject: the ").append(what).append(" ").append(in_quotes(name));
         refused.append(" ").append(problem);
     };
     look_at("namespace", scope.name_space);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/plural.hpp"
 #include "wire/base/json_nearest.hpp"
 #include "wire/profile/npy_header.hpp"
 
@@ -27,19 +28,19 @@ Number number_at(std::string_view bytes) {
 Result<std::string_view> take_header(std::string_view& bytes) {
     if (!bytes.starts_with(magic)) return failure("is not an NPY array");
     bytes.remove_prefix(magic.size());
-    if (bytes.size() < 2) return failure("ends in its NPY header");
+    if (bytes.size() < 2) return failure("has a truncated NPY header");
     const int version = static_cast<unsigned char>(bytes[0]);
     if ((version != 1 && version != 2) || bytes[1] != 0) {
-        return failure("has NPY version " + std::to_string(version) + '.' +
-                       std::to_string(static_cast<unsigned char>(bytes[1])) + ", known are 1.0 and 2.0");
+        return failure("has unsupported NPY version " + std::to_string(version) + '.' +
+                       std::to_string(static_cast<unsigned char>(bytes[1])) + ", expected 1.0 or 2.0");
     }
     bytes.remove_prefix(2);
     const std::size_t length_bytes = version == 1 ? sizeof(std::uint16_t) : sizeof(std::uint32_t);
-    if (bytes.size() < length_bytes) return failure("ends in its NPY header");
+    if (bytes.size() < length_bytes) return failure("has a truncated NPY header");
     const std::size_t length =
         version == 1 ? number_at<std::uint16_t>(bytes) : number_at<std::uint32_t>(bytes);
     bytes.remove_prefix(length_bytes);
-    if (bytes.size() < length) return failure("ends in its NPY header");
+    if (bytes.size() < length) return failure("has a truncated NPY header");
     const std::string_view text = bytes.substr(0, length);
     bytes.remove_prefix(length);
     return text;
@@ -139,15 +140,14 @@ Result<NamedArray> read_npy(std::string_view bytes) {
     const std::string_view descr = header->descr;
     const bool eight = descr == "<f8" || descr == "<i8";
     if (!width && !eight && descr != "<f4" && descr != "<i4")
-        return failure("has the type " + in_quotes(descr) +
-                       ", known are <f8, <f4, <i8, <i4 and <U with a width");
+        return failure("has unsupported dtype " + in_quotes(descr) +
+                       ", expected <f8, <f4, <i8, <i4 or <U with a width");
     const std::size_t item = width ? *width * text_unit : eight ? 8 : 4;
     const std::optional<std::size_t> count = count_of(header->shape);
     std::size_t size = 0;
     if (!count || __builtin_mul_overflow(*count, item, &size) || size != bytes.size()) {
-        return failure("has " + std::to_string(bytes.size()) +
-                       " bytes of values, which is not what its shape and its type " + in_quotes(descr) +
-                       " need");
+        return failure("has " + pluralized(bytes.size(), "byte") +
+                       " of data, which does not match its shape and dtype " + in_quotes(descr));
     }
 
     NamedArray array;
@@ -157,7 +157,7 @@ Result<NamedArray> read_npy(std::string_view bytes) {
         texts.reserve(*count);
         for (std::size_t i = 0; i < *count; ++i) {
             auto one = text_at(bytes.substr(i * item, item));
-            if (!one) return failure("holds a text that is not Unicode");
+            if (!one) return failure("contains an invalid Unicode string");
             texts.push_back(std::move(*one));
         }
         array.values = std::move(texts);

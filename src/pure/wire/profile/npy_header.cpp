@@ -101,14 +101,14 @@ Result<NpyHeader> parse_npy_header(std::string_view text) {
     if (!cursor.take("{")) return refused("is not a dictionary");
     while (!cursor.take("}")) {
         const auto key = cursor.quoted();
-        if (!key || !cursor.take(":")) return refused("has no key where one is due");
+        if (!key || !cursor.take(":")) return refused("is missing a key");
         if (!read_value(cursor, *key, descr, fortran_order, shape))
-            return refused("has no use for its " + in_quotes(*key));
+            return refused("has an invalid entry " + in_quotes(*key));
         if (cursor.take(",")) continue;
-        if (!cursor.take("}")) return refused("has no end");
+        if (!cursor.take("}")) return refused("is unterminated");
         break;
     }
-    if (!cursor.at_end()) return refused("goes on after its end");
+    if (!cursor.at_end()) return refused("has trailing data");
     if (!descr || !fortran_order || !shape) return refused("lacks descr, fortran_order or shape");
     return NpyHeader{std::string{*descr}, *fortran_order, std::move(*shape)};
 }

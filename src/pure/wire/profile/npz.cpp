@@ -43,16 +43,16 @@ Result<Archive> open(std::string_view bytes) {
 // The unpacked member. One byte more than announced is asked for: at its end libzip compares the checksum.
 Result<std::string> unpack(zip_t* archive, std::uint64_t index, std::uint64_t size) {
     const MemberFile file{zip_fopen_index(archive, index, 0)};
-    if (!file) return failure(std::string{"cannot be unpacked: "} + zip_strerror(archive));
+    if (!file) return failure(std::string{"cannot be decompressed: "} + zip_strerror(archive));
     std::string bytes(size + 1, '\0');
     std::uint64_t used = 0;
     while (used <= size) {
         const zip_int64_t n = zip_fread(file.get(), bytes.data() + used, bytes.size() - used);
-        if (n < 0) return failure(std::string{"cannot be unpacked: "} + zip_file_strerror(file.get()));
+        if (n < 0) return failure(std::string{"cannot be decompressed: "} + zip_file_strerror(file.get()));
         if (n == 0) break;
         used += static_cast<std::uint64_t>(n);
     }
-    if (used != size) return failure("does not unpack to the size that the archive announces");
+    if (used != size) return failure("does not decompress to its declared size");
     bytes.resize(size);
     return bytes;
 }
@@ -83,10 +83,10 @@ Result<std::vector<NamedArray>> read_npz(std::string_view bytes, const NpzLimits
     const Result<Archive> archive = open(bytes);
     if (!archive) return tl::unexpected{archive.error()};
     const auto members = static_cast<std::uint64_t>(zip_get_num_entries(archive->get(), 0));
-    if (members == 0) return failure("is not an NPZ file: there is nothing in it");
+    if (members == 0) return failure("is not an NPZ file: the archive is empty");
     if (members > limits.members)
-        return failure("has " + std::to_string(members) + " members, " + std::to_string(limits.members) +
-                       " at most");
+        return failure("has " + std::to_string(members) + " members (limit " +
+                       std::to_string(limits.members) + ")");
     std::vector<NamedArray> arrays;
     std::uint64_t total = 0;
     for (std::uint64_t i = 0; i < members; ++i) {
@@ -98,9 +98,10 @@ Result<std::vector<NamedArray>> read_npz(std::string_view bytes, const NpzLimits
         constexpr std::string_view ending = ".npy";
         if (!member->name.ends_with(ending)) return refused("is not an NPY array");
         std::string name = member->name.substr(0, member->name.size() - ending.size());
-        if (find_array(arrays, name) != nullptr) return refused("is there twice");
+        if (find_array(arrays, name) != nullptr) return refused("is duplicated");
         if (member->size > limits.member_bytes || total + member->size > limits.total_bytes)
-            return refused("unpacks to " + std::to_string(member->size) + " bytes, too many for a profile");
+            return refused("decompresses to " + std::to_string(member->size) +
+                           " bytes, which exceeds the profile size limit");
         total += member->size;
         auto array = read_member(archive->get(), i, *member);
         if (!array) return refused(array.error().message);

@@ -44,9 +44,9 @@ std::optional<std::int64_t> whole_of(std::string_view text) {
 // "" or what is wrong with the value of a key.
 std::string problem_of(std::size_t key, std::string_view value) {
     if (value.empty()) return key < folder_names ? "is missing" : "";
-    if (key >= first_number) return whole_of(value) ? "" : in_quotes(value) + " is not a whole number";
+    if (key >= first_number) return whole_of(value) ? "" : in_quotes(value) + " is not an integer";
     const bool fine = key == model ? is_path_of_names(value) : is_name(value);
-    return fine ? "" : in_quotes(value) + " is not a name";
+    return fine ? "" : in_quotes(value) + " is not a valid name";
 }
 
 // The value of a row as text; nothing without the array or the row.
@@ -90,7 +90,7 @@ std::optional<Result<PreSweptChoice>> parse_pre_swept(std::string_view text) {
         text.remove_prefix(1);  // the colon
         const std::size_t end = std::min(text.find(':'), text.size());
         if (key == pre_swept_keys.size())
-            return refused("has more than " + std::to_string(key) + " names; the last is gpu_count");
+            return refused("has more than " + std::to_string(key) + " fields; the last must be gpu_count");
         choice.wanted[key] = text.substr(0, end);
         text.remove_prefix(end);
     }

@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "core/plural.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/step/json_effect.hpp"
@@ -35,32 +36,32 @@ std::string counts(const RoleWhy& y) {
 std::string load_part(Role role, const RoleWhy& y) {
     if (!y.load_reason) return "";
     std::string out = " Load scaling: " + std::string{to_string(*y.load_reason)};
-    if (y.load_desired) out += ", asks for " + replicas(*y.load_desired);
+    if (y.load_desired) out += ", recommends " + replicas(*y.load_desired);
     if (y.estimate_max && y.estimate_min && y.target && y.threshold) {
         const bool one = *y.estimate_max == *y.estimate_min;
         out += std::string{role == Role::prefill ? "; TTFT" : "; ITL"} + " is estimated at " +
                (one ? brief(*y.estimate_max)
                     : brief(y.estimate_min->count()) + " to " + brief(*y.estimate_max)) +
                " on " + std::to_string(y.engines) + (y.engines == 1 ? " engine" : " engines") +
-               ": more when all are above " + brief(*y.target) + ", fewer when all are below " +
-               brief(*y.threshold) + " and the others can carry the load";
+               ": scales up when all are above " + brief(*y.target) + ", down when all are below " +
+               brief(*y.threshold) + " and the remaining engines can handle the load";
     }
-    if (y.best_reachable) out += "; an empty engine takes " + brief(*y.best_reachable) + " already";
+    if (y.best_reachable) out += "; an idle engine already takes " + brief(*y.best_reachable);
     if (y.engines_left_out > 0)
-        out += "; " + std::to_string(y.engines_left_out) + " engines are left out, silent or stuck";
+        out += "; " + pluralized(y.engines_left_out, "engine") + " excluded as silent or stuck";
     if (y.engines_untrusted > 0)
-        out += "; passes of " + std::to_string(y.engines_untrusted) +
-               " engines take longer or shorter than their models expect: their estimates follow the passes";
+        out += "; pass times of " + pluralized(y.engines_untrusted, "engine") +
+               " deviate from the model, so estimates use measured times";
     return out + ".";
 }
 
 std::string throughput_part(const RoleWhy& y) {
     if (!y.throughput_reason) return "";
     std::string out = " Throughput scaling: " + std::string{to_string(*y.throughput_reason)};
-    if (y.throughput_desired) out += ", asks for " + replicas(*y.throughput_desired);
+    if (y.throughput_desired) out += ", recommends " + replicas(*y.throughput_desired);
     if (y.demand_rps && y.engine_rps && *y.engine_rps > 0.0) {
-        out += "; " + brief(*y.demand_rps) + " requests/s are forecast, and an engine carries " +
-               brief(*y.engine_rps) + " before room is left for how they come";
+        out += "; " + brief(*y.demand_rps) + " requests/s are forecast, and engine capacity is " +
+               brief(*y.engine_rps) + " requests/s before burst headroom";
     }
     return out + ".";
 }
@@ -68,18 +69,18 @@ std::string throughput_part(const RoleWhy& y) {
 std::string bounds_part(const RoleWhy& y) {
     std::string out;
     if (!y.clamps.empty()) {
-        out = " Changed by:";
+        out = " Adjusted by:";
         for (const ClampStage s : y.clamps) out += " " + std::string{to_string(s)};
         out += ".";
     }
     if (y.needed) {
-        out += " Not yet below " + replicas(*y.needed) +
-               ": so many were needed, or have just been added, within the last minutes.";
+        out += " Scale-down below " + replicas(*y.needed) +
+               " is delayed: that capacity was recently needed or added.";
     }
-    if (y.held) out += " Kept as it is: " + std::string{to_string(*y.held)} + ".";
+    if (y.held) out += " Unchanged: " + std::string{to_string(*y.held)} + ".";
     if (y.minimum) {
-        out += " Never below " + replicas(*y.minimum);
-        if (y.floor && *y.floor > *y.minimum) out += " (minimum), nor " + replicas(*y.floor) + " (forecast)";
+        out += " Lower bound: " + replicas(*y.minimum);
+        if (y.floor && *y.floor > *y.minimum) out += " (minimum), " + replicas(*y.floor) + " (forecast)";
         out += ".";
     }
     return out;
@@ -122,31 +123,31 @@ std::string resource_of(Bottleneck bottleneck) {
 // A clause that completes "because". Empty for reasons that need no explanation.
 std::string_view cause_of(Reason reason) {
     switch (reason) {
-        case Reason::no_fpm_data: return "no engine reports";
+        case Reason::no_fpm_data: return "no FPMs are being received";
         case Reason::insufficient_data:
         case Reason::model_not_ready: return "too few passes have been measured";
         case Reason::scaling_in_progress: return "an earlier change is in progress";
-        case Reason::scale_down_refused_consolidation: return "fewer replicas could not carry the load";
+        case Reason::scale_down_refused_consolidation: return "fewer replicas could not handle the load";
         case Reason::decision_pending: return "the last decision is not acknowledged";
         case Reason::minimum_applied: return "the minimum applies";
         case Reason::step_capped: return "the step size is limited";
-        case Reason::budget_capped: return "the GPU budget allows no more";
+        case Reason::budget_capped: return "the GPU budget is exhausted";
         case Reason::sla_unreachable: return "more replicas cannot meet the target";
         case Reason::worker_count_mismatch:
-        case Reason::engines_missing: return "some engines do not report";
-        case Reason::scale_from_zero: return "requests arrive and no replica runs";
+        case Reason::engines_missing: return "some engines are not sending FPMs";
+        case Reason::scale_from_zero: return "requests are arriving and no replica is running";
         case Reason::standby: return "this planner is not the leader";
         case Reason::store_unavailable: return "the decision store is unavailable";
         case Reason::paused: return "the role is paused";
         case Reason::latency_breach: return "engines miss a latency target";
         case Reason::backlog: return "requests are queued";
         case Reason::growth_ineffective: return "the last scale-up did not help";
-        case Reason::scale_down_stabilizing: return "a lower count has not held long enough";
+        case Reason::scale_down_stabilizing: return "the scale-down stabilization window has not elapsed";
         case Reason::scale_down_disabled: return "scale-down is disabled";
         case Reason::engines_stuck: return "engines have work but run no passes";
         case Reason::gpu_budget_guard_hold: return "the fleet must stay within its GPU bounds";
         case Reason::gpu_budget_reconcile: return "the fleet is outside its GPU bounds";
-        case Reason::power_budget_clamped: return "the power budget allows no more";
+        case Reason::power_budget_clamped: return "the power budget is exhausted";
         case Reason::power_budget_scale_up_suppressed: return "a scale-up could exceed the power budget";
         case Reason::power_rebalance_staged: return "the other role must scale down first";
         default: return {};

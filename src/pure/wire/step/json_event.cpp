@@ -117,11 +117,11 @@ void read_buckets(Fields& f, std::size_t i, std::string_view place, LengthBucket
     out.up_to = b.amounts(0).value_or(std::vector<double>{});
     out.requests = b.amounts(1).value_or(std::vector<double>{});
     if (std::ranges::adjacent_find(out.up_to, std::greater_equal{}) != out.up_to.end())
-        b.fail_at(0, "the bounds must rise");
+        b.fail_at(0, "bounds must be strictly increasing");
     if (out.requests.size() == out.up_to.size() + 1)
         out.up_to.push_back(std::numeric_limits<double>::infinity());
     if (out.requests.size() != out.up_to.size())
-        b.fail_at(1, "there must be one for each bound, or one more");
+        b.fail_at(1, "must have one count per bound, plus an optional overflow count");
     if (!b.ok()) f = std::move(b);
 }
 
@@ -141,10 +141,10 @@ void read_body(Fields& f, TrafficObserved& out) {
     out.traffic = Reading<Traffic>::unknown();
     out.unmeasured_requests = isl && osl ? 0.0 : num_req.value_or(0.0);
     if (idle) {
-        if (num_req.value_or(0.0) > 0.0) f.fail_at(9, "true, though num_req is above 0");
+        if (num_req.value_or(0.0) > 0.0) f.fail_at(9, "must not be true when num_req is above 0");
         out.traffic = Reading<Traffic>::idle();
     } else if (num_req && isl && osl) {
-        if (!window) f.fail_at(2, "is missing, though the traffic is known");
+        if (!window) f.fail_at(2, "is required when num_req, isl and osl are set");
         Traffic t{out.window, *num_req, *isl, *osl, hit_rate, std::nullopt, std::nullopt};
         if (ttft) t.ttft = Millis{*ttft};
         if (itl) t.itl = Millis{*itl};
@@ -206,14 +206,13 @@ void read_settings(Fields& f, simdjson::dom::object object, const std::string& s
                    Settings& out) {
     for (const auto [key, value] : object) {
         const std::string name = section + std::string{key};
-        if (name.size() > setting_name_max)
-            return f.fail_at(2, "no field has a name as long as " + in_quotes(name));
+        if (name.size() > setting_name_max) return f.fail_at(2, "field name is too long: " + in_quotes(name));
         if (value.is_object() && depth < set_depth_max) {
             read_settings(f, value, name + ".", depth + 1, out);
         } else if (auto scalar = scalar_of(value)) {
             out.emplace_back(name, std::move(*scalar));
         } else {
-            std::string what = in_quotes(name) + ": expected null, a flag, a number or a string, got ";
+            std::string what = in_quotes(name) + ": expected null, a boolean, a number or a string, got ";
             what += kind_of(value);
             return f.fail_at(2, what);
         }
@@ -253,7 +252,8 @@ void read_body(Fields& f, ForecastWarmed& out) {
         if (values.size() > ForecastWarmed::max_windows)
             return f.fail_at(field, "must have at most 4096 values");
         if (field == f_first) out.windows.assign(values.size(), Traffic{});
-        if (values.size() != out.windows.size()) return f.fail_at(field, "must be as long as num_req");
+        if (values.size() != out.windows.size())
+            return f.fail_at(field, "must have the same length as num_req");
         for (std::size_t i = 0; i < values.size(); ++i) out.windows[i].*series = values[i];
         ++field;
     }
@@ -344,7 +344,7 @@ Result<StepLine> StepLineParser::parse(std::string_view line, Event& out) {
     if (line.find_first_not_of(" \t\r\n") == std::string_view::npos) return failure("the line is empty");
     element root;
     if (const auto error = impl_->parser.parse(line).get(root); error != simdjson::SUCCESS) {
-        return failure("not JSON: " + std::string{simdjson::error_message(error)});
+        return failure("invalid JSON: " + std::string{simdjson::error_message(error)});
     }
     simdjson::dom::object object;
     if (root.get(object) != simdjson::SUCCESS) {

@@ -104,7 +104,7 @@ TEST_CASE("journal damage: a segment cut at any place is read up to there") {
         while (whole + 1 < s.starts.size() && s.starts[whole + 1] <= n) ++whole;
         CHECK(o.items == whole);
         if (o.last.kind == JournalItemKind::torn_tail) {
-            CHECK(o.last.text == "the record is cut off");
+            CHECK(o.last.text == "truncated record");
             CHECK(o.last.offset >= s.starts[whole]);
             CHECK(o.last.offset < n);
         } else {
@@ -122,7 +122,7 @@ TEST_CASE("journal damage: any flipped bit before the last record is named with 
             bad[i] = static_cast<char>(static_cast<unsigned char>(bad[i]) ^ (1U << bit));
             const Outcome o = read_all(bad);
             CHECK(o.message.starts_with("journal offset "));
-            CHECK(o.message.ends_with(": the segment is damaged"));
+            CHECK(o.message.ends_with(": the segment is corrupt"));
             const std::size_t named = std::stoul(o.message.substr(15));
             CHECK(named <= i);
             CHECK(named + 80 > i);
@@ -146,7 +146,7 @@ TEST_CASE("journal damage: a bad last record is a torn tail") {
     const Outcome zeros = read_all(s.bytes + std::string(4096, '\0'));
     CHECK(zeros.last.kind == JournalItemKind::torn_tail);
     CHECK(zeros.last.offset == s.bytes.size());
-    CHECK(zeros.last.text == "the record's checksum is wrong");
+    CHECK(zeros.last.text == "record checksum mismatch");
     CHECK(zeros.items == 8);
 }
 
@@ -161,8 +161,8 @@ TEST_CASE("journal damage: a length of 10 GB is a claim, not an allocation") {
     CHECK(o.last.offset == s.bytes.size());
     o = read_all(after_header(claim + "rest" + record(6, std::string(10, '\0'))));
     CHECK(o.message == "journal offset " + std::to_string(s.header) +
-                           ": the record is cut off, but valid records follow at offset " +
-                           std::to_string(s.header + claim.size() + 4) + ": the segment is damaged");
+                           ": truncated record, but valid records follow at offset " +
+                           std::to_string(s.header + claim.size() + 4) + ": the segment is corrupt");
 }
 
 TEST_CASE("journal damage: bytes crafted to look like records everywhere are given up in linear time") {
@@ -174,7 +174,7 @@ TEST_CASE("journal damage: bytes crafted to look like records everywhere are giv
     put_varint(one, claims * 4);
     for (std::size_t i = 0; i < claims; ++i) bytes += one;
     const Outcome o = read_all(after_header(bytes));
-    CHECK(o.message.ends_with("what follows is too damaged to be searched"));
+    CHECK(o.message.ends_with("the rest of the segment is too corrupt to scan"));
 }
 
 TEST_CASE("journal damage: a sound record that makes no sense is refused by its offset") {
@@ -184,31 +184,31 @@ TEST_CASE("journal damage: a sound record that makes no sense is refused by its 
     const auto message = [&](std::uint8_t kind, std::string_view body) {
         return read_all(after_header(record(kind, body) + record(6, std::string(10, '\0')))).message;
     };
-    CHECK(message(7, "") == place + "record kind 7 is not known here");
-    CHECK(message(0, "") == place + "record kind 0 is not known here");
+    CHECK(message(7, "") == place + "unknown record kind 7");
+    CHECK(message(0, "") == place + "unknown record kind 0");
     CHECK(message(1, t) == place + "the checkpoint record is malformed");
     CHECK(message(1, t + "\x05"
                          "abc") == place + "the checkpoint record is malformed");
     CHECK(message(6, t) == place + "the note record is malformed");
     CHECK(message(2, "") == place + "the engine record is malformed");
     CHECK(message(2, std::string_view{"\0\2\0w", 4}) == place + "the engine record is malformed");
-    CHECK(message(2, std::string_view{"\1\0\0w", 4}) == place + "engine 1 is named where engine 0 is due");
-    CHECK(message(3, t + std::string(3, '\0')) == place + "engine 0 has not been named in this segment");
+    CHECK(message(2, std::string_view{"\1\0\0w", 4}) ==
+          place + "engine 1 is defined out of order (expected engine 0)");
+    CHECK(message(3, t + std::string(3, '\0')) == place + "engine 0 is not defined in this segment");
     CHECK(message(3, t + std::string(2, '\0')) == place + "the fpm record is malformed");
     CHECK(message(3, t + std::string(4, '\0')) == place + "the fpm record is malformed");
     for (const double none : {HUGE_VAL, -HUGE_VAL, std::nan("")}) {
         std::string at_none;
         put_f64(at_none, none);
-        CHECK(message(1, at_none + '\0') == place + "the checkpoint record has a time that is not finite");
-        CHECK(message(6, at_none + "\2" + '\0') == place + "the note record has a time that is not finite");
+        CHECK(message(1, at_none + '\0') == place + "the checkpoint record has a non-finite timestamp");
+        CHECK(message(6, at_none + "\2" + '\0') == place + "the note record has a non-finite timestamp");
         const std::string engine = record(2, std::string_view{"\0\1\0w", 4});
         CHECK(read_all(after_header(engine + record(3, at_none + std::string(3, '\0')))).message ==
               "journal offset " + std::to_string(at + engine.size()) +
-                  ": the fpm record has a time that is not finite");
+                  ": the fpm record has a non-finite timestamp");
     }
-    CHECK(message(4, "{").starts_with(place + "event: not JSON: "));
-    CHECK(message(4, R"({"t":1,"event":"fpm","role":"decode","fpm":{}})") ==
-          place + "event: an FPM that is not admitted");
+    CHECK(message(4, "{").starts_with(place + "event: invalid JSON: "));
+    CHECK(message(4, R"({"t":1,"event":"fpm","role":"decode","fpm":{}})") == place + "event: invalid FPM");
 }
 
 TEST_CASE("journal damage: varints beyond 64 bits are refused") {

@@ -171,19 +171,19 @@ TEST_CASE("journal: what is no segment is refused with its reason") {
     for (std::size_t n = 1; n < bytes.size(); ++n) {
         INFO(n);
         CHECK(reason(std::string_view{bytes}.substr(0, n)) ==
-              "journal offset " + std::to_string(n) + ": the header is cut off");
+              "journal offset " + std::to_string(n) + ": truncated header");
     }
     std::string newer = bytes;
     newer[8] = 2;
-    CHECK(reason(newer) == "journal offset 8: format version 2 is not known here, only version 1");
+    CHECK(reason(newer) == "journal offset 8: unsupported format version 2, expected 1");
     for (std::size_t i = 18; i < bytes.size(); ++i) {
         std::string bad = bytes;
         bad[i] = static_cast<char>(bad[i] ^ 1);
-        CHECK(reason(bad) == "journal offset 10: the header's checksum is wrong");
+        CHECK(reason(bad) == "journal offset 10: header checksum mismatch");
     }
     std::string huge = bytes;
     for (std::size_t i = 14; i < 18; ++i) huge[i] = '\xff';  // a body of 4 GB
-    CHECK(reason(huge) == "journal offset " + std::to_string(huge.size()) + ": the header is cut off");
+    CHECK(reason(huge) == "journal offset " + std::to_string(huge.size()) + ": truncated header");
 }
 
 }  // namespace dynaplan::wire

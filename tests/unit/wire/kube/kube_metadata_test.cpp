@@ -105,7 +105,7 @@ TEST_CASE("Kubernetes worker: without a name, or with broken data, it is refused
     const auto broken = parse_kube_worker(R"({"metadata":{"name":"pod\n0"},"spec":{"data":[]}})");
     REQUIRE_FALSE(broken.has_value());
     CHECK(broken.error().message ==
-          "DynamoWorkerMetadata 'pod?0': spec.data: not an object, nor a text that holds one");
+          "DynamoWorkerMetadata 'pod?0': spec.data: must be an object or a JSON-encoded object");
 }
 
 }  // namespace

@@ -40,13 +40,11 @@ TEST_CASE("scale request: everything that is wrong is said at once") {
         R"("predicted_load":[],"target_replicas":[{"sub_component_type":"router","desired_replicas":1000001},4]})");
     REQUIRE_FALSE(request);
     CHECK(request.error().message ==
-          "scale request: caller_namespace must be a text; target_replicas[0].sub_component_type must be "
-          "prefill "
-          "or decode; target_replicas[0].desired_replicas must be a count up to 1000000; "
-          "target_replicas[1].sub_component_type must be prefill or decode; "
-          "target_replicas[1].desired_replicas "
-          "must be a count up to 1000000; blocking must be true or false; timestamp must be a number; "
-          "predicted_load must be an object");
+          "scale request: caller_namespace must be a non-empty string; target_replicas[0].sub_component_type "
+          "must be prefill or decode; target_replicas[0].desired_replicas must be an integer from 0 to "
+          "1000000; target_replicas[1].sub_component_type must be prefill or decode; "
+          "target_replicas[1].desired_replicas must be an integer from 0 to 1000000; blocking must be true "
+          "or false; timestamp must be a number; predicted_load must be an object");
 }
 
 TEST_CASE("scale answer: counts of the roles that there are; a status that nobody knows is no answer") {

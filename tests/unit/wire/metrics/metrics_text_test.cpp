@@ -81,37 +81,38 @@ TEST_CASE("metrics text: what nobody wants is not looked at") {
 
 TEST_CASE("metrics text: a damaged line that is wanted makes the page fail, with its number") {
     const auto line_problem = [](const std::string& line) { return problem_of("other 1\n" + line + "\n"); };
-    CHECK(line_problem("app_requests_total") == "line 2: app_requests_total: '' is no number");
-    CHECK(line_problem("app_requests_total 1x") == "line 2: app_requests_total: '1x' is no number");
-    CHECK(line_problem("app_requests_total 1 2x").ends_with("'2x' is no timestamp"));
-    CHECK(line_problem("app_requests_total 1 2 3").ends_with("something stands behind the value"));
-    CHECK(line_problem("app_requests_total{model=\"m\" 1").ends_with("labels without an end"));
-    CHECK(line_problem("app_requests_total{model=\"m} 1").ends_with("a label's value without an end"));
-    CHECK(line_problem("app_requests_total{model=\"\\x\"} 1").ends_with("a label's value without an end"));
-    CHECK(line_problem("app_requests_total{model=m} 1").ends_with("a label's value without quotes"));
-    CHECK(line_problem("app_requests_total{model} 1").ends_with("a label without a value"));
-    CHECK(line_problem("app_requests_total{=\"m\"} 1").ends_with("a label without a name"));
-    CHECK(line_problem("app_requests_total{a=\"1\",a=\"2\"} 1").ends_with("the label a twice"));
+    CHECK(line_problem("app_requests_total") == "line 2: app_requests_total: '' is not a number");
+    CHECK(line_problem("app_requests_total 1x") == "line 2: app_requests_total: '1x' is not a number");
+    CHECK(line_problem("app_requests_total 1 2x").ends_with("'2x' is not a timestamp"));
+    CHECK(line_problem("app_requests_total 1 2 3").ends_with("unexpected text after the value"));
+    CHECK(line_problem("app_requests_total{model=\"m\" 1").ends_with("unterminated label set"));
+    CHECK(line_problem("app_requests_total{model=\"m} 1").ends_with("unterminated label value"));
+    CHECK(line_problem("app_requests_total{model=\"\\x\"} 1").ends_with("unterminated label value"));
+    CHECK(line_problem("app_requests_total{model=m} 1").ends_with("unquoted label value"));
+    CHECK(line_problem("app_requests_total{model} 1").ends_with("missing label value"));
+    CHECK(line_problem("app_requests_total{=\"m\"} 1").ends_with("invalid label name"));
+    CHECK(line_problem("app_requests_total{a=\"1\",a=\"2\"} 1").ends_with("duplicate label a"));
     for (const char* value : {"NaN", "+Inf", "-1"}) {
         CHECK(line_problem(std::string{"app_requests_total "} + value)
-                  .ends_with("a value that cannot have been counted"));
+                  .ends_with("value is negative or not finite"));
     }
-    CHECK(line_problem("app_requests_total 1\napp_requests_total 2").ends_with("the same series twice"));
+    CHECK(line_problem("app_requests_total 1\napp_requests_total 2").ends_with("duplicate series"));
     CHECK(line_problem("# TYPE app_requests_total gauge").ends_with("is a 'gauge', not a counter"));
-    CHECK(line_problem("# TYPE app_tokens summary").ends_with("is a 'summary', not a histogram"));
+    CHECK(line_problem("# TYPE app_tokens summary").ends_with("has type 'summary', expected histogram"));
 }
 
 TEST_CASE("metrics text: a histogram that does not add up makes the page fail") {
-    CHECK(problem_of("app_tokens_sum 1\n").ends_with("a histogram without its _sum and _count"));
+    CHECK(problem_of("app_tokens_sum 1\n").ends_with("histogram is missing _sum or _count"));
     for (const char* line :
          {"app_tokens_bucket 1\n", "app_tokens_bucket{le=\"NaN\"} 1\n", "app_tokens_sum{le=\"1\"} 1\n"}) {
-        CHECK(problem_of(line).ends_with("an upper bound belongs to each bucket, and to nothing else"));
+        CHECK(problem_of(line).ends_with(
+            "the 'le' label is required on buckets and not allowed on other series"));
     }
     CHECK(problem_of(histogram + "app_tokens_bucket{model=\"m\",le=\"200\"} 2\n")
-              .ends_with("a bucket that holds less than a smaller one"));
+              .ends_with("histogram buckets are not cumulative"));
     CHECK(problem_of(histogram + "app_tokens_bucket{model=\"m\",le=\"100\"} 3\n")
-              .ends_with("the same series twice"));
-    CHECK(problem_of(histogram + "app_tokens_count{model=\"m\"} 5\n").ends_with("the same series twice"));
+              .ends_with("duplicate series"));
+    CHECK(problem_of(histogram + "app_tokens_count{model=\"m\"} 5\n").ends_with("duplicate series"));
 }
 
 TEST_CASE("metrics text: a page that breaks off is no page, wherever it does") {

@@ -93,9 +93,10 @@ TEST_CASE("Prometheus answer: what is none fails in one line") {
     const std::string whole = vector_of(R"({"metric":{"a":"b"},"value":[1,"2"]})");
     for (std::size_t size = 0; size < whole.size(); ++size)
         CHECK(!parse_prometheus_answer(whole.substr(0, size)));
-    CHECK(message_of("<html>\n<b>Bad gateway</b>") == "not a whole JSON answer: '<html>?<b>Bad gateway</b>'");
-    CHECK(message_of("[]").starts_with("an answer without data.result"));
+    CHECK(message_of("<html>\n<b>Bad gateway</b>") ==
+          "invalid or truncated JSON response: '<html>?<b>Bad gateway</b>'");
+    CHECK(message_of("[]").starts_with("response has no data.result"));
     CHECK(message_of(R"({"status":"success","data":{"result":{}}})")
-              .starts_with("an answer without data.result"));
-    CHECK(message_of(R"({"data":null})").starts_with("an answer without data.result"));
+              .starts_with("response has no data.result"));
+    CHECK(message_of(R"({"data":null})").starts_with("response has no data.result"));
 }

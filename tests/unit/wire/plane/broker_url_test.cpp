@@ -39,7 +39,7 @@ TEST_CASE("broker URL: each part has one of the two names, and both have an addr
 
 TEST_CASE("broker URL: the message is one short line that says what is expected") {
     CHECK(parse_broker_url("").error().message ==
-          "DYN_ZMQ_BROKER_URL: '' does not have two parts with one comma between them, expected "
+          "DYN_ZMQ_BROKER_URL: '' must have two comma-separated parts, expected "
           "'xsub=<url>[;<url>...],xpub=<url>[;<url>...]'");
     for (const std::string& text :
          {std::string(10'000, '\n'), std::string(10'000, ';') + ',', std::string{"xsub=a,\0", 8}}) {

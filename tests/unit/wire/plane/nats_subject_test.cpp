@@ -78,14 +78,14 @@ TEST_CASE("subject: an endpoint without a component is no part of the scope") {
 TEST_CASE("subject: the message names the first bad name in one short line") {
     const auto refused = subject(Era::april, {"a", std::string(1000, '\n') + "*", {}}, "");
     REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().message.starts_with("no NATS subject: the component '?"));
-    CHECK(refused.error().message.ends_with("holds a blank or a control character"));
+    CHECK(refused.error().message.starts_with("invalid NATS subject: the component '?"));
+    CHECK(refused.error().message.ends_with("contains whitespace or a control character"));
     CHECK(refused.error().message.find('\n') == std::string::npos);
     CHECK(refused.error().message.size() < 200);
     CHECK(subject(Era::april, {"a", "b*", {}}, "t").error().message ==
-          "no NATS subject: the component 'b*' holds a wildcard of NATS");
+          "invalid NATS subject: the component 'b*' contains a NATS wildcard");
     CHECK(subject(Era::august, {"a", "b", "c"}, "").error().message ==
-          "no NATS subject: the topic '' is empty");
+          "invalid NATS subject: the topic '' is empty");
 }
 
 TEST_CASE("dual-era subscription: both exact subjects, April's first") {

@@ -77,26 +77,27 @@ TEST_CASE("npz: an array whose first index runs fastest is turned round") {
 }
 
 TEST_CASE("npz: what is no archive, or has no array in it, is said in a line") {
-    CHECK(error_of("") == "is not an NPZ file: there is nothing in it");
+    CHECK(error_of("") == "is not an NPZ file: the archive is empty");
     CHECK(error_of("{\"prefill_isl\": [1]}").starts_with("is not an NPZ file: "));
     CHECK(error_of(zip({{"readme.txt", "hello"}})) == "member 'readme.txt' is not an NPY array");
     CHECK(error_of_member("hello") == "member 'a.npy' is not an NPY array");
     const ZipMember one{"a.npy", npy("<f8", "(1,)", raw(Doubles{1}))};
-    CHECK(error_of(zip({one, one})) == "member 'a.npy' is there twice");
+    CHECK(error_of(zip({one, one})) == "member 'a.npy' is duplicated");
 }
 
 TEST_CASE("npz: a header that is not as it should be is shown") {
     CHECK(error_of_member(npy("<f8", "(1,)", raw(Doubles{1}), "False", 3)) ==
-          "member 'a.npy' has NPY version 3.0, known are 1.0 and 2.0");
+          "member 'a.npy' has unsupported NPY version 3.0, expected 1.0 or 2.0");
     CHECK(error_of_member(npy("<f8", "(1,)", raw(Doubles{1})).substr(0, 30)) ==
-          "member 'a.npy' ends in its NPY header");
+          "member 'a.npy' has a truncated NPY header");
     CHECK(error_of_member(npy(">f8", "(1,)", raw(Doubles{1}))) ==
-          "member 'a.npy' has the type '>f8', known are <f8, <f4, <i8, <i4 and <U with a width");
+          "member 'a.npy' has unsupported dtype '>f8', expected <f8, <f4, <i8, <i4 or <U with a width");
     for (const char* type : {"|O", "<c16", "|b1", "<U", "<U0", "<U99999999999999999999", "<f8x"})
-        CHECK(error_of_member(npy(type, "(1,)", raw(Doubles{1}))).find("has the type") != std::string::npos);
+        CHECK(error_of_member(npy(type, "(1,)", raw(Doubles{1}))).find("has unsupported dtype") !=
+              std::string::npos);
     for (const char* shape :
          {"1", "(-1,)", "(1", "(1 1)", "(1,,)", "(1.5,)", "('a',)", "(99999999999999999999999,)"})
-        CHECK(error_of_member(npy("<f8", shape, raw(Doubles{1}))).find("has no use for its 'shape'") !=
+        CHECK(error_of_member(npy("<f8", shape, raw(Doubles{1}))).find("has an invalid entry 'shape'") !=
               std::string::npos);
     CHECK(error_of_member(npy("<f8", "(1,)", raw(Doubles{1}), "0")).find("'fortran_order'") !=
           std::string::npos);
@@ -104,7 +105,7 @@ TEST_CASE("npz: a header that is not as it should be is shown") {
           std::string::npos);
     CHECK(error_of_member(npy("<f8", "(1,), 'extra': 1", raw(Doubles{1}))).find("'extra'") !=
           std::string::npos);
-    CHECK(error_of_member(npy("<f8", "(1,)} {", raw(Doubles{1}))).find("goes on after its end") !=
+    CHECK(error_of_member(npy("<f8", "(1,)} {", raw(Doubles{1}))).find("has trailing data") !=
           std::string::npos);
 }
 
@@ -113,7 +114,7 @@ TEST_CASE("npz: a header's claims cost no memory") {
                               "(9223372036854775807, 9223372036854775807, 9223372036854775807)"}) {
         CAPTURE(shape);
         const std::string error = error_of_member(npy("<f8", shape, std::string(4, 'x')));
-        CHECK(error.starts_with("member 'a.npy' has 4 bytes of values"));
+        CHECK(error.starts_with("member 'a.npy' has 4 bytes of data"));
     }
     // No values, though of a shape without end.
     CHECK(error_of_member(npy("<f8", "(9223372036854775807, 9223372036854775807, 0)", "")).empty());
@@ -123,8 +124,8 @@ TEST_CASE("npz: sizes are bounded, whatever the archive says and however well it
     const std::string zeros = npy("<f8", "(1048576,)", std::string(std::size_t{8} << 20U, '\0'));
     const std::string bomb = zip({{"a.npy", zeros, true}});
     CHECK(bomb.size() < 20'000);
-    CHECK(error_of(bomb) ==
-          "member 'a.npy' unpacks to " + std::to_string(zeros.size()) + " bytes, too many for a profile");
+    CHECK(error_of(bomb) == "member 'a.npy' decompresses to " + std::to_string(zeros.size()) +
+                                " bytes, which exceeds the profile size limit");
     // The directory claims less than there is, and more.
     const std::string one = npy("<f8", "(1,)", raw(Doubles{1}));
     for (const std::uint32_t claimed : {100U, 3'000'000U}) {
@@ -137,21 +138,21 @@ TEST_CASE("npz: sizes are bounded, whatever the archive says and however well it
     const ZipMember a{"a.npy", one};
     const ZipMember b{"b.npy", one};
     const ZipMember c{"c.npy", one};
-    CHECK(error_of(zip({a, b, c}), small) == "has 3 members, 2 at most");
-    CHECK(error_of(zip({a, b}), {2, 1000, 100}).starts_with("member 'b.npy' unpacks to"));
+    CHECK(error_of(zip({a, b, c}), small) == "has 3 members (limit 2)");
+    CHECK(error_of(zip({a, b}), {2, 1000, 100}).starts_with("member 'b.npy' decompresses to"));
 }
 
 TEST_CASE("npz: a damaged member is told by its checksum") {
     const std::string one = npy("<f8", "(1,)", raw(Doubles{1}));
     for (const bool deflate : {false, true})
         CHECK(error_of(zip({{"a.npy", one, deflate, 0, 1}}))
-                  .starts_with("member 'a.npy' cannot be unpacked: "));
+                  .starts_with("member 'a.npy' cannot be decompressed: "));
 }
 
 TEST_CASE("npz: texts that are no Unicode are refused") {
     for (const std::uint32_t c : {0x110000U, 0xd800U, 0xffffffffU})
         CHECK(error_of_member(npy("<U1", "(1,)", little_endian(c))) ==
-              "member 'a.npy' holds a text that is not Unicode");
+              "member 'a.npy' contains an invalid Unicode string");
 }
 
 }  // namespace

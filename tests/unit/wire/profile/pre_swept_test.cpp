@@ -59,12 +59,13 @@ TEST_CASE("pre-swept: all wrong names are told at once, and none leads out of th
           "use-pre-swept-results: gpu_type is missing, model is missing, framework is missing; the order is "
           "gpu_type:model:framework:framework_version:tp...");
     CHECK(refusal("use-pre-swept-results:..:../../etc:vllm:1:eight")
-              .starts_with(
-                  "use-pre-swept-results: gpu_type '..' is not a name, model '../../etc' is not a name, tp "
-                  "'eight' is not a whole number"));
-    CHECK(refusal("use-pre-swept-results:a:/b:c").find("model '/b' is not a name") != std::string::npos);
-    CHECK(refusal("use-pre-swept-results:a:b/:c").find("model 'b/' is not a name") != std::string::npos);
-    CHECK(refusal("use-pre-swept-results:a:b:c/d").find("framework 'c/d' is not a name") !=
+              .starts_with("use-pre-swept-results: gpu_type '..' is not a valid name, model '../../etc' is "
+                           "not a valid name, tp 'eight' is not an integer"));
+    CHECK(refusal("use-pre-swept-results:a:/b:c").find("model '/b' is not a valid name") !=
+          std::string::npos);
+    CHECK(refusal("use-pre-swept-results:a:b/:c").find("model 'b/' is not a valid name") !=
+          std::string::npos);
+    CHECK(refusal("use-pre-swept-results:a:b:c/d").find("framework 'c/d' is not a valid name") !=
           std::string::npos);
     CHECK(refusal("use-pre-swept-results/x").find("is followed by '/x'") != std::string::npos);
     CHECK(refusal("use-pre-swept-results:a:b:c:1:1:1:1:1:1:1:1").find("more than 10 names") !=

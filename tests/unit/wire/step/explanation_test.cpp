@@ -27,9 +27,8 @@ DiagnosticsReport quiet_tick() {
 TEST_CASE("explanation: an estimate stands beside what it would have to pass") {
     CHECK(wire::explanation_of(Role::decode, quiet_tick()) ==
           "3 ready, 4 expected. Load scaling: no_change; ITL is estimated at 28.1 to 35.3 ms on 3 engines: "
-          "more when "
-          "all are above 50 ms, fewer when all are below 40 ms and the others can carry the load. Never "
-          "below 1.");
+          "scales up when all are above 50 ms, down when all are below 40 ms and the remaining engines can "
+          "handle the load. Lower bound: 1.");
     CHECK(wire::explanation_of(Role::prefill, quiet_tick()).empty());
 }
 
@@ -47,10 +46,9 @@ TEST_CASE("explanation: forecast, clamps and holds are named") {
     why.floor = Replicas{5};
     report.holds = {{Role::decode, Reason::decision_pending, at_seconds(5.0), at_seconds(605.0)}};
     CHECK(wire::explanation_of(Role::decode, report) ==
-          "2 ready. Throughput scaling: set_lower_bound, asks for 5; 30 requests/s are forecast, and an "
-          "engine carries "
-          "6.67 before room is left for how they come. Changed by: floor step. Never below 1 (minimum), nor "
-          "5 (forecast). Held: decision_pending.");
+          "2 ready. Throughput scaling: set_lower_bound, recommends 5; 30 requests/s are forecast, and "
+          "engine capacity is 6.67 requests/s before burst headroom. Adjusted by: floor step. Lower bound: 1 "
+          "(minimum), 5 (forecast). Held: decision_pending.");
     std::string json;
     wire::append_explanation_json(json, at_seconds(185.0), report);
     CHECK(json.starts_with(R"({"t":185,"roles":{"decode":{"text":"2 ready.)"));
@@ -71,15 +69,14 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
                         {Replicas{5}, Reason::budget_capped},
                         EngineKey{"7", 1},
                         EngineKey{"8", 0}};
-    CHECK(wire::explanation_of(Role::decode, report) ==
-          "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. "
-          "Demand: the load is 2.5 replicas (10 requests/s), and the forecast for the next 120 s is 4.5, "
-          "based on a recurring pattern. Capacity: a replica is limited by the ITL target to 4 requests/s, "
-          "planned utilization is 80%, estimated SLO attainment is 99%. "
-          "Recommend: 6 replicas (scale_up). Stabilize: 6 replicas. Hold: 6 replicas. "
-          "Limit: 5 replicas, because the GPU budget allows no more (budget_capped). "
-          "Engine 7 (rank 1) is overloaded while most others are not. "
-          "Engine 8 (rank 0) is much slower than the others.");
+    CHECK(
+        wire::explanation_of(Role::decode, report) ==
+        "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. Demand: the load is 2.5 "
+        "replicas (10 requests/s), and the forecast for the next 120 s is 4.5, based on a recurring pattern. "
+        "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, "
+        "estimated SLO attainment is 99%. Recommend: 6 replicas (scale_up). Stabilize: 6 replicas. Hold: 6 "
+        "replicas. Limit: 5 replicas, because the GPU budget is exhausted (budget_capped). Engine 7 (rank 1) "
+        "is overloaded while most others are not. Engine 8 (rank 0) is much slower than the others.");
     std::string json;
     wire::append_explanation_json(json, at_seconds(5.0), report);
     CHECK(json.find(R"("stages":{"demand":{"basis":"recurrence","load":2.5,"forecast":4.5,"horizon_s":120,)"

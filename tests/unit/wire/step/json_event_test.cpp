@@ -106,9 +106,9 @@ TEST_CASE("json event: traffic is known, idle or unknown") {
     CHECK(knowledge(R"("window_s":180,"num_req":null,"isl":100,"osl":10)") == Knowledge::unknown);
     CHECK(knowledge(R"("window_s":180,"num_req":10,"isl":100)") == Knowledge::unknown);
     CHECK(refusal(R"({"t":9,"event":"traffic","window_s":180,"idle":true,"num_req":3})") ==
-          "traffic.idle: true, though num_req is above 0");
+          "traffic.idle: must not be true when num_req is above 0");
     CHECK(refusal(R"({"t":9,"event":"traffic","num_req":3,"isl":1,"osl":1})") ==
-          "traffic.window_s: is missing, though the traffic is known");
+          "traffic.window_s: is required when num_req, isl and osl are set");
     CHECK(refusal(R"({"t":9,"event":"traffic","window_s":180,"num_req":-1})") ==
           "traffic.num_req: must not be negative");
 }
@@ -124,7 +124,7 @@ TEST_CASE("json event: settings of a section become dotted names") {
         refusal(R"({"t":1,"event":"config","set":{"policy.trigger":"tick","policy":{"trigger":"tick"}}})") ==
         "config.set: sets 'policy.trigger' twice");
     CHECK(refusal(R"({"t":1,"event":"config","set":{"ttft":[1]}})") ==
-          "config.set: 'ttft': expected null, a flag, a number or a string, got an array");
+          "config.set: 'ttft': expected null, a boolean, a number or a string, got an array");
     CHECK(refusal(R"({"t":1,"event":"config","set":{"a":{"b":{"c":{"d":{"e":1}}}}}})")
               .starts_with("config.set: "));
 }
@@ -133,7 +133,7 @@ TEST_CASE("json event: a line of settings takes no more room and time than its l
     // Each name would carry the section's, 100 kB by 20,000 times.
     std::string line = R"({"t":1,"event":"config","set":{")" + std::string(100'000, 's') + R"(":{"first":0)";
     for (int i = 0; i < 20'000; ++i) line += ",\"" + std::to_string(i) + "\":0";
-    CHECK(refusal(line + "}}}").starts_with("config.set: no field has a name as long as 'ssss"));
+    CHECK(refusal(line + "}}}").starts_with("config.set: field name is too long: 'ssss"));
     CHECK(refusal(line + "}}}").size() < 200);
 
     std::string many = R"({"t":1,"event":"config","set":{"first":0)";
@@ -165,7 +165,7 @@ TEST_CASE("json event: wrong types, missing and repeated fields are refused with
     CHECK(refusal(R"({"t":5})") == "key 'event' is missing");
     CHECK(refusal(R"({"t":5,"effect":"done"})") == "key 'event' is missing; effects are output, not input");
     CHECK(refusal(R"({"t":5,"event":7})") == "event: expected a string, got an integer");
-    CHECK(refusal(R"({"t":5,"t":6,"event":"tick"})") == "tick: repeated key 't'");
+    CHECK(refusal(R"({"t":5,"t":6,"event":"tick"})") == "tick: duplicate key 't'");
     CHECK(refusal(R"({"t":0,"event":"inventory","ready":1})") == "inventory.role: is missing");
     CHECK(refusal(R"({"t":0,"event":"inventory","role":"decode","ready":1.0})") ==
           "inventory.ready: expected an integer below 2^63, got a number with a fraction or exponent");
@@ -196,10 +196,10 @@ TEST_CASE("json event: what is not one JSON object is refused") {
           R"({"t":NaN,"event":"tick"})", R"({"t":5,"event":"tick)", "nonsense"}) {
         INFO(line);
         const std::string message = refusal(line);
-        CHECK(message.starts_with("not JSON: "));
+        CHECK(message.starts_with("invalid JSON: "));
         CHECK(message.find('\n') == std::string::npos);
     }
-    CHECK(refusal(std::string(2000, '[')).starts_with("not JSON: "));
+    CHECK(refusal(std::string(2000, '[')).starts_with("invalid JSON: "));
     CHECK(refusal(std::string(step_line_bytes_max + 1, ' ')).starts_with("the line has 1048577 bytes"));
 }
 
