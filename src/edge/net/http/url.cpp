@@ -4,6 +4,8 @@
 #include <boost/asio/ip/address.hpp>
 #include <charconv>
 
+#include "wire/base/percent.hpp"
+
 namespace dynaplan::net {
 
 namespace {
@@ -37,13 +39,6 @@ bool is_ipv6(std::string_view host) {
     boost::system::error_code error;
     ip::make_address_v6(std::string{host}, error);
     return !error;
-}
-
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
 }
 
 bool starts_with_nocase(std::string_view text, std::string_view prefix) {
@@ -141,39 +136,13 @@ bool is_loopback(std::string_view host) {
 }
 
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space) {
-    std::string out;
-    out.reserve(text.size());
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] == '%') {
-            if (i + 2 >= text.size()) return std::nullopt;
-            const int high = hex_digit(text[i + 1]);
-            const int low = hex_digit(text[i + 2]);
-            if (high < 0 || low < 0) return std::nullopt;
-            out += static_cast<char>(high * 16 + low);
-            i += 2;
-        } else {
-            out += plus_is_space && text[i] == '+' ? ' ' : text[i];
-        }
-    }
-    return out;
+    std::string encoded{text};
+    if (plus_is_space) std::replace(encoded.begin(), encoded.end(), '+', ' ');
+    return wire::percent_decoded(encoded);
 }
 
 std::string percent_encoded(std::string_view text) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string out;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                           c == '-' || c == '.' || c == '_' || c == '~';
-        if (plain) {
-            out += c;
-        } else {
-            out += '%';
-            out += digits[byte >> 4U];
-            out += digits[byte & 15U];
-        }
-    }
-    return out;
+    return wire::percent_encoded(text, wire::Kept::url_unreserved);
 }
 
 std::optional<std::vector<QueryItem>> parse_query(std::string_view text) {

@@ -11,7 +11,8 @@ constexpr std::string_view digits = "0123456789ABCDEF";
 
 bool is_kept(char c, Kept kept) {
     const bool letter_or_digit = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    return letter_or_digit || (kept == Kept::letters_digits_dash_underscore && (c == '-' || c == '_'));
+    return letter_or_digit || (kept != Kept::letters_digits && (c == '-' || c == '_')) ||
+           (kept == Kept::url_unreserved && (c == '.' || c == '~'));
 }
 
 std::array<char, 3> escape_of(char c) {

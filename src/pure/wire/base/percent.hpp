@@ -1,6 +1,7 @@
 // Percent encoding as the event plane uses it: every byte that is not kept becomes '%' and two upper-case hex
 // digits. Two sets are kept: that of NATS subjects and channel keys (specification 4.1), and that of the file
-// store's names (7.6), which encodes '-' and '_' too.
+// store's names (7.6), which encodes '-' and '_' too. URLs keep a third: letters, digits and "-._~" (RFC
+// 3986).
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace dynaplan::wire {
 
-enum class Kept : std::uint8_t { letters_digits_dash_underscore, letters_digits };
+enum class Kept : std::uint8_t { letters_digits_dash_underscore, letters_digits, url_unreserved };
 
 std::string percent_encoded(std::string_view text, Kept kept);
 

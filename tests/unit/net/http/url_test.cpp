@@ -59,6 +59,7 @@ TEST_CASE("loopback: 127/8, ::1 and localhost only") {
 TEST_CASE("percent escapes: decoded and encoded, broken ones refused") {
     CHECK(*percent_decoded("a%2Fb+c") == "a/b+c");
     CHECK(*percent_decoded("a%2fb+c", true) == "a/b c");
+    CHECK(*percent_decoded("%2B+", true) == "+ ");
     CHECK(*percent_decoded("%00") == std::string(1, '\0'));
     for (const char* text : {"%", "%2", "%2g", "a%", "%%41"}) CHECK(!percent_decoded(text));
     CHECK(percent_encoded("a/b c-._~\xff") == "a%2Fb%20c-._~%FF");
