@@ -5,6 +5,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include "connector/etcd/etcd_keys.hpp"
 #include "net/etcd/etcd_client.hpp"
 
 namespace dynaplan::app {
@@ -51,7 +52,7 @@ struct Picture {
 class EtcdSource final : public DecisionSource {
 public:
     EtcdSource(boost::asio::io_context& loop, net::EtcdClient client, const std::string& name_space)
-        : client_{std::move(client)}, timer_{loop}, root_{"v1/" + name_space + "/planner/"} {}
+        : client_{std::move(client)}, timer_{loop}, keys_{name_space} {}
 
     void standing(Done<Standing> done) override {
         read([done = std::move(done)](const Answer<Picture>& picture) {
@@ -104,8 +105,8 @@ private:
     using OnPicture = std::function<void(Answer<Picture>)>;
 
     void read(OnPicture done) {
-        client_.list(net::etcd_prefix(root_), [this, turn = turn_, done = std::move(done)](
-                                                  const net::EtcdResult<net::EtcdListing>& listing) {
+        client_.list(net::etcd_prefix(keys_.planner), [this, turn = turn_, done = std::move(done)](
+                                                          const net::EtcdResult<net::EtcdListing>& listing) {
             if (turn != turn_) return;
             if (!listing) return done(tl::unexpected{trouble(listing.error())});
             done(picture_of(*listing));
@@ -117,23 +118,21 @@ private:
         Picture picture;
         picture.revision = listing.revision;
         for (const net::EtcdPair& pair : listing.pairs) {
-            const std::string name = pair.key.substr(root_.size());
             const auto number = number_of(pair.value);
-            if (name == "scaled_decision_id") {
+            if (pair.key == keys_.acknowledged) {
                 picture.acknowledged = number.value_or(-1);
                 picture.acknowledged_revision = pair.mod_revision;
                 continue;
             }
-            if (name != "num_prefill_workers" && name != "num_decode_workers" && name != "decision_id")
-                continue;
+            if (pair.key != keys_.prefill && pair.key != keys_.decode && pair.key != keys_.current) continue;
             if (!number || *number < 0) {
                 return tl::unexpected{Trouble{Trouble::Kind::unavailable,
                                               "etcd: " + pair.key + " holds no number of 0 or more"}};
             }
-            if (name == "decision_id") {
+            if (pair.key == keys_.current) {
                 picture.id = *number;
             } else {
-                (name == "num_prefill_workers" ? picture.prefill : picture.decode) = *number;
+                (pair.key == keys_.prefill ? picture.prefill : picture.decode) = *number;
             }
         }
         return picture;
@@ -185,7 +184,7 @@ private:
             stop();
             done(tl::unexpected{trouble({net::EtcdFault::lost, 0, why})});
         };
-        watch_ = client_.watch(net::EtcdSpan{root_ + "decision_id"}, from, std::move(callbacks));
+        watch_ = client_.watch(net::EtcdSpan{keys_.current}, from, std::move(callbacks));
     }
 
     // Puts the id when the stored one is smaller; the guard is the revision of what was read.
@@ -198,10 +197,10 @@ private:
             }
             if (picture->acknowledged >= id) return done(settled(*picture, id));
             if (attempts == 0) {
-                return done(tl::unexpected{Trouble{
-                    Trouble::Kind::unavailable, "etcd: others write " + root_ + "scaled_decision_id too"}});
+                return done(tl::unexpected{Trouble{Trouble::Kind::unavailable,
+                                                   "etcd: others write " + keys_.acknowledged + " too"}});
             }
-            const std::string key = root_ + "scaled_decision_id";
+            const std::string& key = keys_.acknowledged;
             net::EtcdTransaction transaction;
             transaction.compare.push_back(
                 {key, net::EtcdField::mod_revision, picture->acknowledged_revision});
@@ -225,7 +224,7 @@ private:
 
     net::EtcdClient client_;
     boost::asio::steady_timer timer_;
-    std::string root_;
+    connector::EtcdKeys keys_;
     std::uint64_t turn_ = 0;  // answers to what was asked in an earlier one are not wanted
     net::EtcdClient::WatchId watch_ = 0;
 };

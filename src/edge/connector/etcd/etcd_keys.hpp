@@ -16,10 +16,11 @@ namespace dynaplan::connector {
 struct EtcdKeys {
     explicit EtcdKeys(const std::string& name_space)
         : all{"v1/" + name_space + "/"},
-          prefill{all + "planner/num_prefill_workers"},
-          decode{all + "planner/num_decode_workers"},
-          current{all + "planner/decision_id"},
-          acknowledged{all + "planner/scaled_decision_id"},
+          planner{all + "planner/"},
+          prefill{planner + "num_prefill_workers"},
+          decode{planner + "num_decode_workers"},
+          current{planner + "decision_id"},
+          acknowledged{planner + "scaled_decision_id"},
           records{all + "dynaplan/decisions/"},
           leader{all + "dynaplan/leader"} {}
 
@@ -30,7 +31,8 @@ struct EtcdKeys {
         return records + std::string(width - std::min(width, digits.size()), '0') + digits;
     }
 
-    std::string all;  // the prefix of all of them: one listing sees one state
+    std::string all;      // the prefix of all of them: one listing sees one state
+    std::string planner;  // the prefix of the next four
     std::string prefill;
     std::string decode;
     std::string current;
