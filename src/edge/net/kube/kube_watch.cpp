@@ -3,10 +3,10 @@
 #include <optional>
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
 #include "net/http/url.hpp"
+#include "net/http/watch_retry.hpp"
 
 namespace dynaplan::net {
 
@@ -29,43 +29,25 @@ std::string text_of(const json& object, const char* group, const char* name) {
 
 }  // namespace
 
-class KubeWatch::Impl : public std::enable_shared_from_this<Impl> {
-    // Calls `act(*this, argument)` as long as this round lasts.
-    template <class Argument, class Act>
-    auto guarded(Act act) {
-        return [weak = weak_from_this(), round = round_, act](Argument argument) {
-            const auto self = weak.lock();
-            if (self && self->round_ == round) act(*self, std::move(argument));
-        };
-    }
-
+class KubeWatch::Impl : public WatchRetry<Impl> {
 public:
     Impl(boost::asio::io_context& loop, KubeClient& client, KubeWatchOptions options,
          std::function<double()> random, Callbacks callbacks)
-        : client_{client},
+        : WatchRetry{loop, options.backoff, std::move(random)},
+          client_{client},
           options_{std::move(options)},
-          callbacks_{std::move(callbacks)},
-          backoff_{options_.backoff, std::move(random)},
-          timer_{loop} {}
+          callbacks_{std::move(callbacks)} {}
 
-    void begin_round() {
-        cancel_watch();
-        ++round_;
+    KubeWatchCounts counts;
+
+private:
+    friend class WatchRetry<Impl>;
+
+    void start_listing() {
         listed_.clear();
         list({});
     }
 
-    void stop() {
-        ++round_;
-        cancel_watch();
-        timer_.cancel();
-        stale = true;
-    }
-
-    bool stale = true;
-    KubeWatchCounts counts;
-
-private:
     [[nodiscard]] wire::KubeCall call(const std::string& verb, const std::string& query) const {
         wire::KubeCall call;
         call.path = options_.path + '?' + query;
@@ -99,10 +81,10 @@ private:
         if (!next.empty()) return list(next);
         stale = false;
         ++counts.listings;
-        const auto round = round_;
+        const auto round = current_round();
         const auto listed = std::exchange(listed_, {});
         callbacks_.on_listing(listed);
-        if (round_ == round) watch();
+        if (current_round() == round) watch();
     }
 
     static std::optional<KubeObject> object_of(const json& item) {
@@ -120,10 +102,10 @@ private:
         lines.on_end = guarded<KubeResult<void>>([](Impl& self, const KubeResult<void>& end) {
             self.watch_.reset();
             if (end) {
-                self.backoff_.reset();
+                self.reset_backoff();
                 self.wait(pause, [](Impl& i) { i.watch(); });
             } else if (end.error().status == forbidden) {
-                self.wait(self.options_.poll_every, [](Impl& i) { i.begin_round(); });
+                self.relist_after(self.options_.poll_every);
             } else {
                 self.broken(end.error().message);
             }
@@ -150,7 +132,7 @@ private:
         }
         const std::string version = text_of(*object, "metadata", "resourceVersion");
         if (!version.empty()) version_ = version;
-        backoff_.reset();
+        reset_backoff();
         auto changed = type == "BOOKMARK" ? std::nullopt : object_of(*object);
         if (!changed) return;
         ++counts.events;
@@ -162,21 +144,9 @@ private:
     }
 
     void broken(const std::string& why) {
-        cancel_watch();
-        ++round_;
-        stale = true;
+        retry_with_backoff();
         ++counts.breaks;
-        wait(backoff_.next().value_or(options_.backoff.max), [](Impl& i) { i.begin_round(); });
         callbacks_.on_stale(why);
-    }
-
-    void wait(std::chrono::milliseconds delay, void (*then)(Impl&)) {
-        timer_.expires_after(delay);
-        timer_.async_wait(
-            [weak = weak_from_this(), round = round_, then](const boost::system::error_code& error) {
-                const auto self = weak.lock();
-                if (self && !error && self->round_ == round) then(*self);
-            });
     }
 
     void cancel_watch() {
@@ -186,9 +156,6 @@ private:
     KubeClient& client_;
     KubeWatchOptions options_;
     Callbacks callbacks_;
-    Backoff backoff_;
-    boost::asio::steady_timer timer_;
-    std::uint64_t round_ = 0;
     std::string version_;  // where a watch goes on
     std::vector<KubeObject> listed_;
     std::optional<KubeClient::StreamId> watch_;
