@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "net/http/http_client.hpp"
+#include "net/http/http_status.hpp"
 #include "net/http/url.hpp"
 #include "port/posix_disk.hpp"
 #include "traffic/fetch_round.hpp"
@@ -109,9 +110,8 @@ private:
             counts_.request("unreachable");
             return out;
         }
-        constexpr unsigned ok = 200;
         auto body = wire::parse_prometheus_answer(fetched.answer.body);
-        if (fetched.answer.status != ok) {
+        if (fetched.answer.status != net::http_status::ok) {
             counts_.request("refused");
             // Prometheus explains itself in the body; a proxy in front of it does not.
             out.trouble = "HTTP status " + std::to_string(fetched.answer.status);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/http/http_client.hpp"
+#include "net/http/http_status.hpp"
 #include "net/http/url.hpp"
 #include "traffic/fetch_round.hpp"
 #include "traffic/scrape_history.hpp"
@@ -80,8 +81,7 @@ private:
             counts_.request(fetched.outcome == Fetched::Outcome::late ? "late" : "unreachable");
             return failure(fetched.trouble);
         }
-        constexpr unsigned ok = 200;
-        if (fetched.answer.status != ok) {
+        if (fetched.answer.status != net::http_status::ok) {
             counts_.request("refused");
             return failure("HTTP status " + std::to_string(fetched.answer.status));
         }

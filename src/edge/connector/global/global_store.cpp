@@ -4,6 +4,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "net/http/http_status.hpp"
 #include "port/posix_disk.hpp"
 #include "wire/kube/scale_request_json.hpp"
 
@@ -107,12 +108,11 @@ std::optional<CommitAnswer> GlobalStore::commit(const port::Transaction& transac
 
 void GlobalStore::answered(const port::Transaction& transaction, const ScaleRequest& request,
                            const Result<net::HttpResponse>& response) {
-    constexpr unsigned ok = 200;
     std::optional<ScaleAnswer> answer;
     std::string why;
     if (!response) {
         why = response.error().message;
-    } else if (response->status != ok) {
+    } else if (response->status != net::http_status::ok) {
         why = options_.url + " answers " + std::to_string(response->status) + ' ' + response->body;
     } else if (auto read = wire::parse_scale_answer(response->body)) {
         answer = std::move(*read);

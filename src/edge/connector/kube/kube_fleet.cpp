@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "net/http/http_status.hpp"
 
 namespace dynaplan::connector {
 
@@ -186,12 +187,12 @@ void KubeFleet::send() {
         return fail(next.pool + " was not scaled up: a " + std::string{to_string(*role)} +
                     " replica now takes more GPUs or watts than the decision assumed");
     }
-    client_.call(work_->scaling->call(), [this, alive = std::weak_ptr{alive_}](
-                                             const net::KubeResult<std::string>& answer) {
-        if (alive.expired()) return;
-        constexpr unsigned ok = 200;
-        answered(answer ? ok : answer.error().status, answer ? std::string{} : answer.error().message);
-    });
+    client_.call(work_->scaling->call(),
+                 [this, alive = std::weak_ptr{alive_}](const net::KubeResult<std::string>& answer) {
+                     if (alive.expired()) return;
+                     answered(answer ? net::http_status::ok : answer.error().status,
+                              answer ? std::string{} : answer.error().message);
+                 });
 }
 
 void KubeFleet::answered(unsigned status, const std::string& message) {

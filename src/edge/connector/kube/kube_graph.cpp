@@ -5,12 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "net/http/http_status.hpp"
+
 namespace dynaplan::connector {
 
 namespace {
-
-constexpr unsigned forbidden = 403;
-constexpr unsigned not_found = 404;
 
 // The group can list v1beta1 for its other resources while graphs exist only in v1alpha1.
 bool lists_graphs(const std::string& resource_list) {
@@ -36,7 +35,8 @@ void KubeGraph::read(Read done) {
                         done = std::move(done)](const net::KubeResult<std::string>& list) {
         if (alive.expired()) return;
         // After a refusal, reading the graph gives the more useful error.
-        if (!list && list.error().status != not_found && list.error().status != forbidden)
+        if (!list && list.error().status != net::http_status::not_found &&
+            list.error().status != net::http_status::forbidden)
             return done(tl::unexpected{list.error()});
         if (list) address_->version = lists_graphs(*list) ? "v1beta1" : "v1alpha1";
         read_version(list ? address_->version : "v1alpha1", done);
@@ -51,7 +51,7 @@ void KubeGraph::read_version(const std::string& version, const Read& done) {
         if (alive.expired()) return;
         if (!body) {
             net::KubeFailure failure = body.error();
-            if (failure.status == not_found) {
+            if (failure.status == net::http_status::not_found) {
                 failure.message =
                     "there is no DynamoGraphDeployment '" + address_->name + "' in namespace '" +
                     address_->name_space +

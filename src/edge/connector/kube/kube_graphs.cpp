@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
+#include "net/http/http_status.hpp"
 #include "wire/kube/graph_reading.hpp"
 #include "wire/kube/graph_state.hpp"
 
@@ -17,8 +18,6 @@ namespace {
 using port::FleetOutcome;
 using port::GraphApplied;
 using Clock = std::chrono::steady_clock;
-
-constexpr unsigned not_found = 404;
 
 GraphApplied applied_of(const FleetOutcome& outcome) {
     switch (outcome.kind) {
@@ -77,7 +76,7 @@ void KubeGraphs::read_one(const GraphId& id,
     one.read([this, id, done = std::move(done)](const net::KubeResult<wire::WorkerGraph>& read) {
         Graph& graph = graphs_[id];
         --graph.reads;
-        graph.gone = !read && read.error().status == not_found;
+        graph.gone = !read && read.error().status == net::http_status::not_found;
         done(read);
     });
 }
@@ -95,7 +94,7 @@ void KubeGraphs::read_each(const std::set<GraphId>& graphs, Readings done) {
             if (graph) {
                 all->readings.push_back(wire::reading_of(id, *graph));
             } else {
-                const bool gone = graph.error().status == not_found;
+                const bool gone = graph.error().status == net::http_status::not_found;
                 all->readings.push_back(
                     {id, gone ? GraphState::gone : GraphState::unreadable, graph.error().message, {}});
             }
@@ -177,7 +176,7 @@ void KubeGraphs::look(const std::shared_ptr<Wait>& wait) {
         const bool run = graph && wire::is_ready(*graph) && !wire::is_rolling(*graph) &&
                          wire::unstable_pools(*graph).empty();
         if (run) return wait->done({});
-        const bool gone = !graph && graph.error().status == not_found;
+        const bool gone = !graph && graph.error().status == net::http_status::not_found;
         if (gone || Clock::now() >= wait->until) {
             return wait->done(
                 {GraphApplied::Kind::failed, to_string(wait->graph) + ": its replicas do not run yet" +

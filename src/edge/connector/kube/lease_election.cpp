@@ -5,13 +5,12 @@
 
 #include "connector/kube/lease_history.hpp"
 #include "core/assert.hpp"
+#include "net/http/http_status.hpp"
 
 namespace dynaplan::connector {
 
 namespace {
 
-constexpr unsigned not_found = 404;
-constexpr unsigned conflict = 409;
 constexpr double leading_share = 2.0 / 3.0;  // of the duration
 
 }  // namespace
@@ -66,11 +65,11 @@ void LeaseElection::answered(TimePoint now, unsigned status, const std::string& 
     request_.reset();
     has_answer_ = true;
     if (!leads(now)) step_down();
-    if (status == not_found && !request.writes) {
+    if (status == net::http_status::not_found && !request.writes) {
         observe_absence(now);
         return read(now);
     }
-    if (status == conflict && request.writes) {
+    if (status == net::http_status::conflict && request.writes) {
         up_to_date_ = false;
         due_ = now;
         return;

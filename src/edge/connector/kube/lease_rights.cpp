@@ -7,23 +7,16 @@
 
 #include "connector/kube/kube_graph.hpp"
 #include "core/assert.hpp"
+#include "net/http/http_status.hpp"
 
 namespace dynaplan::connector {
 
 namespace {
 
-constexpr unsigned ok = 200;
-constexpr unsigned forbidden = 403;
-constexpr unsigned not_found = 404;
-constexpr unsigned method_not_allowed = 405;
-constexpr unsigned conflict = 409;
-constexpr unsigned invalid = 422;
-constexpr unsigned not_implemented = 501;
-
 // Runs the loop until the request that `start` makes is over. A success has the status 200.
 template <class Start>
 net::KubeFailure outcome_of(boost::asio::io_context& io, Start start) {
-    net::KubeFailure outcome{ok, ""};
+    net::KubeFailure outcome{net::http_status::ok, ""};
     bool done = false;
     start([&outcome, &done](const auto& answer) {
         if (!answer) outcome = answer.error();
@@ -44,14 +37,20 @@ Result<std::string> try_verbs(boost::asio::io_context& io, net::KubeClient& clie
     };
     const std::string body = lease_json(lease, {}, {"", Seconds{1.0}});
     net::KubeFailure last = dry_run(get_lease(lease));
-    if (last.status == not_found) last = dry_run(create_lease(lease, body));
-    if (last.status == invalid) return failure(last.message + "; set kubernetes.lease_name to a valid name");
-    if (last.status == ok || last.status == conflict) last = dry_run(update_lease(lease, body));
+    if (last.status == net::http_status::not_found) last = dry_run(create_lease(lease, body));
+    if (last.status == net::http_status::unprocessable)
+        return failure(last.message + "; set kubernetes.lease_name to a valid name");
+    if (last.status == net::http_status::ok || last.status == net::http_status::conflict)
+        last = dry_run(update_lease(lease, body));
     // The server authorizes an update before it rejects the missing resourceVersion.
-    if (last.status == ok || last.status == conflict || last.status == invalid) return std::string{};
+    if (last.status == net::http_status::ok || last.status == net::http_status::conflict ||
+        last.status == net::http_status::unprocessable)
+        return std::string{};
     // A proxy in front of the API server may refuse the method instead of the resource.
-    const bool denied = last.status == forbidden || last.status == not_found ||
-                        last.status == method_not_allowed || last.status == not_implemented;
+    const bool denied = last.status == net::http_status::forbidden ||
+                        last.status == net::http_status::not_found ||
+                        last.status == net::http_status::method_not_allowed ||
+                        last.status == net::http_status::not_implemented;
     if (!denied) return failure(last.message);
     return "allow get, create and update on leases.coordination.k8s.io in the namespace " + lease.name_space +
            ", or set kubernetes.leader_election: false (" + last.message + ')';
@@ -69,7 +68,7 @@ Result<std::string> lease_denial(const net::KubeAccess& access, const net::KubeC
     // else.
     KubeGraph reader{*client, graph};
     const net::KubeFailure allowed = outcome_of(io, [&reader](const auto& done) { reader.read(done); });
-    if (allowed.status != ok) return failure(allowed.message);
+    if (allowed.status != net::http_status::ok) return failure(allowed.message);
     return try_verbs(io, *client, lease);
 }
 

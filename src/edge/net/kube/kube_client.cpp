@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
+#include "net/http/http_status.hpp"
 #include "net/kube/kube_session.hpp"
 
 namespace dynaplan::net {
@@ -16,10 +17,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr unsigned unauthorized = 401;
-constexpr unsigned forbidden = 403;
-constexpr unsigned too_many = 429;
-constexpr unsigned not_implemented = 501;
 constexpr std::size_t answer_bytes_max = std::size_t{64} << 20U;
 // Longer than that nobody is made to wait by a header.
 constexpr milliseconds retry_after_max{10'000};
@@ -56,9 +53,9 @@ std::string place_of(const wire::KubeCall& call) { return call.method + ' ' + ca
 std::string refusal_text(const wire::KubeCall& call, unsigned status, std::string_view body) {
     const std::string words = words_of(body);
     std::string text = place_of(call) + ": " + std::to_string(status) + ": " + words;
-    if (status == unauthorized) {
+    if (status == http_status::unauthorized) {
         text += ": the API server does not accept the token or certificate";
-    } else if (status == forbidden && words.find("admission webhook") == std::string::npos) {
+    } else if (status == http_status::forbidden && words.find("admission webhook") == std::string::npos) {
         text += ": the role of the service account must allow the verb '" + call.verb +
                 "' on the resource '" + call.resource + "' of the API group '" + group_of(call.path) + "'";
     }
@@ -163,9 +160,10 @@ private:
     }
 
     static bool may_repeat(Call& call, const Result<HttpResponse>& answer) {
-        if (answer && answer->status == not_implemented) return false;
-        if (!answer || answer->status == too_many || answer->status / 100 == 5) return true;
-        return answer->status == unauthorized && !std::exchange(call.unauthorized_before, true);
+        if (answer && answer->status == http_status::not_implemented) return false;
+        if (!answer || answer->status == http_status::too_many_requests || answer->status / 100 == 5)
+            return true;
+        return answer->status == http_status::unauthorized && !std::exchange(call.unauthorized_before, true);
     }
     static milliseconds asked_to_wait(const HttpResponse& answer) {
         const std::string* text = find_header(answer.headers, "Retry-After");

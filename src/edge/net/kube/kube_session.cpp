@@ -5,6 +5,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "net/http/http_status.hpp"
 #include "port/posix_disk.hpp"
 
 namespace dynaplan::net {
@@ -13,7 +14,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr unsigned unauthorized = 401;
 constexpr std::uint64_t token_bytes_max = 65'536;
 constexpr std::chrono::milliseconds poll_interval{10};
 constexpr std::chrono::seconds run_interval_min{1};
@@ -62,7 +62,7 @@ void KubeSession::dispatch(Id id, Entry& entry) {
         request.headers.push_back({"Authorization", "Bearer " + bearer});
     HttpClient::Stream handlers = entry.exchange.handlers;
     handlers.on_end = [this, id, generation = generation_](Result<HttpResponse> answer) {
-        if (answer && answer->status == unauthorized && generation == generation_)
+        if (answer && answer->status == http_status::unauthorized && generation == generation_)
             expires_at_ = refresh_at_ = {};
         if (const auto ended = entries_.extract(id))
             ended.mapped().exchange.handlers.on_end(std::move(answer));
@@ -108,7 +108,7 @@ void KubeSession::poll_plugin() {
             dispatch(id, entry);
         } else {
             refuse(
-                id, entry, unauthorized,
+                id, entry, http_status::unauthorized,
                 "credential plugin '" + access_.exec->command + "': " + adopted.error().message +
                     "; make it work without a terminal, or give the kubeconfig's user a token or tokenFile");
         }

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "net/http/http_status.hpp"
 #include "net/http/url.hpp"
 #include "net/http/watch_retry.hpp"
 
@@ -14,7 +15,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr unsigned forbidden = 403;
 // Large collections come in pages, so that reading one does not keep the loop for long.
 constexpr int page_size = 50;
 // Between a watch and the next one, for a server that ends each at once.
@@ -104,7 +104,7 @@ private:
             if (end) {
                 self.reset_backoff();
                 self.wait(pause, [](Impl& i) { i.watch(); });
-            } else if (end.error().status == forbidden) {
+            } else if (end.error().status == http_status::forbidden) {
                 self.relist_after(self.options_.poll_every);
             } else {
                 self.broken(end.error().message);

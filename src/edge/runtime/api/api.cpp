@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "net/http/http_status.hpp"
 #include "runtime/api/api_input.hpp"
 #include "runtime/decision_json.hpp"
 #include "wire/step/explanation.hpp"
@@ -11,13 +12,6 @@
 namespace dynaplan::runtime {
 
 namespace {
-
-constexpr unsigned ok = 200;
-constexpr unsigned no_content = 204;
-constexpr unsigned bad_request = 400;
-constexpr unsigned not_found = 404;
-constexpr unsigned conflict = 409;
-constexpr unsigned unavailable = 503;
 
 net::HttpResponse json(unsigned status, std::string body) {
     net::HttpResponse response;
@@ -34,10 +28,11 @@ net::HttpResponse text(unsigned status, std::string body) {
 
 net::HttpResponse standing_by(const Service& service) {
     if (service.leading() && service.store_takes_nothing && service.store_takes_nothing())
-        return net::error_response(unavailable,
+        return net::error_response(net::http_status::unavailable,
                                    "the store of decisions cannot be used now: " + service.store_reason());
     return net::error_response(
-        unavailable, "this planner stands by or has not read its store yet: ask the leader, or again");
+        net::http_status::unavailable,
+        "this planner stands by or has not read its store yet: ask the leader, or again");
 }
 
 net::HttpResponse settlement_response(const Service& service, const decision::Settlement& settled,
@@ -45,11 +40,12 @@ net::HttpResponse settlement_response(const Service& service, const decision::Se
     using Status = decision::Settlement::Status;
     switch (settled.status) {
         case Status::done:
-            if (settled.record) return json(ok, decision_json(*settled.record));
+            if (settled.record) return json(net::http_status::ok, decision_json(*settled.record));
             // Over long ago: nothing is known of it but that.
-            return json(ok, "{\"decision_id\":" + std::to_string(id) + "}");
+            return json(net::http_status::ok, "{\"decision_id\":" + std::to_string(id) + "}");
         case Status::never_published:
-            return net::error_response(conflict, "decision " + std::to_string(id) + " was never published");
+            return net::error_response(net::http_status::conflict,
+                                       "decision " + std::to_string(id) + " was never published");
         case Status::unavailable:
         case Status::deferred: break;
     }
@@ -61,11 +57,11 @@ void answer_later(const Api::Parts::Later& make, std::string_view content_type, 
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     make([waiting, content_type](const Api::Parts::Text& made) {
         if (!made) {
-            waiting->answer(
-                net::error_response(unavailable, "there is nothing to show yet: ask again in a few seconds"));
+            waiting->answer(net::error_response(net::http_status::unavailable,
+                                                "there is nothing to show yet: ask again in a few seconds"));
             return;
         }
-        net::HttpResponse response = text(ok, "");
+        net::HttpResponse response = text(net::http_status::ok, "");
         response.shared_body = made;
         response.content_type = content_type;
         waiting->answer(std::move(response));
@@ -103,7 +99,8 @@ Api::Api(Parts parts)
         put_inventory(r, std::move(reply));
     });
     router_.add("GET", "/v1/state", [this](HttpRequest, const RouteParameters&, Reply reply) {
-        reply.answer(json(ok, state_json(parts_.service, parts_.around, parts_.bus, parts_.journal)));
+        reply.answer(json(net::http_status::ok,
+                          state_json(parts_.service, parts_.around, parts_.bus, parts_.journal)));
     });
     router_.add("GET", "/v1/explain",
                 [this](HttpRequest, const RouteParameters&, Reply reply) { explain(std::move(reply)); });
@@ -128,7 +125,7 @@ void Api::add_dashboard(net::Router& router) {
     }
     if (parts_.dashboard) {
         router.add("GET", "/", [this](HttpRequest, const RouteParameters&, Reply reply) {
-            net::HttpResponse page = text(ok, parts_.dashboard());
+            net::HttpResponse page = text(net::http_status::ok, parts_.dashboard());
             page.content_type = "text/html; charset=utf-8";
             reply.answer(std::move(page));
         });
@@ -137,15 +134,17 @@ void Api::add_dashboard(net::Router& router) {
 
 void Api::listen(net::Reply reply) {
     if (feed_.add(reply)) return;
-    reply.answer(net::error_response(unavailable, "too many clients listen already: ask again later"));
+    reply.answer(net::error_response(net::http_status::unavailable,
+                                     "too many clients listen already: ask again later"));
 }
 
 void Api::add_health(net::Router& router) {
     using net::HttpRequest;
     using net::Reply;
     using net::RouteParameters;
-    router.add("GET", "/healthz",
-               [](HttpRequest, const RouteParameters&, Reply reply) { reply.answer(text(ok, "ok\n")); });
+    router.add("GET", "/healthz", [](HttpRequest, const RouteParameters&, Reply reply) {
+        reply.answer(text(net::http_status::ok, "ok\n"));
+    });
     router.add("GET", "/readyz",
                [this](HttpRequest, const RouteParameters&, Reply reply) { ready(std::move(reply)); });
     if (parts_.metrics) {
@@ -170,7 +169,7 @@ void Api::enable_updates(ConfigUpdates::ReadTrace read_trace) {
 void Api::handle_system(net::HttpRequest request, net::Reply reply) {
     if (!updates_) {
         return reply.answer(
-            net::error_response(not_found,
+            net::error_response(net::http_status::not_found,
                                 "the system port serves /live and /health; /engine/planner/config needs "
                                 "enable_runtime_reconfiguration"));
     }
@@ -190,17 +189,18 @@ void Api::changed() {
 
 // Who has not read the store does not know whether there is one.
 net::HttpResponse Api::none_yet() const {
-    return parts_.service.coordinator().informed() ? json(no_content, "") : standing_by(parts_.service);
+    return parts_.service.coordinator().informed() ? json(net::http_status::no_content, "")
+                                                   : standing_by(parts_.service);
 }
 
 void Api::next_decision(const net::HttpRequest& request, net::Reply reply) {
     const Result<NextQuery> query = next_query(request);
     if (!query) {
-        reply.answer(net::error_response(bad_request, query.error().message));
+        reply.answer(net::error_response(net::http_status::bad_request, query.error().message));
         return;
     }
     if (const auto* record = parts_.service.coordinator().first_after(query->after)) {
-        reply.answer(json(ok, decision_json(*record)));
+        reply.answer(json(net::http_status::ok, decision_json(*record)));
         return;
     }
     if (query->wait <= Seconds{0.0}) {
@@ -208,13 +208,14 @@ void Api::next_decision(const net::HttpRequest& request, net::Reply reply) {
         return;
     }
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
-    const auto ticket =
-        waiters_.add(query->after, parts_.service.now() + query->wait,
-                     [this, waiting](const decision::DecisionRecord* record) {
-                         waiting->answer(record != nullptr ? json(ok, decision_json(*record)) : none_yet());
-                     });
+    const auto ticket = waiters_.add(
+        query->after, parts_.service.now() + query->wait,
+        [this, waiting](const decision::DecisionRecord* record) {
+            waiting->answer(record != nullptr ? json(net::http_status::ok, decision_json(*record))
+                                              : none_yet());
+        });
     if (!ticket) {
-        waiting->answer(net::error_response(unavailable,
+        waiting->answer(net::error_response(net::http_status::unavailable,
                                             "too many clients wait for a decision already: ask again later"));
         return;
     }
@@ -224,12 +225,13 @@ void Api::next_decision(const net::HttpRequest& request, net::Reply reply) {
 void Api::explain(net::Reply reply) {
     const Service& service = parts_.service;
     if (!service.diagnostics()) {
-        reply.answer(net::error_response(unavailable, "no tick has run yet: ask again in a few seconds"));
+        reply.answer(net::error_response(net::http_status::unavailable,
+                                         "no tick has run yet: ask again in a few seconds"));
         return;
     }
     std::string body;
     wire::append_explanation_json(body, service.diagnostics_at(), *service.diagnostics());
-    reply.answer(json(ok, std::move(body)));
+    reply.answer(json(net::http_status::ok, std::move(body)));
 }
 
 void Api::list_decisions(net::Reply reply) {
@@ -244,13 +246,13 @@ void Api::list_decisions(net::Reply reply) {
         body += decision_json(record);
     }
     body += "]}";
-    reply.answer(json(ok, std::move(body)));
+    reply.answer(json(net::http_status::ok, std::move(body)));
 }
 
 void Api::show_decision(const std::string& id, net::Reply reply) {
     const Result<DecisionId> number = decision_id(id);
     if (!number) {
-        reply.answer(net::error_response(bad_request, number.error().message));
+        reply.answer(net::error_response(net::http_status::bad_request, number.error().message));
         return;
     }
     const decision::DecisionRecord* record = parts_.service.coordinator().find(*number);
@@ -259,17 +261,17 @@ void Api::show_decision(const std::string& id, net::Reply reply) {
         return;
     }
     if (record == nullptr) {
-        reply.answer(
-            net::error_response(not_found, "decision " + id + " is not known, or too old to be kept"));
+        reply.answer(net::error_response(net::http_status::not_found,
+                                         "decision " + id + " is not known, or too old to be kept"));
         return;
     }
-    reply.answer(json(ok, decision_json(*record)));
+    reply.answer(json(net::http_status::ok, decision_json(*record)));
 }
 
 void Api::settle(const std::string& id, bool completed, net::Reply reply) {
     const Result<DecisionId> number = decision_id(id);
     if (!number) {
-        reply.answer(net::error_response(bad_request, number.error().message));
+        reply.answer(net::error_response(net::http_status::bad_request, number.error().message));
         return;
     }
     if (!parts_.service.leading() || !parts_.service.coordinator().restored()) {
@@ -296,16 +298,17 @@ void Api::put_inventory(const net::HttpRequest& request, net::Reply reply) {
     Result<std::vector<InventoryRead>> roles =
         inventory_of(request.body, parts_.service.planner().config().mode);
     if (!roles) {
-        reply.answer(net::error_response(bad_request, roles.error().message));
+        reply.answer(net::error_response(net::http_status::bad_request, roles.error().message));
         return;
     }
     for (const InventoryRead& role : *roles) parts_.service.take(EventBody{role});
-    reply.answer(json(no_content, ""));
+    reply.answer(json(net::http_status::no_content, ""));
 }
 
 void Api::ready(net::Reply reply) {
     const std::vector<Missing> missing = parts_.service.missing();
-    reply.answer(json(missing.empty() ? ok : unavailable, missing_json(missing)));
+    reply.answer(
+        json(missing.empty() ? net::http_status::ok : net::http_status::unavailable, missing_json(missing)));
 }
 
 }  // namespace dynaplan::runtime

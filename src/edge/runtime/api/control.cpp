@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/fields/config_field.hpp"
+#include "net/http/http_status.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::runtime {
@@ -15,13 +16,9 @@ namespace {
 
 using nlohmann::ordered_json;
 
-constexpr unsigned ok = 200;
-constexpr unsigned bad_request = 400;
-constexpr unsigned cannot_be_taken = 422;
-
 net::HttpResponse json(const ordered_json& body) {
     net::HttpResponse response;
-    response.status = ok;
+    response.status = net::http_status::ok;
     response.body = body.dump();
     return response;
 }
@@ -121,14 +118,15 @@ tl::expected<std::vector<NamedValue>, net::HttpResponse> limits_of(const std::st
         return tl::make_unexpected(net::error_response(status, message));
     };
     const Result<ordered_json> wanted = object_of(body);
-    if (!wanted) return refuse(bad_request, wanted.error().message);
+    if (!wanted) return refuse(net::http_status::bad_request, wanted.error().message);
     std::vector<NamedValue> set;
     for (const auto& [name, value] : wanted->items()) {
-        if (!is_minimum(name) && !is_budget(name)) return refuse(bad_request, name + ": no such field");
+        if (!is_minimum(name) && !is_budget(name))
+            return refuse(net::http_status::bad_request, name + ": no such field");
         constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
         if (!value.is_number_integer() ||
             (value.is_number_unsigned() && value.get<std::uint64_t>() > largest))
-            return refuse(cannot_be_taken, name + ": must be a whole number");
+            return refuse(net::http_status::unprocessable, name + ": must be a whole number");
         set.emplace_back(name, value.get<std::int64_t>());
     }
     return set;
@@ -146,14 +144,14 @@ net::HttpResponse patch_budgets(const std::string& body, GpuBudgets budgets,
     if (!set) return set.error();
     for (const auto& [name, value] : *set) {
         if (is_minimum(name))
-            return net::error_response(cannot_be_taken,
+            return net::error_response(net::http_status::unprocessable,
                                        name + ": set it at /deployments/NAME/v1/min-endpoints");
         if (const auto valid = coerce(*find_field(name), value); !valid)
-            return net::error_response(cannot_be_taken, name + ": " + valid.error().message);
+            return net::error_response(net::http_status::unprocessable, name + ": " + valid.error().message);
         (name == "min_gpu_budget" ? budgets.min : budgets.max) = std::get<std::int64_t>(value);
     }
     if (const auto changed = change(budgets); !changed)
-        return net::error_response(cannot_be_taken, changed.error().message);
+        return net::error_response(net::http_status::unprocessable, changed.error().message);
     return budgets_response(budgets);
 }
 
@@ -179,18 +177,18 @@ void Control::add_to(net::Router& router) {
 // Read as a config event of the step protocol, so that both take the same.
 net::HttpResponse Control::patch_config(const std::string& body) {
     const Result<ordered_json> wanted = object_of(body);
-    if (!wanted) return net::error_response(bad_request, wanted.error().message);
+    if (!wanted) return net::error_response(net::http_status::bad_request, wanted.error().message);
     // A lower bound of its own would make the planner refuse smaller limits from the arbiter.
     if (const auto least = wanted->find("min_gpu_budget");
         budget_shared_ && least != wanted->end() && *least != -1)
-        return net::error_response(cannot_be_taken, shared_budget_problem(least.key()));
+        return net::error_response(net::http_status::unprocessable, shared_budget_problem(least.key()));
     Event event;
     wire::StepLineParser parser;
     const auto read =
         parser.parse(ordered_json{{"t", 0}, {"event", "config"}, {"set", *wanted}}.dump(), event);
-    if (!read) return net::error_response(bad_request, read.error().message);
+    if (!read) return net::error_response(net::http_status::bad_request, read.error().message);
     if (const auto problem = change(std::get<ConfigChanged>(event.body).set))
-        return net::error_response(cannot_be_taken, *problem);
+        return net::error_response(net::http_status::unprocessable, *problem);
     return json(changeable(service_.planner().config()));
 }
 
@@ -198,8 +196,9 @@ net::HttpResponse Control::patch_minimums(const std::string& body) {
     const auto set = limits_of(body);
     if (!set) return set.error();
     if (const auto valid = preview(*set); !valid)
-        return net::error_response(cannot_be_taken, valid.error().message);
-    if (const auto problem = change(*set)) return net::error_response(cannot_be_taken, *problem);
+        return net::error_response(net::http_status::unprocessable, valid.error().message);
+    if (const auto problem = change(*set))
+        return net::error_response(net::http_status::unprocessable, *problem);
     return json(minimums(service_.planner().config()));
 }
 

@@ -8,20 +8,13 @@
 #include <utility>
 #include <variant>
 
+#include "net/http/http_status.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/step/config_update.hpp"
 
 namespace dynaplan::runtime {
 
 namespace {
-
-constexpr unsigned ok = 200;
-constexpr unsigned accepted = 202;
-constexpr unsigned bad_request = 400;
-constexpr unsigned not_found = 404;
-constexpr unsigned conflict = 409;
-constexpr unsigned too_large = 413;
-constexpr unsigned invalid = 422;
 
 std::string random_uuid() {
     constexpr std::string_view digits = "0123456789abcdef";
@@ -134,30 +127,34 @@ net::HttpResponse ConfigUpdates::get_config() const {
 
 net::HttpResponse ConfigUpdates::patch_config(const std::string& body) {
     using net::error_response;
-    if (body.size() > max_body_bytes) return error_response(too_large, "the body must be at most 64 KiB");
+    if (body.size() > max_body_bytes)
+        return error_response(net::http_status::content_too_large, "the body must be at most 64 KiB");
     const auto parsed = wire::parse_config_update(body);
     if (!parsed)
-        return error_response(parsed.error().malformed ? bad_request : invalid, parsed.error().message);
+        return error_response(
+            parsed.error().malformed ? net::http_status::bad_request : net::http_status::unprocessable,
+            parsed.error().message);
     const wire::ConfigUpdate& update = *parsed;
     if (update.instance_id != instance_id_)
-        return error_response(conflict,
+        return error_response(net::http_status::conflict,
                               "instance_id: belongs to another planner process; get the configuration again");
     expire();
     // A retry carries a revision that its first attempt has made stale, so it is recognized first.
     if (const Operation* earlier = find(update.request_id)) {
-        if (earlier->request == update) return earlier->response(accepted);
-        return error_response(conflict,
+        if (earlier->request == update) return earlier->response(net::http_status::accepted);
+        return error_response(net::http_status::conflict,
                               "request_id: names an earlier update with other content; choose a new one");
     }
     if (update.expected_revision != control_.revision())
-        return error_response(conflict, stale_revision(control_.revision()));
+        return error_response(net::http_status::conflict, stale_revision(control_.revision()));
     if (!operations_.empty() && operations_.back()->warming())
-        return error_response(conflict, "operation " + operations_.back()->request.request_id +
-                                            " is in progress; wait until it ends");
+        return error_response(
+            net::http_status::conflict,
+            "operation " + operations_.back()->request.request_id + " is in progress; wait until it ends");
     const Result<PlannerConfig> candidate = control_.preview(update.config);
-    if (!candidate) return error_response(invalid, candidate.error().message);
+    if (!candidate) return error_response(net::http_status::unprocessable, candidate.error().message);
     if (const auto checked = check_predictor(update, service_.planner().config(), *candidate); !checked)
-        return error_response(invalid, checked.error().message);
+        return error_response(net::http_status::unprocessable, checked.error().message);
 
     const auto operation = std::make_shared<Operation>(Operation{update, service_.now() + warm_up_timeout});
     operations_.push_back(operation);
@@ -170,13 +167,13 @@ net::HttpResponse ConfigUpdates::patch_config(const std::string& body) {
     } else {
         apply(*operation, std::vector<Traffic>{});
     }
-    return operation->response(accepted);
+    return operation->response(net::http_status::accepted);
 }
 
 net::HttpResponse ConfigUpdates::get_operation(const std::string& id) {
     expire();
-    if (const Operation* operation = find(id)) return operation->response(ok);
-    return net::error_response(not_found,
+    if (const Operation* operation = find(id)) return operation->response(net::http_status::ok);
+    return net::error_response(net::http_status::not_found,
                                "no such operation among the last " + std::to_string(kept_operations));
 }
 

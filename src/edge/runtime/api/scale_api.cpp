@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "net/http/http_status.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/kube/scale_request_json.hpp"
 
@@ -10,13 +11,8 @@ namespace dynaplan::runtime {
 
 namespace {
 
-constexpr unsigned ok = 200;
-constexpr unsigned bad_request = 400;
-constexpr unsigned not_found = 404;
-constexpr unsigned unavailable = 503;
-
 net::HttpResponse not_set_up() {
-    return net::error_response(not_found,
+    return net::error_response(net::http_status::not_found,
                                "this planner answers no scale requests: scale_requests.enabled is false");
 }
 
@@ -37,23 +33,24 @@ void ScaleApi::add_to(net::Router& router) {
 void ScaleApi::take(const std::string& body, net::Reply reply) {
     if (requests_ == nullptr) return reply.answer(not_set_up());
     auto request = wire::parse_scale_request(body);
-    if (!request) return reply.answer(net::error_response(bad_request, request.error().message));
+    if (!request)
+        return reply.answer(net::error_response(net::http_status::bad_request, request.error().message));
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     const bool taken = requests_->take(std::move(*request), [waiting](const ScaleAnswer& answer) {
         net::HttpResponse response;
-        response.status = ok;
+        response.status = net::http_status::ok;
         response.body = wire::scale_answer_json(answer);
         waiting->answer(std::move(response));
     });
     if (!taken)
-        waiting->answer(
-            net::error_response(unavailable, "too many scale requests wait already: ask again later"));
+        waiting->answer(net::error_response(net::http_status::unavailable,
+                                            "too many scale requests wait already: ask again later"));
 }
 
 net::HttpResponse ScaleApi::health() const {
     if (requests_ == nullptr) return not_set_up();
     net::HttpResponse response;
-    response.status = ok;
+    response.status = net::http_status::ok;
     wire::JsonWriter json{response.body};
     json.begin_object().member("status", "healthy").member("component", "GlobalPlanner");
     json.member("namespace", std::string_view{dynamo_namespace_}).key("managed_namespaces");
