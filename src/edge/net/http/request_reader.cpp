@@ -5,10 +5,10 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/serializer.hpp>
 #include <boost/beast/http/string_body.hpp>
 
 #include "core/assert.hpp"
+#include "net/http/serialized_head.hpp"
 
 namespace dynaplan::net {
 
@@ -187,22 +187,7 @@ std::string head_of(const HttpResponse& response, bool keep_alive, bool length_k
     for (const Header& header : response.headers) head.insert(one_line(header.name), one_line(header.value));
     // Said in both cases: a client of HTTP/1.0 asks for it, one of 1.1 may ignore it.
     head.set(http::field::connection, keep_alive ? "keep-alive" : "close");
-    std::string bytes;
-    http::response_serializer<http::empty_body> serializer{head};
-    beast::error_code error;
-    while (!serializer.is_done() && !error) {
-        std::size_t size = 0;
-        serializer.next(error, [&](beast::error_code&, const auto& buffers) {
-            for (auto at = asio::buffer_sequence_begin(buffers); at != asio::buffer_sequence_end(buffers);
-                 ++at) {
-                const asio::const_buffer piece{*at};
-                bytes.append(static_cast<const char*>(piece.data()), piece.size());
-                size += piece.size();
-            }
-        });
-        serializer.consume(size);
-    }
-    return bytes;
+    return serialized_head(head);
 }
 
 }  // namespace

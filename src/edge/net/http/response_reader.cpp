@@ -5,10 +5,11 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/serializer.hpp>
 #include <limits>
 #include <optional>
 #include <utility>
+
+#include "net/http/serialized_head.hpp"
 
 namespace dynaplan::net {
 
@@ -167,22 +168,7 @@ std::string request_bytes(std::string_view method, std::string_view target, std:
     if (!body.empty() || method == "POST" || method == "PUT")
         head.set(http::field::content_length, std::to_string(body.size()));
     if (!body.empty() && !content_type.empty()) head.set(http::field::content_type, view(content_type));
-    std::string bytes;
-    http::request_serializer<http::empty_body> serializer{head};
-    beast::error_code error;
-    while (!serializer.is_done() && !error) {
-        std::size_t size = 0;
-        serializer.next(error, [&](beast::error_code&, const auto& buffers) {
-            for (auto at = asio::buffer_sequence_begin(buffers); at != asio::buffer_sequence_end(buffers);
-                 ++at) {
-                const asio::const_buffer piece{*at};
-                bytes.append(static_cast<const char*>(piece.data()), piece.size());
-                size += piece.size();
-            }
-        });
-        serializer.consume(size);
-    }
-    return bytes.append(body);
+    return serialized_head(head).append(body);
 }
 
 bool is_header_text(std::string_view text) {
