@@ -132,7 +132,6 @@ private:
     void campaign() {
         if (closed_ || campaigning_ || made_at_) return;
         campaigning_ = true;
-        ++counts.campaigns;
         retry_.cancel();
         lease_.start(options_.ttl);
     }
@@ -190,7 +189,6 @@ private:
         if (!lease_.held()) return try_later("the lease ended before it was of use");
         backoff_.reset();
         made_at_ = made_at;
-        ++counts.won;
         callbacks_.on_lead(true, "made the leader key " + key_);
     }
 

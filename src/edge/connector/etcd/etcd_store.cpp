@@ -47,7 +47,6 @@ public:
 
     std::optional<CommitAnswer> commit(const Transaction& t) {
         DYNAPLAN_ASSERT(!under_way_);
-        ++counts.commits;
         return attempt(t, 0);
     }
 
@@ -142,7 +141,6 @@ private:
 
     std::optional<CommitAnswer> refuse(std::string why) {
         trouble = std::move(why);
-        ++counts.failed;
         return CommitAnswer{CommitResult::failed, 0, std::nullopt};
     }
 
@@ -151,7 +149,7 @@ private:
         if (!answer) {
             trouble = answer.error().message;
             const bool lost = answer.error().fault == EtcdFault::lost;
-            ++(lost ? counts.unknown : counts.failed);
+            if (lost) ++counts.unknown;
             return answer_commit({lost ? CommitResult::unknown : CommitResult::failed, 0, std::nullopt});
         }
         if (answer->succeeded) {
@@ -163,14 +161,12 @@ private:
         }
         if (answer->listings.size() != 1) {
             trouble = "etcd: a transaction without its listing";
-            ++counts.failed;
             return answer_commit({CommitResult::failed, 0, std::nullopt});
         }
         adopt(answer->listings.front());
         if (fence && picture.leader_since() != fence->number) {
             trouble = "etcd: another process leads; what was to be written is refused by the store";
             ++counts.fenced;
-            ++counts.failed;
             answer_commit({CommitResult::failed, 0, std::nullopt});
             if (!closed) callbacks_.on_fenced();
             return;
@@ -240,7 +236,6 @@ private:
     void hand_over() {
         if (closed || !unseen_ || under_way_ || picture.as_of() < answered_at_ || lost_with_lease()) return;
         unseen_ = false;
-        ++counts.observed;
         const StoredState state = picture.state();
         if (state.acknowledged && *state.acknowledged > state.current.value_or(-1) &&
             state.acknowledged != future_) {
@@ -309,6 +304,5 @@ std::vector<std::string> EtcdStore::take_remarks() {
 }
 
 const EtcdStoreCounts& EtcdStore::counts() const { return impl_->counts; }
-const net::EtcdWatchCounts& EtcdStore::watch_counts() const { return impl_->watch.counts(); }
 
 }  // namespace dynaplan::connector

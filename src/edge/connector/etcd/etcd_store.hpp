@@ -47,12 +47,9 @@ struct EtcdStoreOptions {
 };
 
 struct EtcdStoreCounts {
-    std::uint64_t commits = 0;    // asked for
-    std::uint64_t conflicts = 0;  // somebody else had decided
-    std::uint64_t failed = 0;
+    std::uint64_t conflicts = 0;                // somebody else had decided
     std::uint64_t unknown = 0;                  // answers that were lost
     std::uint64_t fenced = 0;                   // refused by the store because another leads
-    std::uint64_t observed = 0;                 // states that the watch told
     std::uint64_t rehung = 0;                   // keys that were put on our lease, or taken off another's
     std::uint64_t records_cut = 0;              // kept without their `why`
     std::uint64_t future_acknowledgements = 0;  // of an id that has not been published
@@ -88,7 +85,6 @@ public:
     // What is to be logged since the last call, one line each.
     [[nodiscard]] std::vector<std::string> take_remarks();
     [[nodiscard]] const EtcdStoreCounts& counts() const;
-    [[nodiscard]] const net::EtcdWatchCounts& watch_counts() const;
 
 private:
     class Impl;

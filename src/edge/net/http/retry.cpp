@@ -25,10 +25,4 @@ void Backoff::reset() {
     delay_ms_ = static_cast<double>(std::min(options_.first, options_.max).count());
 }
 
-bool worth_repeating(const Result<HttpResponse>& answer) {
-    if (!answer) return true;
-    const unsigned status = answer->status;
-    return status == 429 || status == 502 || status == 503 || status == 504;
-}
-
 }  // namespace dynaplan::net

@@ -9,9 +9,6 @@
 #include <functional>
 #include <optional>
 
-#include "core/result.hpp"
-#include "net/http/http_message.hpp"
-
 namespace dynaplan::net {
 
 struct BackoffOptions {
@@ -38,9 +35,5 @@ private:
     double delay_ms_;
     int attempts_ = 0;
 };
-
-// May the same request succeed later: no answer at all, or 429, 502, 503, 504? Whether it may be repeated
-// without harm is for the caller to know.
-[[nodiscard]] bool worth_repeating(const Result<HttpResponse>& answer);
 
 }  // namespace dynaplan::net

@@ -36,13 +36,6 @@ TEST_CASE("back-off: attempts are bounded") {
     CHECK(backoff.next());
 }
 
-TEST_CASE("worth repeating: no answer, too many, and a server that is away; not a refusal") {
-    CHECK(worth_repeating(failure("broken")));
-    for (const unsigned status : {429U, 502U, 503U, 504U}) CHECK(worth_repeating(error_response(status, "")));
-    for (const unsigned status : {200U, 204U, 400U, 401U, 404U, 409U, 412U, 500U})
-        CHECK_FALSE(worth_repeating(error_response(status, "")));
-}
-
 TEST_CASE("rate: a burst at once, then the steady rate, never more than the burst saved up") {
     TokenBucket bucket{10, 3};
     TokenBucket::Time now{std::chrono::seconds{100}};
