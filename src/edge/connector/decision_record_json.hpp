@@ -18,7 +18,7 @@ namespace dynaplan::connector {
 class Members {
 public:
     explicit Members(const nlohmann::json& object) : object_{object} {
-        if (!object.is_object()) problem_ = "is no JSON object";
+        if (!object.is_object()) problem_ = "is not a JSON object";
     }
     [[nodiscard]] const std::string& problem() const { return problem_; }
 
@@ -56,7 +56,7 @@ public:
         return nullptr;
     }
     std::optional<std::int64_t> wrong(const char* name) {
-        if (problem_.empty()) problem_ = std::string{"has no usable '"} + name + "'";
+        if (problem_.empty()) problem_ = std::string{"has a missing or invalid '"} + name + "'";
         return 0;
     }
 

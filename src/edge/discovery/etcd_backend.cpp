@@ -9,7 +9,7 @@ EtcdBackend::EtcdBackend(boost::asio::io_context& io, net::EtcdClient& client, E
                          Roster& roster)
     : io_{io}, client_{client}, options_{std::move(options)}, roster_{roster} {
     scope_changed();
-    for (const auto& entry : watched_) entry->trouble = client.endpoint() + ": etcd has not answered yet";
+    for (const auto& entry : watched_) entry->trouble = client.endpoint() + ": etcd has not responded yet";
     state_.reason = "discovery: " + watched_.front()->trouble;
 }
 

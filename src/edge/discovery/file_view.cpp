@@ -79,7 +79,9 @@ Result<void> FileView::scan_bucket(std::size_t bucket, Steady now, Wall wall) {
         const int error = errno;
         if (error != ENOENT) return failure(folder.path + ": " + port::reason_of(error));
         if (!is_folder(root_)) {
-            return failure(root_ + ": no such folder; is DYN_FILE_KV the workers' own, and mounted here?");
+            return failure(
+                root_ +
+                ": no such directory; check that DYN_FILE_KV matches the workers' and is mounted here");
         }
     } else {
         std::size_t files = 0;
@@ -88,7 +90,7 @@ Result<void> FileView::scan_bucket(std::size_t bucket, Steady now, Wall wall) {
             if (!wire::key_of_file_name(entry->d_name)) continue;
             if (++files > files_most) {
                 return failure(folder.path + ": more than " + std::to_string(files_most) +
-                               " files; remove those that nobody owns");
+                               " files; remove the stale ones");
             }
             auto result = visit(bucket, folder, entry->d_name, now, wall);
             if (!result && first) first = std::move(result);

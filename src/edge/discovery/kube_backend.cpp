@@ -85,7 +85,7 @@ void KubeBackend::scope_changed() {
 
 void KubeBackend::watch(boost::asio::io_context& io, net::KubeClient& client, Watched& entry,
                         net::KubeWatchOptions options, net::KubeWatch::Callbacks callbacks) {
-    entry.trouble = client.server() + " has not answered yet";
+    entry.trouble = client.server() + " has not responded yet";
     callbacks.on_listing =
         [this, &entry, take = std::move(callbacks.on_listing)](const std::vector<net::KubeObject>& listing) {
             take(listing);
@@ -106,7 +106,7 @@ void KubeBackend::put_worker(const net::KubeObject& object) {
     const std::uint64_t skipped = read ? read->skipped : 1;
     if (skipped > 0 && options_.on_remark) {
         options_.on_remark("discovery: DynamoWorkerMetadata " + object.name + ": " +
-                           (read ? std::to_string(skipped) + " records cannot be read; skipped"
+                           (read ? std::to_string(skipped) + " of its records could not be parsed; skipped"
                                  : read.error().message + "; skipped"));
     }
     // An object that cannot be read says nothing new of its worker.

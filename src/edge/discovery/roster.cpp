@@ -25,16 +25,16 @@ struct Text {
     std::string_view text;
 };
 constexpr std::array<Text, 10> texts{{
-    {"bad_key", "not a discovery key that is known; skipped"},
-    {"bad_value", "the value is not a record of its bucket; skipped"},
-    {"too_large", "the value is larger than any record; skipped"},
-    {"not_scaled", "a worker of a kind that is not scaled (encode); left out"},
-    {"too_many_ranks", "the card claims more data-parallel ranks than a process can have; left out"},
-    {"rank_out_of_range", "the card claims a first data-parallel rank beyond any deployment; left out"},
-    {"too_many_engines", "there are more engines than the planner follows; left out until others go"},
-    {"too_many_cards", "there are more model cards than the planner follows; skipped"},
-    {"too_many_channels", "there are more event channels than the planner follows; skipped"},
-    {"bad_address", "the channel has no address to connect to (tcp://HOST:PORT); skipped"},
+    {"bad_key", "unknown discovery key format; skipped"},
+    {"bad_value", "invalid record for this bucket; skipped"},
+    {"too_large", "value too large; skipped"},
+    {"not_scaled", "this worker type (encode) is not scaled; ignored"},
+    {"too_many_ranks", "model card has too many data-parallel ranks; ignored"},
+    {"rank_out_of_range", "model card's first data-parallel rank is out of range; ignored"},
+    {"too_many_engines", "engine limit reached; ignored until other engines leave"},
+    {"too_many_cards", "model card limit reached; skipped"},
+    {"too_many_channels", "event channel limit reached; skipped"},
+    {"bad_address", "invalid channel address, expected tcp://HOST:PORT; skipped"},
 }};
 
 std::string_view text_of(std::string_view cause) {
@@ -207,7 +207,7 @@ void Roster::retry_left_out() {
 void Roster::refuse(std::string_view cause, std::string_view key) {
     const std::uint64_t times = counts_.refuse(cause);
     std::string line = "discovery: " + shown(key) + ": " + std::string{text_of(cause)};
-    if (times > 1) line += " (" + std::to_string(times) + " times by now)";
+    if (times > 1) line += " (" + std::to_string(times) + " times so far)";
     const bool power_of_two = (times & (times - 1)) == 0;
     if (power_of_two && options_.on_remark) options_.on_remark(line);
     last_remark_.insert_or_assign(std::string{cause}, std::move(line));
@@ -238,9 +238,9 @@ std::vector<std::string> Roster::remarks() const {
         for (const WorkerEndpoint& w : wanted) {
             line += ' ' + options_.scope.name_space + '/' + w.component + '/' + w.endpoint;
         }
-        if (!places.empty()) line += "; others are under";
+        if (!places.empty()) line += "; found workers under";
         for (const std::string& place : places) line += ' ' + shown(place);
-        if (!places.empty()) line += " (namespace and discovery.components say where to look)";
+        if (!places.empty()) line += " (check namespace and discovery.components)";
         lines.push_back(std::move(line));
     }
     const bool want_zmq = channels_.wanted();
@@ -251,8 +251,7 @@ std::vector<std::string> Roster::remarks() const {
     }
     if (!want_zmq && channels_.nats() == 0 && channels_.direct() > 0) {
         lines.emplace_back(
-            "discovery: all publishers announce ZMQ, none NATS: set bus.transport to zmq if events are to be "
-            "heard");
+            "discovery: all publishers announce ZMQ, none NATS: set bus.transport to zmq to receive events");
     }
     for (const auto& [cause, line] : last_remark_) lines.push_back(line);
     return lines;

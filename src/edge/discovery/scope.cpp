@@ -67,15 +67,14 @@ Result<Scope> default_scope(std::optional<std::string_view> name_space, std::str
     if (name_space) scope.name_space = *name_space;
     if (scope.name_space.empty() || scope.name_space.find('/') != std::string::npos) {
         return failure("namespace \"" + scope.name_space +
-                       "\": discovery keys cannot hold it; name one without a slash");
+                       "\": invalid in discovery keys; use a non-empty name without a slash");
     }
     for (const Role role : all_roles) {
         for (const wire::Era era : {wire::Era::april, wire::Era::august}) {
             const auto names = wire::backend_names(backend, role, era);
             if (!names) {
                 return failure("backend \"" + std::string{backend} +
-                               "\": its workers' components are not known; one of vllm, sglang, trtllm, "
-                               "mocker");
+                               "\": unknown backend; expected one of vllm, sglang, trtllm, mocker");
             }
             if (!has_role(mode, role)) continue;
             WorkerEndpoint place{std::string{names->component}, std::string{names->endpoint}};
@@ -92,7 +91,7 @@ Result<WorkerEndpoint> parse_worker_endpoint(std::string_view text) {
     WorkerEndpoint place{std::string{text.substr(0, slash)}, std::string{endpoint}};
     if (place.component.empty() || place.endpoint.empty() || endpoint.find('/') != std::string_view::npos) {
         return failure("\"" + std::string{text} +
-                       "\" names no component; it reads COMPONENT, or COMPONENT/ENDPOINT");
+                       "\" is not a valid component; expected COMPONENT or COMPONENT/ENDPOINT");
     }
     return place;
 }

@@ -42,7 +42,7 @@ std::optional<decision::CommitResult> FleetDriver::admit(const decision::Transac
         admitted_ = {transaction.current, costs_};
         return std::nullopt;
     }
-    if (refused->text != refusal_) log_(true, "no decision is taken now: " + refused->text);
+    if (refused->text != refusal_) log_(true, "scaling is blocked: " + refused->text);
     refusal_ = refused->text;
     refused_targets_ = targets;
     return refused->not_ready ? decision::CommitResult::not_ready : decision::CommitResult::failed;
@@ -69,9 +69,9 @@ void FleetDriver::adopt(Role role, Replicas desired) {
     const std::optional<Replicas> known = decisions.known().*count;
     if (known == desired) return;
     if (const auto before = desired_[role]; before && before != desired) {
-        log_(true, "the graph was scaled by somebody else: " + std::string{to_string(role)} + " from " +
+        log_(true, "the graph was scaled externally: " + std::string{to_string(role)} + " from " +
                        std::to_string(before->count()) + " to " + std::to_string(desired.count()) +
-                       "; that holds now");
+                       "; adopting the new count");
     }
     decision::StoredState seen = decisions.known();
     seen.*count = desired;

@@ -24,9 +24,8 @@ std::vector<NewsLine> News::look() {
     }
     if (service_.counts().stalls != stalls_) {
         stalls_ = service_.counts().stalls;
-        lines.push_back(
-            {true, fmt::format("this process stood still for more than {:g} s: engines are counted anew",
-                               service_.stalled_after().count())});
+        lines.push_back({true, fmt::format("process stalled for more than {:g} s; resyncing engines",
+                                           service_.stalled_after().count())});
     }
     if (const TimePoint now = service_.now(); now >= next_model_check_) {
         constexpr Seconds interval{0.25};  // a model summary visits every engine
@@ -52,8 +51,8 @@ void News::look_at_bus(std::vector<NewsLine>& lines) {
         service_.now() - *connected_at_ >= silent_for) {
         silence_told_ = true;
         lines.push_back({true,
-                         "bus: connected, and nothing has come for 10 s: if engines run, do they publish "
-                         "forward-pass metrics, and on the plane that bus.plane names?"});
+                         "bus: connected, but no messages received in 10 s; check that the engines publish "
+                         "forward-pass metrics on the plane set in bus.plane"});
     }
     const bool failed = !bus_.errors.empty() && !bus_.trouble.empty();
     if (connected_ == bus_.connected || (!bus_.connected && !failed)) return;
@@ -66,7 +65,7 @@ void News::look_at_refusals(std::vector<NewsLine>& lines) {
     for (const auto& [cause, count] : bus_.refused) {
         if (!logged_refusals_.insert(cause).second) continue;
         std::string text =
-            fmt::format("bus: refused a message ({}); dynaplan_fpm_refused_total counts further ones", cause);
+            fmt::format("bus: rejected a message ({}); dynaplan_fpm_refused_total counts repeats", cause);
         if (cause == "empty_worker_id")
             text +=
                 ". If the count keeps rising, set DYN_FPM_WORKER_ID (vLLM) or "
@@ -119,17 +118,17 @@ void News::look_at_interval(std::vector<NewsLine>& lines) {
     advised_ = true;
     if (uses_pipeline(planner.config())) return;  // it forecasts at every load tick
     constexpr Seconds short_window{60.0};
-    const std::string_view advice = window > short_window
-                                        ? "throughput_adjustment_interval: 60 sees a rise earlier"
-                                        : "forecast_quantile: 0.9 keeps room for a rise";
+    const std::string_view advice =
+        window > short_window ? "set throughput_adjustment_interval: 60 to detect rising load earlier"
+                              : "set forecast_quantile: 0.9 to add headroom";
     lines.push_back(
         {true,
-         fmt::format("replicas take {:.0f} s to start, longer than throughput_adjustment_interval ({:g} s): "
-                     "forecasts follow each other before what the earlier ones ordered serves. Nothing is "
-                     "ordered twice; the fleet is sized for the next {:.0f} s, and gives capacity back only "
-                     "after {:.0f} s without need; {}",
-                     startup.count(), window.count(), plan::forecast_span(planner.config(), startup).count(),
-                     plan::Guard::shrink_after(startup).count(), advice)});
+         fmt::format(
+             "startup time exceeds the scaling interval: replicas take {:.0f} s to start, "
+             "throughput_adjustment_interval is {:g} s. Starting replicas are not requested twice; the fleet "
+             "is sized for the next {:.0f} s and scales down only after {:.0f} s of lower demand; {}",
+             startup.count(), window.count(), plan::forecast_span(planner.config(), startup).count(),
+             plan::Guard::shrink_after(startup).count(), advice)});
 }
 
 // They serve, and count; but what they do nobody can tell.
@@ -145,8 +144,8 @@ void News::look_at_silent(Role role, std::vector<NewsLine>& lines) {
     }
     if (!silence.since) silence.since = now;
     if (now - *silence.since < Service::engines_missing_after || std::exchange(silence.told, true)) return;
-    lines.push_back({true, fmt::format("{}: {} of {} workers that discovery knows do not report: do they "
-                                       "publish forward-pass metrics, and where this planner listens?",
+    lines.push_back({true, fmt::format("{}: no FPMs from {} of {} discovered workers; check that they "
+                                       "publish forward-pass metrics to the bus this planner subscribes to",
                                        to_string(role), joined - heard, joined)});
 }
 
@@ -156,12 +155,12 @@ void News::look_at_models(Role role, std::vector<NewsLine>& lines) {
     models_off_[role] = off > 0;
     if (off > 0) {
         lines.push_back(
-            {true, fmt::format("{}: passes take longer or shorter than the models of their engines expect; "
-                               "estimates follow the passes (dynaplan_engine_pass_time_ratio names them)",
+            {true, fmt::format("{}: measured pass times deviate from the engine models; estimates now follow "
+                               "the measurements (see dynaplan_engine_pass_time_ratio for the engines)",
                                to_string(role))});
     } else {
         lines.push_back(
-            {false, fmt::format("{}: the models of all engines are right again", to_string(role))});
+            {false, fmt::format("{}: all engine models match measured pass times again", to_string(role))});
     }
 }
 

@@ -56,7 +56,7 @@ void FetchRound::attempt(Part& part) {
     net::ClientRequest request = part.wanted.request;
     request.timeout = std::clamp(left, std::chrono::milliseconds{1}, times_.each);
     part.attempt_ends = Clock::now() + *request.timeout;
-    part.result = {Fetched::Outcome::late, {}, "no answer in time"};  // until there is one
+    part.result = {Fetched::Outcome::late, {}, "request timed out"};  // until there is one
     if (callbacks_.prepare) {
         if (const auto prepared = callbacks_.prepare(request); !prepared) {
             part.result = {Fetched::Outcome::failed, {}, prepared.error().message};

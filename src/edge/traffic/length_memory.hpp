@@ -17,7 +17,7 @@ public:
     std::string fill(std::optional<double> isl, std::optional<double> osl, Traffic& traffic) {
         if (isl) isl_ = isl;
         if (osl) osl_ = osl;
-        if (!isl_ || !osl_) return "no request has finished yet: the lengths are not known";
+        if (!isl_ || !osl_) return "input and output lengths unknown: no request has finished yet";
         traffic.isl = *isl_;
         traffic.osl = *osl_;
         return "";

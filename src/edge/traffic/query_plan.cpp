@@ -25,12 +25,11 @@ std::string_view to_string(Asked what) {
 std::string warning_of_absence(MetricsOf of, const std::string& selector) {
     const std::string found = "Prometheus has no series " + selector + " yet: ";
     if (of == MetricsOf::frontend) {
-        return found + "there was no request so far, the frontend is not scraped, or its labels are others";
+        return found + "no requests so far, the frontend is not scraped, or its labels differ";
     }
     return found +
-           "there was no request so far, or the router is not scraped (a PodMonitor for it, "
-           "DYN_SYSTEM_PORT=9090 "
-           "on it, and the pods' label nvidia.com/metrics-enabled=true are needed)";
+           "no requests so far, or the router is not scraped (it requires a PodMonitor, DYN_SYSTEM_PORT=9090 "
+           "and the pod label nvidia.com/metrics-enabled=true)";
 }
 
 const Answered* find(Answers answers, Asked what) {

@@ -63,7 +63,7 @@ public:
                 read = value_of(*a);
                 why = "no series matches";
             }
-            if (!read) remarks.push_back(std::string{to_string(what)} + ": " + why + "; taken as 0");
+            if (!read) remarks.push_back(std::string{to_string(what)} + ": " + why + "; using 0");
             return read.value_or(0.0);
         };
         Values v;

@@ -74,7 +74,7 @@ void ScrapeHistory::add(std::size_t process, TimePoint at, Result<wire::MetricsP
     if (!page) {
         p.trouble = page.error().message;
     } else if (!page->familiar) {
-        p.trouble = "no page of a " + std::string{to_string(settings_.of)} + ": nothing there is called " +
+        p.trouble = "not a " + std::string{to_string(settings_.of)} + " metrics endpoint: no metric named " +
                     std::string{prefix_of(settings_.of)} + "...";
     } else {
         p.readings.push_back({at, std::move(*page)});
@@ -106,7 +106,7 @@ TrafficAnswer ScrapeHistory::read(TimePoint now, Seconds window) {
     for (Process& process : processes_) {
         process.failures = process.trouble.empty() ? 0 : process.failures + 1;
         if (process.failures > settings_.patience) {
-            remarks.push_back(process.address + " is left out: " + process.trouble);
+            remarks.push_back(process.address + " skipped: " + process.trouble);
             continue;
         }
         ++read;
@@ -122,9 +122,9 @@ TrafficAnswer ScrapeHistory::read(TimePoint now, Seconds window) {
     }
     TrafficAnswer out = answer(all, window);
     if (all.by_end && all.requests > 0.0) {
-        remarks.push_back("there is no " + metric(settings_.of, requests_started) +
-                          ": finished requests are counted, fewer than those that come while the fleet is "
-                          "overloaded");
+        remarks.push_back(
+            "missing metric " + metric(settings_.of, requests_started) +
+            ": counting completed requests instead, which underestimates arrivals during overload");
     }
     out.remarks = std::move(remarks);
     return out;
@@ -134,7 +134,7 @@ TrafficAnswer ScrapeHistory::read(TimePoint now, Seconds window) {
 // page without one has counted none.
 std::string ScrapeHistory::tally(const Process& process, TimePoint now, Seconds window, Tally& out) const {
     const Snapshot* before = beginning(process, now, window);
-    if (before == nullptr) return "a window needs two readings, at its ends: this is the first";
+    if (before == nullptr) return "waiting for a second scrape to complete the first window";
     const Snapshot& last = process.readings.back();
     const double share = window / (last.at - before->at);
     const wire::MetricsPage increase = increase_between(before->page, last.page);
@@ -178,7 +178,7 @@ TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
     if (all.requests == 0.0) {
         // Prompts were taken in and nothing has finished yet: that is not idle.
         if ((all.by_end || !all.by_start) && all.isl.count > 0.0)
-            return TrafficAnswer::unknown("requests run, and none has finished in the window");
+            return TrafficAnswer::unknown("requests are in flight, but none finished in the window");
         out.traffic = Reading<Traffic>::idle();
         return out;
     }

@@ -53,7 +53,7 @@ std::string SelfCheck::missed(const std::vector<wire::MetricLabels>& there) {
         if (this_namespace && this_model) {
             matched();
             return "the series of " + metric(of_, requests_completed) +
-                   " have no two samples in the window, or are no longer read";
+                   " have fewer than two samples in the window, or are no longer scraped";
         }
         namespace_fits = namespace_fits || this_namespace;
         model_fits = model_fits || this_model;
@@ -65,8 +65,8 @@ std::string SelfCheck::missed(const std::vector<wire::MetricLabels>& there) {
     std::string why;
     if (there.empty()) {
         fields = {"throughput_metrics_source"};
-        why = "there is no series " + metric(of_, requests_completed) +
-              ": no request was counted yet, or the " + std::string{to_string(of_)} + " is not read";
+        why = "missing metric " + metric(of_, requests_completed) + ": no requests so far, or the " +
+              std::string{to_string(of_)} + " is not scraped";
     } else if (namespace_fits && model_fits) {
         fields = {"namespace", "model_name"};
         why = "no series has both " + in_words("namespace", namespace_label, wanted.name_space) + " and " +
@@ -74,13 +74,13 @@ std::string SelfCheck::missed(const std::vector<wire::MetricLabels>& there) {
     } else {
         if (!namespace_fits) {
             fields.emplace_back("namespace");
-            why = "no series has " + in_words("namespace", namespace_label, wanted.name_space) +
-                  ", there is " + listed(namespaces);
+            why = "no series has " + in_words("namespace", namespace_label, wanted.name_space) + ", found " +
+                  listed(namespaces);
         }
         if (!model_fits) {
             fields.emplace_back("model_name");
             why += (why.empty() ? "no series has " : "; none has ") +
-                   in_words("model_name", model_label, wanted.model) + ", there is " + listed(models);
+                   in_words("model_name", model_label, wanted.model) + ", found " + listed(models);
         }
     }
     if (!ever_matched_ && ++missed_ >= windows_) never_matched_ = std::move(fields);

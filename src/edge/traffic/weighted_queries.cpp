@@ -29,8 +29,8 @@ std::string problem_with(const Answered& answered) {
     if (answered.state != Answered::State::read) return about(answered, answered.trouble);
     const wire::PrometheusAnswer& a = answered.answer;
     if (!a.refusal.empty()) return about(answered, a.refusal);
-    if (a.malformed > 0) return about(answered, "the answer has elements that are no series with a value");
-    if (a.repeated > 0) return about(answered, "the answer has a series twice");
+    if (a.malformed > 0) return about(answered, "response contains malformed series");
+    if (a.repeated > 0) return about(answered, "response contains duplicate series");
     return "";
 }
 
@@ -41,7 +41,8 @@ Result<std::optional<double>> number_of(const Answered& answered) {
     if (answered.answer.series.size() > 1) return failure(about(answered, "more than one series"));
     const double value = answered.answer.series.front().value;
     if (std::isnan(value)) return std::nullopt;
-    if (!std::isfinite(value) || value < 0.0) return failure(about(answered, "a value that is none"));
+    if (!std::isfinite(value) || value < 0.0)
+        return failure(about(answered, "value is negative or not finite"));
     return value;
 }
 
@@ -104,16 +105,15 @@ public:
         out.remarks = started.answer.warnings;
         if (by_end_too) {
             out.remarks.push_back(
-                "there is no " + name(requests_started) +
-                ": finished requests are counted, fewer than those that come while the fleet "
-                "is overloaded");
+                "missing metric " + name(requests_started) +
+                ": counting completed requests instead, which underestimates arrivals during overload");
         }
         double total = 0.0;
         for (const auto& [instance, count] : counts) total += count;
         if (total == 0.0) {
             // Prompts were taken in and nothing has finished yet: that is not idle.
             if (by_end_too && number_if_any(answers, Asked::isl))
-                return TrafficAnswer::unknown("requests run, and none has finished in the window");
+                return TrafficAnswer::unknown("requests are in flight, but none finished in the window");
             out.traffic = Reading<Traffic>::idle();
             return out;
         }
@@ -185,12 +185,12 @@ private:
             const wire::PrometheusSeries& series = answered.answer.series[i];
             if (std::isnan(series.value)) continue;
             if (!std::isfinite(series.value) || series.value < 0.0)
-                return failure(about(answered, "a value that is no count"));
+                return failure(about(answered, "count is negative or not finite"));
             const Seconds difference{std::abs(series.at - unix_now)};
             if (difference > clock_difference_max) {
-                return failure(about(answered, "the answer is for a time " +
+                return failure(about(answered, "response timestamp is " +
                                                    std::to_string(std::llround(difference.count())) +
-                                                   " s from ours: it is old, or a clock is wrong"));
+                                                   " s from local time: stale data or clock skew"));
             }
             generations_ = selector_.fit_namespace(wire::label(series.labels, namespace_label)) != Fit::exact;
             counts[std::string{wire::label(series.labels, "instance")}] += series.value;
@@ -202,8 +202,8 @@ private:
     std::string why_none(Answers answers) {
         const Answered* labels = find(answers, Asked::labels);
         if (labels == nullptr)
-            return "the series of " + name(requests_completed) + " have gone: the " +
-                   std::string{to_string(settings_.of)} + " is no longer read, or has just started";
+            return "the series of " + name(requests_completed) + " disappeared: the " +
+                   std::string{to_string(settings_.of)} + " is no longer scraped, or has just started";
         if (labels->state != Answered::State::read) return about(*labels, labels->trouble);
         std::vector<wire::MetricLabels> there;
         for (const wire::PrometheusSeries& series : labels->answer.series) there.push_back(series.labels);

@@ -113,7 +113,7 @@ TEST_CASE("etcd leader: it takes itself for deposed before its lease can end, an
     REQUIRE(run_until(loop, [&] { return leader.told.size() == 2; }));
     CHECK(Clock::now() - before <= 2s + 200ms);  // the margin is for a busy machine
     CHECK_FALSE(leader.told[1]);
-    CHECK(leader.reasons[1].find("no renewal was answered for 2 s") != std::string::npos);
+    CHECK(leader.reasons[1].find("no keep-alive response for 2 s") != std::string::npos);
     CHECK_FALSE(leader.leader->fence());
     // Until etcd answers again that is the trouble; the key that was seen last is nobody's who leads.
     REQUIRE_FALSE(leader.trouble.empty());
@@ -193,7 +193,7 @@ TEST_CASE("etcd leader: what an old leader writes late is refused by the store")
     fence.reset();
     const auto asked = desk.client.counts().requests;
     CHECK(desk.propose(2, 2, true) == Lines{"refused 2 store"});
-    CHECK(desk.store->trouble() == "etcd: this process does not lead, and writes nothing");
+    CHECK(desk.store->trouble() == "etcd: not the leader; write skipped");
     CHECK(desk.client.counts().requests == asked);
     // Nor does it take leases off keys.
     const auto lease = net::testing::grant(loop, desk.client, 60s).lease;
@@ -209,7 +209,7 @@ TEST_CASE("etcd leader: a store that is away is tried again until it is there") 
     boost::asio::io_context loop;
     Candidate leader{loop, server.url(), "demo", "me"};
     REQUIRE(run_until(loop, [&] { return leader.trouble.size() >= 2; }));
-    CHECK(leader.trouble[0].starts_with("the leader key is not watched: "));
+    CHECK(leader.trouble[0].starts_with("failed to watch the leader key: "));
     server.start();
     CHECK(leader.wait_until_leading());
     CHECK(leader.trouble.back().empty());

@@ -227,8 +227,9 @@ TEST_CASE("etcd store: a value that is no number counts as not set, and is remar
     const auto remarks = f.desk.store->take_remarks();
     REQUIRE(remarks.size() == 4);
     CHECK(remarks[0] ==
-          "etcd: " + f.desk.keys.record(3) + " = \"{}\" has no usable 'decision_id', and is passed over");
-    CHECK(remarks[1] == "etcd: " + f.desk.keys.current + " = \"x?\" is no number, and counts as not set");
+          "etcd: " + f.desk.keys.record(3) + " = \"{}\" has a missing or invalid 'decision_id'; skipped");
+    CHECK(remarks[1] ==
+          "etcd: " + f.desk.keys.current + " = \"x?\" is not a valid number; treating it as unset");
     f.desk.restore();
     CHECK(f.desk.store->take_remarks().empty());
     CHECK(f.desk.propose(1, 1) == Lines{"published 0 as 0"});
@@ -344,7 +345,7 @@ TEST_CASE("etcd store: a record that is too long is kept without its why; too ma
     t.expected_revision = desk.store->seen().revision;
     for (DecisionId id = 1; id < 129; ++id) t.put.emplace_back().decision_id = id;
     CHECK(commit(t) == CommitResult::failed);
-    CHECK(desk.store->trouble() == "etcd: a transaction of 130 operations is more than its 128");
+    CHECK(desk.store->trouble() == "etcd: a transaction of 130 operations exceeds the limit of 128");
 }
 
 }  // namespace dynaplan::connector

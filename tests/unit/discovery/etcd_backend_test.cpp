@@ -122,9 +122,9 @@ TEST_SUITE("integration") {
         r.until_events({"+decode 7.0"});
         CHECK(r.rig.channels.taken().empty());
         CHECK(r.rig.roster.state().remarks ==
-              Lines{"discovery: no prefill worker is registered under dynamo/prefill/generate; others are "
-                    "under dynamo/backend/generate2 dynamo/backend2/generate (namespace and "
-                    "discovery.components say where to look)"});
+              Lines{"discovery: no prefill worker is registered under dynamo/prefill/generate; found workers "
+                    "under dynamo/backend/generate2 dynamo/backend2/generate (check namespace and "
+                    "discovery.components)"});
     }
 
     TEST_CASE("etcd backend: where nobody is found, another namespace that has workers is named") {
@@ -135,7 +135,7 @@ TEST_SUITE("integration") {
         r.until([&] {
             const std::vector<std::string> remarks = r.rig.roster.state().remarks;
             return std::ranges::any_of(remarks, [](const std::string& line) {
-                return line.find("others are under dynamo-abc/backend/generate") != std::string::npos;
+                return line.find("found workers under dynamo-abc/backend/generate") != std::string::npos;
             });
         });
         CHECK(r.rig.events.taken().empty());
@@ -166,7 +166,7 @@ TEST_SUITE("integration") {
         r.open_and_list();
         r.server.freeze();
         r.until([&] { return r.backend->state().stale; });
-        CHECK(r.backend->state().reason.ends_with("no answer in time"));
+        CHECK(r.backend->state().reason.ends_with("request timed out"));
         CHECK(r.rig.roster.role_of("1") == Role::decode);
         r.server.thaw();
         r.until([&] { return r.backend->state() == SourceState{true, false, ""}; });
@@ -224,7 +224,7 @@ TEST_SUITE("integration") {
         r.open();
         CHECK(r.backend->state().stale);
         CHECK_FALSE(r.backend->state().complete);
-        CHECK(r.backend->state().reason == "discovery: " + r.server.url() + ": etcd has not answered yet");
+        CHECK(r.backend->state().reason == "discovery: " + r.server.url() + ": etcd has not responded yet");
         r.until([&] { return r.backend->counts().breaks >= 3; });
         CHECK_FALSE(r.backend->state().complete);
         r.server.start();

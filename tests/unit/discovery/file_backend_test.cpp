@@ -81,7 +81,7 @@ TEST_SUITE("unit") {
         r.open(std::chrono::milliseconds{50});
         CHECK_FALSE(r.backend->state().complete);
         CHECK(r.backend->state().stale);
-        CHECK(r.backend->state().reason.find(r.store.root() + ": no such folder") != std::string::npos);
+        CHECK(r.backend->state().reason.find(r.store.root() + ": no such directory") != std::string::npos);
         std::filesystem::create_directories(r.store.root());
         r.until([&] { return r.backend->state() == SourceState{true, false, ""}; });
         r.store.make_buckets();

@@ -117,9 +117,9 @@ TEST_SUITE("unit") {
         RosterRig rig;
         for (int i = 0; i < 100; ++i) rig.roster.put("v1/mdc/\x1b[31m\n", "x");
         REQUIRE(rig.remarks.size() == 7);  // 1, 2, 4, ... 64
-        CHECK(rig.remarks[0] == "discovery: v1/mdc/?[31m?: not a discovery key that is known; skipped");
-        CHECK(rig.remarks[6].ends_with("(64 times by now)"));
-        CHECK(rig.roster.state().remarks.back().ends_with("(100 times by now)"));
+        CHECK(rig.remarks[0] == "discovery: v1/mdc/?[31m?: unknown discovery key format; skipped");
+        CHECK(rig.remarks[6].ends_with("(64 times so far)"));
+        CHECK(rig.roster.state().remarks.back().ends_with("(100 times so far)"));
     }
 
     TEST_CASE("roster: records of other places do not pile up") {

@@ -86,9 +86,9 @@ TEST_SUITE("unit") {
         const auto remarks = rig.roster.state().remarks;
         REQUIRE(remarks.size() == 2);  // of either role
         CHECK(remarks[1] ==
-              "discovery: no decode worker is registered under dynamo/backend/generate; others are under "
-              "dynamo-x/backend/generate dynamo/backend/generate2 dynamo/backend2/generate (namespace and "
-              "discovery.components say where to look)");
+              "discovery: no decode worker is registered under dynamo/backend/generate; found workers under "
+              "dynamo-x/backend/generate dynamo/backend/generate2 dynamo/backend2/generate (check namespace "
+              "and discovery.components)");
         rig.roster.remove(card_key("backend2", 43));
         CHECK(rig.roster.state().remarks[1].find("backend2") == std::string::npos);
         rig.roster.put(card_key("backend", 7), card_value(7));

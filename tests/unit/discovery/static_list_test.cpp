@@ -43,15 +43,13 @@ TEST_SUITE("unit") {
                                               {Role::prefill, "7", {}, -1, 2000, {}}});
         REQUIRE_FALSE(wrong.has_value());
         CHECK(wrong.error().message ==
-              "discovery worker 1: needs a worker_id, a url, or both; "
-              "discovery worker 2: worker_id \"07\" is not the decimal number that its reports hold; "
-              "discovery worker 3: worker_id \"18446744073709551616\" is not the decimal number that its "
-              "reports hold; "
-              "discovery worker 4: url \"host:1\" is no address; it reads tcp://HOST:PORT or ipc://PATH; "
-              "discovery worker 4: has 0 ranks; from 1 to 1024; "
-              "discovery worker 5: worker_id \"7\" is listed twice; one entry has all its ranks; "
-              "discovery worker 5: has 2000 ranks; from 1 to 1024; "
-              "discovery worker 5: begins with rank -1; from 0 to 64511");
+              "discovery worker 1: worker_id or url is required; discovery worker 2: worker_id \"07\" must "
+              "be the decimal id used in the worker's FPMs; discovery worker 3: worker_id "
+              "\"18446744073709551616\" must be the decimal id used in the worker's FPMs; discovery worker "
+              "4: url \"host:1\" is invalid; expected tcp://HOST:PORT or ipc://PATH; discovery worker 4: has "
+              "0 ranks; expected 1 to 1024; discovery worker 5: worker_id \"7\" is listed twice; use one "
+              "entry for all its ranks; discovery worker 5: has 2000 ranks; expected 1 to 1024; discovery "
+              "worker 5: starts at rank -1; expected 0 to 64511");
         CHECK_FALSE(StaticList::check({}).has_value());
         std::vector<StaticWorker> many;
         for (int i = 0; i < 17; ++i) many.push_back({Role::decode, std::to_string(i), {}, 0, 1024, {}});

@@ -146,9 +146,9 @@ TEST_CASE("news: a start-up time longer than a throughput window is worth one pi
     ready(*rig.service.coordinator().current()->decode);
     rig.run(500.0, {"1", "2"}, calm);
     const auto lines = news.look();
-    CHECK(said(lines, "longer than throughput_adjustment_interval (60 s)", true));
+    CHECK(said(lines, "throughput_adjustment_interval is 60 s", true));
     CHECK(said(lines, "the fleet is sized for the next 480 s", true));
-    CHECK(said(lines, "forecast_quantile: 0.9 keeps room", true));
+    CHECK(said(lines, "forecast_quantile: 0.9 to add headroom", true));
     rig.run(700.0, {"1", "2"}, calm);
     CHECK(news.look().empty());
 }
@@ -161,10 +161,10 @@ TEST_CASE("news: models that are off are told, and that they are right again") {
     static_cast<void>(news.look());
     slow_passes(rig, 200, 1.0);
     slow_passes(rig, 30, 0.5);
-    CHECK(said(news.look(), "decode: passes take longer or shorter", true));
+    CHECK(said(news.look(), "decode: measured pass times deviate", true));
     CHECK(news.look().empty());
     for (int i = 0; i < 60; ++i) rig.run(30.0 + i, {"1"}, 200'000 + 5'000 * (i % 20));
-    CHECK(said(news.look(), "decode: the models of all engines are right again", false));
+    CHECK(said(news.look(), "decode: all engine models match measured pass times again", false));
 }
 
 TEST_CASE("news: workers that discovery knows and that do not report are told of once, after a minute") {
@@ -176,17 +176,17 @@ TEST_CASE("news: workers that discovery knows and that do not report are told of
     for (const char* worker : {"1", "2", "3"})
         rig.service.take(EngineJoined{Role::decode, EngineKey{worker, 0}, Capabilities{}});
     rig.run(10.0, {"1"}, calm);
-    CHECK_FALSE(said(news.look(), "do not report", true));
+    CHECK_FALSE(said(news.look(), "no FPMs from", true));
     rig.run(60.0, {"1"}, calm);
-    CHECK_FALSE(said(news.look(), "do not report", true));
+    CHECK_FALSE(said(news.look(), "no FPMs from", true));
     rig.run(80.0, {"1"}, calm);
-    CHECK(said(news.look(), "decode: 2 of 3 workers that discovery knows do not report", true));
+    CHECK(said(news.look(), "decode: no FPMs from 2 of 3 discovered workers", true));
     rig.run(90.0, {"1"}, calm);
-    CHECK_FALSE(said(news.look(), "do not report", true));
+    CHECK_FALSE(said(news.look(), "no FPMs from", true));
     rig.run(200.0, {"1", "2", "3"}, calm);
     CHECK(news.look().empty());
     rig.run(400.0, {"1", "2"}, calm);
-    CHECK_FALSE(said(news.look(), "do not report", true));  // the look that sees it begins the minute
+    CHECK_FALSE(said(news.look(), "no FPMs from", true));  // the look that sees it begins the minute
     rig.run(500.0, {"1", "2"}, calm);
     CHECK(said(news.look(), "decode: 1 of 3", true));
 }

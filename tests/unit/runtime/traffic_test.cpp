@@ -98,10 +98,10 @@ TEST_CASE("service: an unknown reading runs the tick, and its reason is shown") 
     rig.traffic.answer(busy());
     const nlohmann::json read_at = rig.shown()["read_at"];
     rig.run(121.0, {"7"}, 200'000);
-    rig.traffic.answer(port::TrafficAnswer::unknown("requests started: no answer in time"));
+    rig.traffic.answer(port::TrafficAnswer::unknown("requests started: request timed out"));
     CHECK(rig.service.counts().throughput_ticks == 2);
     CHECK(rig.journalled().back().is_unknown());
-    CHECK(rig.shown()["reason"] == "requests started: no answer in time");
+    CHECK(rig.shown()["reason"] == "requests started: request timed out");
     CHECK(rig.shown()["num_req"].is_null());
     CHECK(rig.shown()["read_at"] == read_at);
     CHECK(rig.service.traffic().count == std::array<std::uint64_t, 3>{1, 0, 1});

@@ -25,10 +25,10 @@ inline Answered read(Asked what, std::vector<wire::PrometheusSeries> all) {
 // A query whose answer is one number, without labels.
 inline Answered read(Asked what, double value) { return read(what, {series({}, value)}); }
 inline Answered nothing(Asked what) { return read(what, std::vector<wire::PrometheusSeries>{}); }
-inline Answered failed(Asked what, std::string trouble = "cannot be reached") {
+inline Answered failed(Asked what, std::string trouble = "failed to connect") {
     return {what, Answered::State::failed, {}, std::move(trouble)};
 }
-inline Answered late(Asked what) { return {what, Answered::State::late, {}, "no answer in time"}; }
+inline Answered late(Asked what) { return {what, Answered::State::late, {}, "request timed out"}; }
 
 // The same answers with some of them replaced.
 inline std::vector<Answered> with(std::vector<Answered> answers, std::vector<Answered> others) {

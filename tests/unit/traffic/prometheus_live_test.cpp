@@ -152,12 +152,12 @@ TEST_CASE("live Prometheus: known, idle, gone, away and back") {
     f.frozen_at = f.elapsed();
     f.until(is_idle);
     f.empty = true;
-    CHECK(f.until(is_unknown).reason.find("have gone") != std::string::npos);
+    CHECK(f.until(is_unknown).reason.find("disappeared") != std::string::npos);
     f.empty = false;
     f.until(is_idle);
 
     prometheus.process().kill();
-    CHECK(f.until(is_unknown).reason.find("cannot be reached") != std::string::npos);
+    CHECK(f.until(is_unknown).reason.find("failed to connect") != std::string::npos);
     f.frozen_at.reset();
     prometheus.process().start_again();
     f.until_rate(started_rate);
@@ -176,7 +176,7 @@ TEST_CASE("live Prometheus: a selector that matches nothing is named with what t
     auto opened = open_prometheus(f.io, f.clock, std::move(options), weighted_queries(settings));
     REQUIRE(opened);
     f.source = std::move(*opened);
-    const std::string why = "no series has dynamo_namespace 'ns-c' (namespace), there is 'ns-a', 'ns-b'";
+    const std::string why = "no series has dynamo_namespace 'ns-c' (namespace), found 'ns-a', 'ns-b'";
     f.until([&](const port::TrafficAnswer& a) { return a.reason == why; });  // once both were read
     f.until([&f](const port::TrafficAnswer&) {
         return f.source->counts().never_matched == std::vector<std::string>{"namespace"};

@@ -132,15 +132,15 @@ TEST_CASE("Prometheus: what it cannot say is unknown, with the reason (A01)") {
     CHECK(f.why_unknown().find("not a whole JSON answer") != std::string::npos);
     f.says(200, "application/json",
            R"({"status":"success","data":{"resultType":"scalar","result":[1,"5400"]}})");
-    CHECK(f.why_unknown().find("no series with a value") != std::string::npos);
+    CHECK(f.why_unknown().find("malformed series") != std::string::npos);
     f.says(302, "text/html", "");
     CHECK(f.why_unknown() == "requests started: HTTP status 302");
     f.answer = {};
     f.values.clear();
-    CHECK(f.why_unknown().starts_with("the series of dynamo_frontend_requests_total have gone"));
+    CHECK(f.why_unknown().starts_with("the series of dynamo_frontend_requests_total disappeared"));
     for (const char* value : {"+Inf", "-5"}) {
         f.values = {{"requests_started_total", value}};
-        CHECK(f.why_unknown() == "requests started: a value that is no count");
+        CHECK(f.why_unknown() == "requests started: count is negative or not finite");
     }
     f.values = {{"requests_started_total", "NaN"}, {"requests_total", "NaN"}};
     CHECK(f.why_unknown().starts_with("the series of"));
@@ -177,14 +177,14 @@ TEST_CASE("Prometheus: one that hangs, one that answers too late, and one that h
     f.hangs = true;
     const std::string why = f.why_unknown(Seconds{0.15});  // on a busy machine the time is over earlier
     CHECK(why.starts_with("requests started: "));
-    CHECK(why.ends_with(" in time"));
+    CHECK(why.ends_with(" timed out"));
     CHECK(f.requests("late") == 10);
     for (net::Reply& reply : f.waiting) reply.answer({200, "application/json", "{}"});
     f.hangs = false;
     CHECK(f.ask(window).traffic.is_known());  // nothing of the old answers is left
     f.server.stop(std::chrono::milliseconds{0}, [] {});
     net::testing::run_ready(f.io);
-    CHECK(f.why_unknown().find("cannot be reached") != std::string::npos);
+    CHECK(f.why_unknown().find("failed to connect") != std::string::npos);
     CHECK(f.requests("unreachable") > 0);
 }
 

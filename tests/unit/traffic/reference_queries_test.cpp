@@ -102,7 +102,7 @@ TEST_CASE("reference queries: a value that cannot be read is a 0, which is said;
         CHECK(known(answer).isl == 3000.0);
         REQUIRE(answer.remarks.size() == 1);
         CHECK(answer.remarks[0].starts_with("requests completed: "));
-        CHECK(answer.remarks[0].ends_with("; taken as 0"));
+        CHECK(answer.remarks[0].ends_with("; using 0"));
     }
     const auto idle =
         plan->read(window, with(busy(), {read(Asked::ttft, {series(labels("ns-a", "qwen"), NAN)})}), now_s);
@@ -110,7 +110,7 @@ TEST_CASE("reference queries: a value that cannot be read is a 0, which is said;
     CHECK(idle.reason == "TTFT is NaN");
     const auto waiting = plan->read(window, with(busy(), {late(Asked::isl)}), now_s);
     CHECK(waiting.traffic.is_unknown());
-    CHECK(waiting.reason == "ISL: no answer in time");
+    CHECK(waiting.reason == "ISL: request timed out");
 }
 
 TEST_CASE(

@@ -77,7 +77,7 @@ Counted counted(double started, double finished) { return {started, finished, fi
 TEST_CASE("scrape: a window is what lies between the readings at its ends") {
     Rig rig;
     rig.reading(0, 0, counted(100, 50));
-    CHECK(rig.why_unknown(0).find("needs two readings") != std::string::npos);
+    CHECK(rig.why_unknown(0).find("waiting for a second scrape") != std::string::npos);
     rig.reading(180, 0, counted(640, 230));
     const port::TrafficAnswer answer = rig.after(180);
     REQUIRE(answer.traffic.is_known());
@@ -131,7 +131,7 @@ TEST_CASE("scrape: without a counter of starts finished requests count, and it i
     CHECK(answer.remarks[0].find("requests_started_total") != std::string::npos);
     // Prompts are taken in, nothing finishes: busy, though no one can say how busy.
     rig.reading(360, 0, {std::nullopt, 40.0, 100.0, 40.0});
-    CHECK(rig.why_unknown(360) == "requests run, and none has finished in the window");
+    CHECK(rig.why_unknown(360) == "requests are in flight, but none finished in the window");
     rig.reading(540, 0, {std::nullopt, 40.0, 100.0, 40.0});
     CHECK(rig.after(540).traffic.is_idle());
 }
@@ -168,30 +168,30 @@ TEST_CASE("scrape: one page that cannot be read makes the traffic unknown, until
         if (both) {
             rig.reading(at, 1, counted(at, at));
         } else {
-            rig.history.add(1, at_seconds(at), failure("cannot be reached"));
+            rig.history.add(1, at_seconds(at), failure("failed to connect"));
         }
     };
     next_window(false);
-    CHECK(rig.why_unknown(at) == "http://b/metrics: cannot be reached");
+    CHECK(rig.why_unknown(at) == "http://b/metrics: failed to connect");
     next_window(true);  // the next good window is as any other, though the one before it is missing
     CHECK(rig.known(at).num_req == doctest::Approx(360.0));
     for (int i = 0; i < 3; ++i) {
         next_window(false);
-        CHECK(rig.why_unknown(at) == "http://b/metrics: cannot be reached");
+        CHECK(rig.why_unknown(at) == "http://b/metrics: failed to connect");
     }
     next_window(false);
     const port::TrafficAnswer answer = rig.after(at);
     REQUIRE(answer.traffic.is_known());
     CHECK(answer.traffic.value().num_req == 180.0);
-    CHECK(answer.remarks == std::vector<std::string>{"http://b/metrics is left out: cannot be reached"});
+    CHECK(answer.remarks == std::vector<std::string>{"http://b/metrics skipped: failed to connect"});
 }
 
 TEST_CASE("scrape: with every page gone the traffic stays unknown") {
     Rig rig;
     rig.reading(0, 0, counted(0, 0));
     for (int i = 1; i < 9; ++i) {
-        rig.history.add(0, at_seconds(180.0 * i), failure("cannot be reached"));
-        CHECK(rig.why_unknown(180.0 * i).find("cannot be reached") != std::string::npos);
+        rig.history.add(0, at_seconds(180.0 * i), failure("failed to connect"));
+        CHECK(rig.why_unknown(180.0 * i).find("failed to connect") != std::string::npos);
     }
 }
 
@@ -199,7 +199,7 @@ TEST_CASE("scrape: a page of something else says so") {
     Rig rig;
     rig.history.add(0, at_seconds(0),
                     wire::parse_metrics_text("node_load1 0.5\n", wanted_metrics(MetricsOf::frontend)));
-    CHECK(rig.why_unknown(0).find("no page of a frontend: nothing there is called dynamo_frontend_") !=
+    CHECK(rig.why_unknown(0).find("not a frontend metrics endpoint: no metric named dynamo_frontend_") !=
           std::string::npos);
 }
 
@@ -209,7 +209,7 @@ TEST_CASE("scrape: a model that nobody asks for is named after some windows (A04
     for (int i = 1; i <= 3; ++i) {
         CHECK(rig.history.never_matched().empty());
         rig.reading(180.0 * i, 0, counted(100.0 * i, 100.0 * i));
-        CHECK(rig.why_unknown(180.0 * i) == "no series has model 'Llama' (model_name), there is 'qwen'");
+        CHECK(rig.why_unknown(180.0 * i) == "no series has model 'Llama' (model_name), found 'qwen'");
     }
     CHECK(rig.history.never_matched() == std::vector<std::string>{"model_name"});
     rig.reading(720, 0, {500, 500, 500, 500, "LLAMA"});
@@ -224,7 +224,7 @@ TEST_CASE("scrape: short windows and long ones find their own beginnings") {
     CHECK(rig.known(200, Seconds{180.0}).num_req == 360.0);
     // After a long pause the old readings are worth nothing.
     rig.reading(5000, 0, counted(10'000, 10'000));
-    CHECK(rig.why_unknown(5000).find("needs two readings") != std::string::npos);
+    CHECK(rig.why_unknown(5000).find("waiting for a second scrape") != std::string::npos);
 }
 
 TEST_CASE("page increase: what has gone adds nothing, other buckets are another program") {

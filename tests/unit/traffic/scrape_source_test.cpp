@@ -82,7 +82,7 @@ TEST_CASE("scrape source: a page that cannot be had is named") {
     net::testing::run_ready(f.io);
     const std::string reason = f.ask(Seconds{180.0}).reason;
     CHECK(reason.starts_with(f.second.url() + ": "));
-    CHECK(reason.find("cannot be reached") != std::string::npos);
+    CHECK(reason.find("failed to connect") != std::string::npos);
     CHECK(f.requests("refused") == 1);
     CHECK(f.requests("unreachable") == 1);
 }

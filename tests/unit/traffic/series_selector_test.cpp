@@ -80,7 +80,7 @@ TEST_CASE(
     SelfCheck check{SeriesSelector{{"ns-a", true, "m"}}, MetricsOf::frontend, 3};
     const std::vector<MetricLabels> there{series("ns-b", "M"), series("", "x")};
     const std::string why = check.missed(there);
-    CHECK(why == "no series has dynamo_namespace 'ns-a' (namespace), there is 'ns-b'");
+    CHECK(why == "no series has dynamo_namespace 'ns-a' (namespace), found 'ns-b'");
     CHECK(check.never_matched().empty());
     check.missed(there);
     CHECK(check.never_matched().empty());

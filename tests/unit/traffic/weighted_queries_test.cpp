@@ -130,25 +130,26 @@ TEST_CASE("weighted queries: a readable 0 is idle, whatever the averages are (A0
     CHECK(p.read(with(busy(), {counts(Asked::started, 0)})).traffic.is_idle());  // the last ones finish
     const auto old = with(busy(), {nothing(Asked::started), counts(Asked::completed, 0)});
     CHECK(p.read(without_averages(old)).traffic.is_idle());
-    CHECK(p.why_unknown(old) == "requests run, and none has finished in the window");
+    CHECK(p.why_unknown(old) == "requests are in flight, but none finished in the window");
 }
 
 TEST_CASE("weighted queries: a count that cannot be read is unknown, never 0 (A01)") {
     Plan p;
     CHECK(p.why_unknown(without_averages(with(busy(), {failed(Asked::started)}))) ==
-          "requests started: cannot be reached");
-    CHECK(p.why_unknown(with(busy(), {late(Asked::started)})) == "requests started: no answer in time");
+          "requests started: failed to connect");
+    CHECK(p.why_unknown(with(busy(), {late(Asked::started)})) == "requests started: request timed out");
     CHECK(p.why_unknown(with(busy(), {nothing(Asked::started), failed(Asked::completed)})) ==
-          "requests completed: cannot be reached");
+          "requests completed: failed to connect");
     CHECK(p.why_unknown(with(busy(), {counts(Asked::started, INFINITY)}))
-              .ends_with("a value that is no count"));
-    CHECK(p.why_unknown(with(busy(), {counts(Asked::started, -1)})).ends_with("a value that is no count"));
+              .ends_with("count is negative or not finite"));
+    CHECK(p.why_unknown(with(busy(), {counts(Asked::started, -1)}))
+              .ends_with("count is negative or not finite"));
     Answered wrong = counts(Asked::started, 5400);
     wrong.answer.malformed = 1;
-    CHECK(p.why_unknown(with(busy(), {wrong})).ends_with("no series with a value"));
+    CHECK(p.why_unknown(with(busy(), {wrong})).ends_with("malformed series"));
     wrong.answer.malformed = 0;
     wrong.answer.repeated = 1;
-    CHECK(p.why_unknown(with(busy(), {wrong})).ends_with("a series twice"));
+    CHECK(p.why_unknown(with(busy(), {wrong})).ends_with("duplicate series"));
     wrong.answer.repeated = 0;
     wrong.answer.refusal = "'timeout: query timed out'";
     CHECK(p.why_unknown(with(busy(), {wrong})).ends_with("query timed out'"));
@@ -160,7 +161,7 @@ TEST_CASE("weighted queries: an answer for another time than now is no reading")
     for (const double off : {-3600.0, -61.0, 61.0}) {
         Answered old = counts(Asked::started, 5400);
         old.answer.series[0].at += off;
-        CHECK(p.why_unknown(with(busy(), {old})).find(" s from ours") != std::string::npos);
+        CHECK(p.why_unknown(with(busy(), {old})).find(" s from local time") != std::string::npos);
     }
     Answered close = counts(Asked::started, 5400);
     close.answer.series[0].at -= 59.0;
@@ -170,14 +171,14 @@ TEST_CASE("weighted queries: an answer for another time than now is no reading")
 TEST_CASE("weighted queries: lengths that no request of the window tells are those of the last that did") {
     Plan p;
     CHECK(p.why_unknown(without_averages(busy())) ==
-          "no request has finished yet: the lengths are not known");
+          "input and output lengths unknown: no request has finished yet");
     CHECK(p.read(without_averages(busy())).unmeasured_requests == 5400.0);
     CHECK(p.known(busy()).osl == 300.0);
     const Traffic stuck = p.known(with(busy(), {read(Asked::isl, 4000), nothing(Asked::osl)}));
     CHECK(stuck.isl == 4000.0);
     CHECK(stuck.osl == 300.0);
     // A length that could not be asked for is another matter.
-    CHECK(p.why_unknown(with(busy(), {failed(Asked::osl)})) == "OSL: cannot be reached");
+    CHECK(p.why_unknown(with(busy(), {failed(Asked::osl)})) == "OSL: failed to connect");
     CHECK(p.why_unknown(with(busy(), {read(Asked::isl, INFINITY)})).starts_with("ISL: "));
     CHECK(p.why_unknown(with(busy(), {read(Asked::isl, {series({{"a", "b"}}, 1), series({}, 2)})}))
               .starts_with("ISL: "));
@@ -216,15 +217,15 @@ TEST_CASE("weighted queries: selectors that match nothing are named after some w
                                     read(Asked::labels, {series(other, 3)})});
     for (int i = 0; i < 3; ++i) {
         CHECK(p.plan->never_matched().empty());
-        CHECK(p.why_unknown(none) == "no series has dynamo_namespace 'ns-a' (namespace), there is 'ns-b'");
+        CHECK(p.why_unknown(none) == "no series has dynamo_namespace 'ns-a' (namespace), found 'ns-b'");
     }
     CHECK(p.plan->never_matched() == std::vector<std::string>{"namespace"});
-    CHECK(p.why_unknown(with(none, {failed(Asked::labels)})) == "labels: cannot be reached");
+    CHECK(p.why_unknown(with(none, {failed(Asked::labels)})) == "labels: failed to connect");
     CHECK(p.known(busy()).num_req == 5400.0);
     CHECK(p.plan->never_matched().empty());
     std::vector<Answered> gone = with(busy(), {nothing(Asked::started), nothing(Asked::completed)});
     gone.pop_back();
-    CHECK(p.why_unknown(gone).starts_with("the series of dynamo_frontend_requests_total have gone"));
+    CHECK(p.why_unknown(gone).starts_with("the series of dynamo_frontend_requests_total disappeared"));
 }
 
 TEST_CASE("weighted queries: a short window is a share of a range in which Prometheus has samples") {

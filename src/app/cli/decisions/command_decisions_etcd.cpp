@@ -89,9 +89,8 @@ public:
         read([done = std::move(done)](const Answer<Picture>& picture) {
             if (!picture) return done(tl::unexpected{picture.error()});
             done(tl::unexpected{Trouble{Trouble::Kind::refused,
-                                        "the keys in etcd cannot say that a decision failed: it stays open "
-                                        "until the planner's time-out; tell the planner itself, with "
-                                        "--url http://HOST:9086 in place of --etcd"}});
+                                        "etcd cannot record a failed decision, so it stays open until the "
+                                        "planner's timeout; use --url http://HOST:9086 instead of --etcd"}});
         });
     }
 
@@ -127,7 +126,7 @@ private:
             if (pair.key != keys_.prefill && pair.key != keys_.decode && pair.key != keys_.current) continue;
             if (!number || *number < 0) {
                 return tl::unexpected{Trouble{Trouble::Kind::unavailable,
-                                              "etcd: " + pair.key + " holds no number of 0 or more"}};
+                                              "etcd: " + pair.key + " is not a non-negative integer"}};
             }
             if (pair.key == keys_.current) {
                 picture.id = *number;
@@ -142,7 +141,7 @@ private:
         using Kind = Trouble::Kind;
         if (failure.fault != net::EtcdFault::refused) {
             return {Kind::unreachable,
-                    failure.message + ": is etcd running there? Give its address with --etcd"};
+                    failure.message + "; check that etcd is running, or set its address with --etcd"};
         }
         // gRPC's codes of what will not change: invalid argument, permission denied, not authenticated.
         constexpr int invalid_argument = 3;
@@ -197,8 +196,9 @@ private:
             }
             if (picture->acknowledged >= id) return done(settled(*picture, id));
             if (attempts == 0) {
-                return done(tl::unexpected{Trouble{Trouble::Kind::unavailable,
-                                                   "etcd: others write " + keys_.acknowledged + " too"}});
+                return done(
+                    tl::unexpected{Trouble{Trouble::Kind::unavailable,
+                                           "etcd: too many concurrent writes to " + keys_.acknowledged}});
             }
             const std::string& key = keys_.acknowledged;
             net::EtcdTransaction transaction;

@@ -38,7 +38,7 @@ Result<std::unique_ptr<NatsAdapter>> NatsAdapter::open(boost::asio::io_context& 
                                                        port::EventSink& sink, port::BusCounts& counts,
                                                        const port::WorkerDirectory* directory) {
     if (const auto good = check(plane.connection); !good) return tl::unexpected{good.error()};
-    if (plane.endpoints.empty()) return failure("NATS: no endpoint to listen to is given");
+    if (plane.endpoints.empty()) return failure("NATS: no endpoint to subscribe to");
     std::unique_ptr<NatsAdapter> adapter{new NatsAdapter{io, plane, sink, counts, directory}};
     if (const auto added = adapter->add_subjects(plane); !added) return tl::unexpected{added.error()};
     adapter->start(plane);

@@ -67,7 +67,7 @@ std::string checksum(std::string_view bytes) {
 Result<std::string> nats_public_key(std::string_view seed) {
     const auto wrong = [] {
         return failure(
-            "the NATS nkey is no user's seed: it begins with SU and has 58 characters of A-Z, 2-7");
+            "invalid NATS nkey: expected a user seed of 58 characters (A-Z, 2-7) starting with SU");
     };
     const auto raw = from_base32(seed);
     if (!raw || seed.size() != seed_letters || raw->size() != 2 + key_bytes + checksum_bytes) return wrong();
@@ -86,7 +86,7 @@ Result<std::string> nats_public_key(std::string_view seed) {
     std::size_t size = key_bytes;
     if (!key || EVP_PKEY_get_raw_public_key(key.get(), reinterpret_cast<unsigned char*>(text.data()) + 1,
                                             &size) != 1) {
-        return failure("this OpenSSL has no Ed25519, which a NATS nkey needs");
+        return failure("NATS nkeys require Ed25519, which this OpenSSL build lacks");
     }
     return to_base32(text + checksum(text));
 }

@@ -87,7 +87,7 @@ void NatsLink::run() {
 
 NatsReport NatsLink::failed(const std::string& why, std::string cause) const {
     NatsReport report;
-    report.trouble = "NATS server " + shown(options().server) + ": " + why + "; trying again";
+    report.trouble = "NATS server " + shown(options().server) + ": " + why + "; retrying";
     report.error = std::move(cause);
     return report;
 }
@@ -95,8 +95,8 @@ NatsReport NatsLink::failed(const std::string& why, std::string cause) const {
 NatsReport NatsLink::state(NatsSession& session, std::string cause) const {
     NatsReport report{.linked = true, .trouble = {}, .error = std::move(cause), .refused = session.refused()};
     if (!report.refused.empty()) {
-        report.trouble = "NATS server " + shown(options().server) + " refuses the subscription to " +
-                         subjects_[report.refused.front()] + ": " + session.refusal() + "; trying again";
+        report.trouble = "NATS server " + shown(options().server) + " denied the subscription to " +
+                         subjects_[report.refused.front()] + ": " + session.refusal() + "; retrying";
     }
     return report;
 }
@@ -117,7 +117,7 @@ NatsReport NatsLink::attempt() {
     }
     if (session.subscribe_missing()) watch(session);
     const std::string lost = session.lost();
-    return failed(lost.empty() ? "the server does not answer" : lost, "connection_lost");
+    return failed(lost.empty() ? "server is not responding" : lost, "connection_lost");
 }
 
 // Until the connection is of no more use, or stop().

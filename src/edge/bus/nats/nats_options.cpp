@@ -36,7 +36,7 @@ std::string shown(const NatsLogin& login) {
     if (login.token) return "the token";
     if (login.nkey_seed) return "the nkey";
     if (login.credentials_file) return "credentials file " + *login.credentials_file;
-    return "user user, since no login is given";
+    return "the default user 'user' (no credentials configured)";
 }
 
 std::vector<NatsOptions> one_by_one(const NatsOptions& options) {
@@ -59,18 +59,18 @@ Result<void> check_server(const NatsOptions& options) {
     const bool tls = options.server.starts_with("tls://");
     if (!tls && !options.server.starts_with("nats://")) {
         return failure("NATS server '" + shown(options.server) +
-                       "': an address begins with nats:// or, for TLS, with tls://");
+                       "': address must start with nats:// or tls://");
     }
     if (host_of(options.server).empty())
-        return failure("NATS server '" + shown(options.server) + "': the address names no host");
+        return failure("NATS server '" + shown(options.server) + "': missing host");
     if (!tls && options.tls_client_cert_path) {
         return failure("NATS server '" + shown(options.server) +
-                       "': a client certificate is given, but only a tls:// address uses TLS");
+                       "': a client certificate is set, which requires a tls:// address");
     }
     if (!tls && (options.tls_ca_path || options.tls_insecure)) {
         return failure("NATS server '" + shown(options.server) +
                        "': " + (options.tls_ca_path ? "a CA certificate is" : "insecure TLS is") +
-                       " given, but only a tls:// address uses TLS");
+                       " set, which requires a tls:// address");
     }
     return {};
 }
@@ -105,10 +105,10 @@ Result<void> check_subject(std::string_view subject) {
         const auto byte = static_cast<unsigned char>(c);
         return byte <= 0x20 || byte == 0x7f;
     });
-    if (control) return wrong("holds a blank or a control character");
-    if (subject.find_first_of("*>") != std::string_view::npos) return wrong("holds a wildcard");
+    if (control) return wrong("contains a space or control character");
+    if (subject.find_first_of("*>") != std::string_view::npos) return wrong("contains a wildcard");
     if (subject.starts_with('.') || subject.ends_with('.') || subject.find("..") != std::string_view::npos)
-        return wrong("has an empty part between dots");
+        return wrong("contains an empty token");
     return {};
 }
 

@@ -132,7 +132,7 @@ void NatsSession::refuse(std::size_t subject, const std::string& why) {
 std::string NatsSession::lost() const {
     if (!shared_->closed) return {};
     const std::string why = last_error(connection_.get());
-    return why.empty() ? "the connection is closed" : why;
+    return why.empty() ? "connection closed" : why;
 }
 
 std::vector<std::size_t> NatsSession::refused() const {

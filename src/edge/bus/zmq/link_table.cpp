@@ -60,11 +60,11 @@ void LinkTable::settle() {
 }
 
 std::string LinkTable::trouble() const {
-    if (links_.empty()) return "no publisher is known yet";
+    if (links_.empty()) return "no publishers discovered yet";
     if (down_.empty()) return {};
     constexpr std::size_t named_most = 3;
     std::string text = std::to_string(down_.size()) + " of " + std::to_string(links_.size()) +
-                       (links_.size() == 1 ? " publisher does" : " publishers do") + " not answer: ";
+                       (links_.size() == 1 ? " publisher" : " publishers") + " unreachable: ";
     std::size_t named = 0;
     for (const std::string& key : down_) {
         if (named == named_most) return text + ", ...";

@@ -22,7 +22,7 @@ Result<ZmqOutlet> ZmqOutlet::open(zmq::context_t& context, const OutletOptions& 
         socket->set(zmq::sockopt::xpub_verboser, 1);
         return ZmqOutlet{std::move(socket)};
     } catch (const zmq::error_t& e) {
-        return failure(std::string{"ZeroMQ gives no socket: "} + e.what());
+        return failure(std::string{"failed to create ZeroMQ socket: "} + e.what());
     }
 }
 
@@ -36,13 +36,13 @@ Result<ZmqOutlet> ZmqOutlet::bind(zmq::context_t& context, const std::string& ur
         outlet->endpoint_ = outlet->socket_->get(zmq::sockopt::last_endpoint);
         return outlet;
     } catch (const zmq::error_t& e) {
-        return failure("cannot publish on '" + url + "': " + e.what() + "; is the port taken?");
+        return failure("failed to publish on '" + url + "': " + e.what() + "; check that the port is free");
     }
 }
 
 Result<ZmqOutlet> ZmqOutlet::connect(zmq::context_t& context, const std::vector<std::string>& urls,
                                      const OutletOptions& options) {
-    if (urls.empty()) return failure("cannot publish to a broker: no xsub endpoint is given");
+    if (urls.empty()) return failure("publishing to a broker requires an xsub endpoint");
     auto outlet = open(context, options);
     if (!outlet) return outlet;
     std::string problems;
@@ -51,8 +51,8 @@ Result<ZmqOutlet> ZmqOutlet::connect(zmq::context_t& context, const std::vector<
             outlet->socket_->set(zmq::sockopt::ipv6, url.find('[') != std::string::npos);
             outlet->socket_->connect(url);
         } catch (const zmq::error_t& e) {
-            problems += (problems.empty() ? "" : "; ") + ("cannot publish to '" + url) + "': " + e.what() +
-                        "; an address reads tcp://HOST:PORT";
+            problems += (problems.empty() ? "" : "; ") + ("failed to publish to '" + url) + "': " + e.what() +
+                        "; expected tcp://HOST:PORT";
         }
     }
     if (!problems.empty()) return failure(problems);

@@ -204,8 +204,9 @@ Result<std::unique_ptr<ZmqSubscriber>> ZmqSubscriber::open(boost::asio::io_conte
     try {
         publishers->open();
     } catch (const zmq::error_t& e) {
-        if (e.num() == EMFILE) return failure("no more sockets for the bus; raise the limit of open files");
-        return failure(std::string{"ZeroMQ gives no socket: "} + e.what());
+        if (e.num() == EMFILE)
+            return failure("failed to create a bus socket; raise the open file limit (ulimit -n)");
+        return failure(std::string{"failed to create ZeroMQ socket: "} + e.what());
     }
     return std::unique_ptr<ZmqSubscriber>{new ZmqSubscriber{std::move(publishers)}};
 }
@@ -214,16 +215,16 @@ ZmqSubscriber::~ZmqSubscriber() { publishers_->close(); }
 
 Result<void> ZmqSubscriber::connect(std::string_view key, const std::string& url) {
     const auto wrong = [&](const std::string& what) {
-        return failure("bus endpoint '" + url + "': " + what +
-                       "; an address reads tcp://HOST:PORT or ipc://PATH");
+        return failure("bus endpoint '" + url + "': " + what + "; expected tcp://HOST:PORT or ipc://PATH");
     };
-    if (!url.starts_with("tcp://") && !url.starts_with("ipc://")) return wrong("neither tcp nor ipc");
+    if (!url.starts_with("tcp://") && !url.starts_with("ipc://")) return wrong("unsupported scheme");
     try {
         publishers_->connect(key, url);
         return {};
     } catch (const zmq::error_t& e) {
         if (e.num() == EMFILE)
-            return failure("bus endpoint '" + url + "': no more sockets; raise the limit of open files");
+            return failure("bus endpoint '" + url +
+                           "': failed to create a socket; raise the open file limit (ulimit -n)");
         return wrong(e.what());
     }
 }

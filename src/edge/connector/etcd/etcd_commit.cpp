@@ -72,9 +72,9 @@ Result<EtcdCommit> make_etcd_commit(const port::Transaction& wanted, const EtcdK
 
     if (t.success.size() > net::etcd_operations_max)
         return failure("etcd: a transaction of " + std::to_string(t.success.size()) +
-                       " operations is more than its " + std::to_string(net::etcd_operations_max));
+                       " operations exceeds the limit of " + std::to_string(net::etcd_operations_max));
     if (bytes > net::etcd_request_max)
-        return failure("etcd: a transaction of " + std::to_string(bytes) + " bytes is more than its " +
+        return failure("etcd: a transaction of " + std::to_string(bytes) + " bytes exceeds the limit of " +
                        std::to_string(net::etcd_request_max));
     return out;
 }

@@ -88,7 +88,7 @@ private:
                     seen_ = last.deleted ? std::nullopt : std::optional{last.pair};
                     look(revision);
                 },
-                [this](const std::string& why) { complain("the leader key is not watched: " + why); }};
+                [this](const std::string& why) { complain("failed to watch the leader key: " + why); }};
     }
 
     void complain(const std::string& what) {
@@ -101,7 +101,7 @@ private:
         const auto keep_alive = shared_from_this();
         // When older than our own making of it, the event is on its way.
         if (made_at_ && revision >= *made_at_ && (!seen_ || seen_->create_revision != *made_at_))
-            depose(seen_ ? "another process has the leader key: " + seen_->value
+            depose(seen_ ? "another process holds the leader key: " + seen_->value
                          : "the leader key was deleted");
         if (closed_) return;
         // Also of having been deposed just now: who leads is known.
@@ -180,16 +180,16 @@ private:
                          if (!listing) return self.try_later(listing.error().message);
                          if (!listing->pairs.empty() && listing->pairs.front().lease == lease)
                              return self.begin_leading(listing->pairs.front().create_revision);
-                         self.try_later("the answer to making the leader key was lost");
+                         self.try_later("no response to the request to create the leader key");
                      }));
     }
 
     void begin_leading(std::int64_t made_at) {
         campaigning_ = false;
-        if (!lease_.held()) return try_later("the lease ended before it was of use");
+        if (!lease_.held()) return try_later("the lease expired during the election");
         backoff_.reset();
         made_at_ = made_at;
-        callbacks_.on_lead(true, "made the leader key " + key_);
+        callbacks_.on_lead(true, "created the leader key " + key_);
     }
 
     void end_leading(const std::string& why) {
@@ -216,7 +216,7 @@ private:
             // With the key there, or a broken watch, the watch gives the next occasion.
             if (self && !error && !self->seen_ && !self->watch_.stale()) self->campaign();
         });
-        complain("no attempt to lead: " + why);
+        complain("failed to acquire leadership: " + why);
     }
 
     void give_back_lease() {
@@ -252,7 +252,7 @@ void EtcdLeader::start() { impl_->start(); }
 bool EtcdLeader::leads() const { return impl_->leads(); }
 std::optional<net::EtcdCompare> EtcdLeader::fence() const { return impl_->fence(); }
 std::int64_t EtcdLeader::lease() const { return impl_->lease(); }
-void EtcdLeader::deposed() { impl_->depose("the store refused a write: another process leads"); }
+void EtcdLeader::deposed() { impl_->depose("write rejected: another process is the leader"); }
 std::string EtcdLeader::holder() const { return impl_->holder(); }
 void EtcdLeader::release(std::chrono::milliseconds bound, std::function<void()> done) {
     impl_->release(bound, std::move(done));

@@ -84,7 +84,8 @@ void EtcdPicture::put(const EtcdPair& pair) {
     if (pair.key == keys_.leader) return;
     // A client that starts may acknowledge "-1", which stands for nothing.
     const bool nothing = pair.key == keys_.acknowledged && pair.value == "-1";
-    if (!nothing && !parse_etcd_number(pair.value)) remark(pair, "is no number, and counts as not set");
+    if (!nothing && !parse_etcd_number(pair.value))
+        remark(pair, "is not a valid number; treating it as unset");
 }
 
 void EtcdPicture::erase(const std::string& key) {
@@ -98,10 +99,10 @@ void EtcdPicture::put_record(const EtcdPair& pair) {
     DecisionRecord record;
     std::string problem = read_record(object, record);
     if (problem.empty() && (record.decision_id < 0 || keys_.record(record.decision_id) != pair.key))
-        problem = "names another decision";
+        problem = "has a decision id that does not match its key";
     if (!problem.empty()) {
         records_.erase(pair.key);
-        return remark(pair, problem + ", and is passed over");
+        return remark(pair, problem + "; skipped");
     }
     records_[pair.key] = {std::move(record), pair.create_revision};
 }

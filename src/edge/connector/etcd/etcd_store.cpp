@@ -99,19 +99,20 @@ private:
             return answer_read({});
         }
         if (attempt == attempts_max) {
-            remarks.push_back("etcd: keys under " + keys_.all +
-                              "planner/ keep another lease: another coordinator goes on writing them");
+            remarks.push_back(
+                "etcd: keys under " + keys_.all +
+                "planner/ remain attached to another lease: another coordinator is still writing them");
             return answer_read({});
         }
         client_.transact(make_etcd_rehanging(astray, keys_, picture, terms),
-                         while_alive<EtcdResult<EtcdTransactionAnswer>>(
-                             [attempt, moved = astray.size()](Impl& self, const auto& answer) {
-                                 if (!answer) return self.answer_read(answer.error().message);
-                                 if (answer->succeeded) self.counts.rehung += moved;
-                                 if (answer->listings.size() != 1)
-                                     return self.answer_read("etcd: a transaction without its listing");
-                                 self.on_listing(answer->listings.front(), attempt + 1);
-                             }));
+                         while_alive<EtcdResult<EtcdTransactionAnswer>>([attempt, moved = astray.size()](
+                                                                            Impl& self, const auto& answer) {
+                             if (!answer) return self.answer_read(answer.error().message);
+                             if (answer->succeeded) self.counts.rehung += moved;
+                             if (answer->listings.size() != 1)
+                                 return self.answer_read("etcd: transaction response has no range result");
+                             self.on_listing(answer->listings.front(), attempt + 1);
+                         }));
     }
 
     // `problem` empty: the picture is the answer.
@@ -127,7 +128,7 @@ private:
 
     std::optional<CommitAnswer> attempt(const Transaction& t, int number) {
         const auto fence = own_fence();
-        if (!may_write(fence)) return refuse("etcd: this process does not lead, and writes nothing");
+        if (!may_write(fence)) return refuse("etcd: not the leader; write skipped");
         auto commit = make_etcd_commit(t, keys_, picture, {fence, own_lease()}, options_.record_bytes_max);
         if (!commit) return refuse(commit.error().message);
         counts.records_cut += commit->records_cut;
@@ -160,12 +161,12 @@ private:
             return answer_commit({CommitResult::ok, revision, std::nullopt});
         }
         if (answer->listings.size() != 1) {
-            trouble = "etcd: a transaction without its listing";
+            trouble = "etcd: transaction response has no range result";
             return answer_commit({CommitResult::failed, 0, std::nullopt});
         }
         adopt(answer->listings.front());
         if (fence && picture.leader_since() != fence->number) {
-            trouble = "etcd: another process leads; what was to be written is refused by the store";
+            trouble = "etcd: write rejected: another process is the leader";
             ++counts.fenced;
             answer_commit({CommitResult::failed, 0, std::nullopt});
             if (!closed) callbacks_.on_fenced();
@@ -178,8 +179,8 @@ private:
             if (const auto refused = attempt(t, number + 1)) answer_commit(*refused);
             return;
         }
-        trouble = decided ? "etcd: another coordinator has decided meanwhile"
-                          : "etcd: the acknowledgement goes on changing";
+        trouble = decided ? "etcd: write conflict: another coordinator published a decision"
+                          : "etcd: write conflict: the acknowledgement keeps changing";
         ++counts.conflicts;
         answer_commit({CommitResult::conflict, 0, picture.state()});
     }
@@ -241,7 +242,7 @@ private:
             state.acknowledged != future_) {
             ++counts.future_acknowledgements;
             remarks.push_back("etcd: " + keys_.acknowledged + " = " + std::to_string(*state.acknowledged) +
-                              " acknowledges a decision that was never published; ids go on behind it");
+                              " acknowledges a decision that was never published; new ids continue after it");
             future_ = state.acknowledged;
         }
         callbacks_.on_observed(state);

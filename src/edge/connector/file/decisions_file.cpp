@@ -42,7 +42,7 @@ std::string read_records(const json* list, std::vector<DecisionRecord>& out) {
     if (list == nullptr) return {};
     for (const json& object : *list) {
         std::string problem = read_record(object, out.emplace_back());
-        if (!problem.empty()) return "a record " + problem;
+        if (!problem.empty()) return "contains a record that " + problem;
     }
     return {};
 }
@@ -73,17 +73,18 @@ std::string read_transaction(const json& object, StoredState& state) {
     if (!m.problem().empty()) return m.problem();
     if (std::string problem = read_records(put, t.put); !problem.empty()) return problem;
     if (port::apply(t, state)) return {};
-    return "expects revision " + std::to_string(t.expected_revision) + " where the file is at " +
+    return "expects revision " + std::to_string(t.expected_revision) + " but the file is at " +
            std::to_string(state.revision);
 }
 
 // One line's effect on the state; what is wrong with it, or nothing.
 std::string read_line(std::string_view text, bool first, StoredState& state) {
     const json object = json::parse(text, nullptr, false);
-    if (!object.is_object()) return "is no JSON object";
+    if (!object.is_object()) return "is not a JSON object";
     const auto snapshot = object.find("state");
-    if (snapshot != object.end()) return first ? read_state(*snapshot, state) : "is a second state";
-    return first ? "is not the state that a file begins with" : read_transaction(object, state);
+    if (snapshot != object.end())
+        return first ? read_state(*snapshot, state) : "is a duplicate state snapshot";
+    return first ? "is not the initial state snapshot" : read_transaction(object, state);
 }
 
 // ---- frames
@@ -148,7 +149,7 @@ void append_transaction_line(std::string& out, const Transaction& t) {
 }
 
 Result<DecisionsFile> read_decisions(std::string_view bytes) {
-    if (!bytes.starts_with(decisions_header)) return failure_at(0, "not a decisions file of version 1");
+    if (!bytes.starts_with(decisions_header)) return failure_at(0, "not a version 1 decisions file");
     DecisionsFile file;
     std::size_t at = decisions_header.size();
     const std::size_t first = at;
@@ -157,10 +158,10 @@ Result<DecisionsFile> read_decisions(std::string_view bytes) {
         if (!text) {
             const std::size_t next = next_frame(bytes, at + 1);
             if (next != std::string_view::npos) {
-                return failure_at(
-                    at, "the line is damaged, but a sound one follows at offset " + std::to_string(next));
+                return failure_at(at,
+                                  "corrupt line, followed by a valid one at offset " + std::to_string(next));
             }
-            file.torn = std::to_string(bytes.size() - at) + " bytes that are no whole line";
+            file.torn = std::to_string(bytes.size() - at) + "-byte incomplete line";
             break;
         }
         if (const std::string problem = read_line(*text, at == first, file.state); !problem.empty())
@@ -168,7 +169,7 @@ Result<DecisionsFile> read_decisions(std::string_view bytes) {
         at += frame_size + text->size();
     }
     // The state line was on the disk before the file had its name.
-    if (at == first) return failure_at(first, "the state that a file begins with is missing");
+    if (at == first) return failure_at(first, "missing initial state snapshot");
     file.sound_size = at;
     return file;
 }

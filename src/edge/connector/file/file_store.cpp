@@ -87,8 +87,8 @@ bool FileStore::open_file() {
     folder_doubtful_ = true;
     if (!read->torn.empty()) {
         tail_doubtful_ = true;
-        remarks_.push_back(path_ + ": cut off a torn tail at offset " + std::to_string(sound_size_) + ", " +
-                           read->torn);
+        remarks_.push_back(path_ + ": truncated a partial write at offset " + std::to_string(sound_size_) +
+                           ", " + read->torn);
     }
     return settle();
 }
@@ -112,7 +112,7 @@ bool FileStore::settle() {
     trouble_.clear();
     if (!lock_.intact(options_.folder)) {
         release();
-        trouble_ = options_.folder + "/lock: was deleted or replaced, the lock is lost";
+        trouble_ = options_.folder + "/lock: file was deleted or replaced; lock lost";
         return false;
     }
     if (vanished() && !write_back()) return false;
@@ -128,7 +128,7 @@ bool FileStore::settle() {
 // Someone deleted the file: the state is still here.
 bool FileStore::write_back() {
     if (!rewrite()) return false;
-    remarks_.push_back(path_ + ": was deleted, and is written anew with the decisions that it held");
+    remarks_.push_back(path_ + ": file was deleted; recreating it with the same decisions");
     return true;
 }
 

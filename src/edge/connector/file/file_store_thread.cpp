@@ -115,7 +115,7 @@ std::optional<port::CommitAnswer> FileStoreThread::commit(const port::Transactio
 
 std::string FileStoreThread::trouble() const {
     if (!hangs()) return trouble_;
-    return path_ + ": the disk does not answer";
+    return path_ + ": disk is not responding";
 }
 
 }  // namespace dynaplan::connector

@@ -80,7 +80,7 @@ Result<void> GlobalStore::identify() {
     constexpr std::uint64_t token_max = 4096;
     std::string token;
     if (port::read_file(options_.token_file, token_max, token) != 0 || trimmed(token).empty())
-        return failure(options_.token_file + ": no token can be read there");
+        return failure(options_.token_file + ": token file is unreadable or empty");
     client_.set_bearer(trimmed(token));
     return {};
 }
@@ -113,7 +113,7 @@ void GlobalStore::answered(const port::Transaction& transaction, const ScaleRequ
     if (!response) {
         why = response.error().message;
     } else if (response->status != net::http_status::ok) {
-        why = options_.url + " answers " + std::to_string(response->status) + ' ' + response->body;
+        why = options_.url + " returned HTTP " + std::to_string(response->status) + ' ' + response->body;
     } else if (auto read = wire::parse_scale_answer(response->body)) {
         answer = std::move(*read);
         why = answer->message;
@@ -127,10 +127,10 @@ void GlobalStore::answered(const port::Transaction& transaction, const ScaleRequ
             for (const PoolTarget& target : request.targets) refused_[target.role] = true;
             return refuse(CommitResult::not_ready, why);
         case global::Verdict::failed: return refuse(CommitResult::failed, why);
-        case global::Verdict::on_its_way: callbacks_.on_remark("only promised so far: " + why); break;
+        case global::Verdict::on_its_way: callbacks_.on_remark("scale request pending: " + why); break;
         case global::Verdict::applied: break;
     }
-    if (!trouble_.empty()) callbacks_.on_remark("agrees again");
+    if (!trouble_.empty()) callbacks_.on_remark("accepting scale requests again");
     trouble_.clear();
     port::Transaction known = transaction;
     if (!known.prefill) known.prefill = known.put.back().prefill = published_.prefill;

@@ -57,8 +57,7 @@ Result<void> GraphBook::take(const std::string& text) {
     const json all = json::parse(text, nullptr, false);
     const auto nonsense = [this] {
         return failure(path_ +
-                       ": is no book of granted replicas; remove it to begin with the counts of the "
-                       "configuration");
+                       ": invalid replica grants file; remove it to start from the configured counts");
     };
     if (!all.is_object()) return nonsense();
     for (GraphReading& graph : graphs_) {
@@ -95,7 +94,7 @@ void GraphBook::read(const std::set<GraphId>& graphs, const std::optional<std::s
     }
     for (const GraphId& id : graphs) {
         if (find_graph(graphs_, id) == graphs_.end())
-            found.push_back({id, GraphState::gone, "is not listed at scale_requests.pools", {}});
+            found.push_back({id, GraphState::gone, "is not listed in scale_requests.pools", {}});
     }
     done(std::move(found));
 }
@@ -104,14 +103,14 @@ void GraphBook::apply(const GraphId& id, const std::vector<PoolTarget>& targets,
                       std::function<void(GraphApplied)> done) {
     using enum GraphApplied::Kind;
     const auto graph = find_graph(graphs_, id);
-    if (graph == graphs_.end()) return done({failed, "is not listed at scale_requests.pools"});
+    if (graph == graphs_.end()) return done({failed, "is not listed in scale_requests.pools"});
     const GraphReading before = *graph;
     for (const PoolTarget& target : targets) {
         PoolReading* pool = pool_of(*graph, target);
         if (pool == nullptr) {
             *graph = before;
             return done(
-                {failed, "has no " + std::string{to_string(target.role)} + " at scale_requests.pools"});
+                {failed, "has no " + std::string{to_string(target.role)} + " pool in scale_requests.pools"});
         }
         pool->replicas = target.desired;
     }

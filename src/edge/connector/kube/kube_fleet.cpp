@@ -26,7 +26,7 @@ std::string why_not_ready(const wire::WorkerGraph& graph) {
     std::string text = "the graph is not ready";
     if (wire::is_rolling(graph)) text += ", its rolling update is in phase " + graph.rollout;
     const std::vector<std::string> unstable = wire::unstable_pools(graph);
-    if (!unstable.empty()) text += ", replicas are missing or left over in " + list_of(unstable);
+    if (!unstable.empty()) text += ", replica counts differ from the spec in " + list_of(unstable);
     return text;
 }
 
@@ -40,7 +40,7 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       graph_{client, options_.graph},
       timer_{io},
       trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
-      trouble_{client.server() + " has not answered yet"} {}
+      trouble_{client.server() + " has not responded yet"} {}
 
 KubeFleet::~KubeFleet() { timer_.cancel(); }
 
@@ -84,8 +84,8 @@ void KubeFleet::take(wire::WorkerGraph graph) {
         const bool late = now - asked->second.at > options_.lag_max;
         if (late && !arrived && callbacks_.on_remark) {
             callbacks_.on_remark(pool.name + ": " + std::to_string(asked->second.replicas.count()) +
-                                 " replicas were accepted, but the graph still says " +
-                                 std::to_string(pool.replicas) + ": that holds now");
+                                 " was accepted as the replica count, but the graph still specifies " +
+                                 std::to_string(pool.replicas) + "; using the graph's count");
         }
         if (arrived || late) {
             requested_.erase(asked);
@@ -163,7 +163,7 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     using Kind = FleetOutcome::Kind;
     if (graph.pools.empty())
         return finish(Kind::failed,
-                      "the graph has neither spec.services nor spec.components: nothing can be scaled");
+                      "nothing to scale: the graph has neither spec.services nor spec.components");
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(graph));
@@ -176,12 +176,12 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
     work_->scaling.emplace(graph_.address(), std::move(*changes));
     if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
-    if (work_->report.empty()) return finish(Kind::unchanged, "the graph has these replicas already");
+    if (work_->report.empty()) return finish(Kind::unchanged, "the graph already has these replica counts");
     finish(Kind::applied, work_->report);
 }
 
 void KubeFleet::send() {
-    if (!work_->order.may_write()) return fail("this planner no longer leads");
+    if (!work_->order.may_write()) return fail("this planner is no longer the leader");
     const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     if (const auto role = costlier_role(); role && next.to > next.from) {
         return fail(next.pool + " was not scaled up: a " + std::string{to_string(*role)} +
@@ -213,7 +213,7 @@ void KubeFleet::answered(unsigned status, const std::string& message) {
 }
 
 void KubeFleet::fail(const std::string& why) {
-    const std::string part = work_->report.empty() ? "" : "; carried out before that: " + work_->report;
+    const std::string part = work_->report.empty() ? "" : "; already applied: " + work_->report;
     finish(FleetOutcome::Kind::failed, why + part);
 }
 

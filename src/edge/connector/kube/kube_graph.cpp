@@ -30,7 +30,7 @@ void KubeGraph::read(Read done) {
     if (!address_->version.empty()) return read_version(address_->version, done);
     wire::KubeCall call;
     call.path = "/apis/nvidia.com/v1beta1";
-    call.resource = "(the list of resources)";
+    call.resource = "(API discovery)";
     client_.call(call, [this, alive = std::weak_ptr{address_},
                         done = std::move(done)](const net::KubeResult<std::string>& list) {
         if (alive.expired()) return;
@@ -52,12 +52,11 @@ void KubeGraph::read_version(const std::string& version, const Read& done) {
         if (!body) {
             net::KubeFailure failure = body.error();
             if (failure.status == net::http_status::not_found) {
-                failure.message =
-                    "there is no DynamoGraphDeployment '" + address_->name + "' in namespace '" +
-                    address_->name_space +
-                    "' (DYN_PARENT_DGD_K8S_NAME, kubernetes.namespace), or the Dynamo operator's "
-                    "resource definitions are not installed: " +
-                    failure.message;
+                failure.message = "DynamoGraphDeployment '" + address_->name + "' not found in namespace '" +
+                                  address_->name_space +
+                                  "'; check DYN_PARENT_DGD_K8S_NAME, kubernetes.namespace and that the "
+                                  "Dynamo operator's CRDs are installed: " +
+                                  failure.message;
             }
             return done(tl::unexpected{std::move(failure)});
         }

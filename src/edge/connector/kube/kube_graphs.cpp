@@ -116,7 +116,7 @@ void KubeGraphs::list(const std::string& version, const std::string& name_space,
                      auto names = names_in(*body, name_space);
                      if (!names)
                          return done(tl::unexpected{
-                             net::KubeFailure{0, client_.server() + " answers with no list of graphs"}});
+                             net::KubeFailure{0, client_.server() + " returned an invalid graph list"}});
                      done(std::move(*names));
                  });
 }
@@ -133,7 +133,7 @@ void KubeGraphs::read(const std::set<GraphId>& graphs, const std::optional<std::
         // The version is found out with the first graph.
         const std::string version = graphs.empty() ? "" : fleet(*graphs.begin()).address().version;
         if (version.empty()) {
-            found.push_back({{name_space, "*"}, GraphState::unreadable, "no graph could be read", {}});
+            found.push_back({{name_space, "*"}, GraphState::unreadable, "failed to read any graph", {}});
             return done(std::move(found));
         }
         list(version, name_space,
@@ -179,7 +179,7 @@ void KubeGraphs::look(const std::shared_ptr<Wait>& wait) {
         const bool gone = !graph && graph.error().status == net::http_status::not_found;
         if (gone || Clock::now() >= wait->until) {
             return wait->done(
-                {GraphApplied::Kind::failed, to_string(wait->graph) + ": its replicas do not run yet" +
+                {GraphApplied::Kind::failed, to_string(wait->graph) + ": replicas are not ready yet" +
                                                  (graph ? std::string{} : ": " + graph.error().message)});
         }
         wait->timer.expires_after(options_.poll_every);

@@ -32,12 +32,14 @@ constexpr int code_unauthenticated = 16;
 class Reading {
 public:
     explicit Reading(std::string_view text) : root_(json::parse(text, nullptr, false)) {
-        if (!root_.is_object()) fail("is no JSON object");
+        if (!root_.is_object()) fail("not a JSON object");
     }
     [[nodiscard]] const json& root() const { return root_; }
     [[nodiscard]] bool ok() const { return problem_.empty(); }
     [[nodiscard]] const std::string& problem() const { return problem_; }
-    [[nodiscard]] tl::unexpected<Error> error() const { return failure("etcd's answer: " + problem_); }
+    [[nodiscard]] tl::unexpected<Error> error() const {
+        return failure("invalid etcd response: " + problem_);
+    }
     void fail(std::string problem) {
         if (problem_.empty()) problem_ = std::move(problem);
     }
@@ -57,20 +59,20 @@ public:
             const auto read = std::from_chars(text.data(), text.data() + text.size(), n);
             if (read.ec == std::errc{} && read.ptr == text.data() + text.size()) return n;
         }
-        fail(std::string{name} + " is no integer");
+        fail(std::string{name} + " is not an integer");
         return 0;
     }
     bool flag(const json& object, const char* name) {
         const json* v = find(object, name);
         if (v == nullptr) return false;
-        if (!v->is_boolean()) fail(std::string{name} + " is neither true nor false");
+        if (!v->is_boolean()) fail(std::string{name} + " is not a boolean");
         return v->is_boolean() && v->get<bool>();
     }
     std::string text(const json& object, const char* name) {
         const json* v = find(object, name);
         if (v == nullptr) return {};
         if (v->is_string()) return v->get<std::string>();
-        fail(std::string{name} + " is no text");
+        fail(std::string{name} + " is not a string");
         return {};
     }
     std::string bytes(const json& object, const char* name) { return decoded(text(object, name), name); }
@@ -92,7 +94,7 @@ public:
     void each(const json& object, const char* name, Each each) {
         const json* v = find(object, name);
         if (v == nullptr) return;
-        if (!v->is_array()) return fail(std::string{name} + " is no array");
+        if (!v->is_array()) return fail(std::string{name} + " is not an array");
         for (const json& element : *v) each(element);
     }
 
@@ -146,14 +148,14 @@ Result<EtcdTransactionAnswer> read_etcd_transaction(std::string_view text) {
     });
     // A listing within a transaction may lack a revision of its own: it is the transaction's.
     for (EtcdListing& listing : out.listings) listing.revision = out.revision;
-    if (out.revision <= 0) r.fail("has no revision");
+    if (out.revision <= 0) r.fail("missing revision");
     return r.result(std::move(out));
 }
 
 Result<EtcdGrant> read_etcd_grant(std::string_view text) {
     Reading r{text};
     const EtcdGrant out{r.number(r.root(), "ID"), std::chrono::seconds{r.number(r.root(), "TTL")}};
-    if (out.lease == 0 || out.ttl.count() <= 0) r.fail("grants no lease");
+    if (out.lease == 0 || out.ttl.count() <= 0) r.fail("no lease granted");
     return r.result(out);
 }
 
@@ -173,7 +175,7 @@ Result<EtcdLeaseTime> read_etcd_lease_time(std::string_view text) {
     // A lease that is gone has -1; one with less than a second left lacks the member.
     if (left >= 0 && out.granted.count() > 0) out.left = std::chrono::seconds{left};
     r.each(r.root(), "keys", [&](const json& key) {
-        if (!key.is_string()) return r.fail("a key is no text");
+        if (!key.is_string()) return r.fail("a key is not a string");
         out.keys.push_back(r.decoded(key.get<std::string>(), "a key"));
     });
     return r.result(std::move(out));
@@ -182,7 +184,7 @@ Result<EtcdLeaseTime> read_etcd_lease_time(std::string_view text) {
 Result<std::string> read_etcd_token(std::string_view text) {
     Reading r{text};
     std::string token = r.text(r.root(), "token");
-    if (token.empty()) r.fail("has no token");
+    if (token.empty()) r.fail("missing token");
     return r.result(std::move(token));
 }
 
@@ -191,7 +193,7 @@ Result<EtcdWatchMessage> read_etcd_watch_line(std::string_view text) {
     if (const json* error = Reading::find(r.root(), "error")) {
         const std::string message =
             error->is_object() ? r.text(*error, "message") : r.text(r.root(), "error");
-        return failure("etcd ended the watch: " + (message.empty() ? "without a reason" : message));
+        return failure("etcd closed the watch: " + (message.empty() ? "no reason given" : message));
     }
     const json& root = inner(r.root());
     EtcdWatchMessage out;

@@ -60,12 +60,12 @@ public:
             const auto self = weak.lock();
             if (!self || !self->watches_.contains(id)) return;
             if (!answer) return self->end_watch(id, at, answer.error().message);
-            if (answer->status == 200) return self->end_watch(id, at, "etcd ended the watch");
+            if (answer->status == 200) return self->end_watch(id, at, "etcd closed the watch");
             const EtcdFailure refusal = etcd_refusal(answer->status, answer->body);
             ++self->counts.refused;
             // The listing that comes before the next watch asks for another.
             if (etcd_wants_token(refusal)) self->token_known_ = false;
-            self->end_watch(id, at, "etcd refused the watch: " + refusal.message);
+            self->end_watch(id, at, "etcd rejected the watch: " + refusal.message);
         };
         ClientRequest request{.method = "POST",
                               .target = "/v3/watch",
@@ -138,7 +138,7 @@ private:
         request.done = [weak = weak_from_this()](const Answer& answer) {
             const auto self = weak.lock();
             if (!self) return;
-            const std::string place = "etcd: user " + self->options.username + " gets no token: ";
+            const std::string place = "etcd: user " + self->options.username + " failed to authenticate: ";
             if (!answer)
                 return self->release(self->waiting_for_token_, not_sent(place + answer.error().message));
             const auto token = read_etcd_token(*answer);
@@ -290,7 +290,7 @@ private:
 };
 
 Result<EtcdClient> EtcdClient::create(asio::io_context& loop, const EtcdOptions& options) {
-    if (options.endpoints.empty()) return failure("etcd: no endpoint is given");
+    if (options.endpoints.empty()) return failure("etcd: no endpoint configured");
     std::vector<std::string> urls;
     std::vector<HttpClient> clients;
     for (const std::string& endpoint : options.endpoints) {

@@ -92,7 +92,7 @@ private:
             const auto self = weak.lock();
             // A timer that was moved on after it had fired does not mean an end.
             if (self && !error && self->life_ == life && self->until_ <= Clock::now())
-                self->lose("no renewal was answered for " + std::to_string(self->ttl_.count()) + " s");
+                self->lose("no keep-alive response for " + std::to_string(self->ttl_.count()) + " s");
         });
     }
 
@@ -113,7 +113,7 @@ private:
              sent](const EtcdResult<std::optional<std::chrono::seconds>>& kept) {
                 const auto self = weak.lock();
                 if (!self || self->life_ != life) return;
-                if (kept && !*kept) return self->lose("etcd no longer has it");
+                if (kept && !*kept) return self->lose("expired or revoked in etcd");
                 if (!kept) {
                     ++self->counts.failures;
                     return self->renew_after(std::min(retry_delay, self->interval()));
@@ -128,7 +128,7 @@ private:
     void lose(const std::string& why) {
         const std::int64_t lease = lease_.value_or(0);
         forget();
-        callbacks_.on_lost("lease " + std::to_string(lease) + " is lost: " + why);
+        callbacks_.on_lost("lease " + std::to_string(lease) + " lost: " + why);
     }
 
     asio::io_context& loop_;

@@ -68,7 +68,7 @@ private:
             !message.cancel_reason.empty() ? message.cancel_reason
             : message.compact_revision > 0
                 ? "the store was compacted at revision " + std::to_string(message.compact_revision)
-                : "without a reason";
+                : "no reason given";
         broken(client_.endpoint() + ": etcd cancelled the watch: " + reason);
     }
 

@@ -37,7 +37,7 @@ Result<std::string> read_small(const std::string& path) {
     const std::string why = got < 0 ? reason() : std::string{};
     ::close(fd);
     if (got < 0) return failure("token_file " + path + ": " + why);
-    if (filled > token_max) return failure("token_file " + path + ": is larger than 4096 bytes");
+    if (filled > token_max) return failure("token_file " + path + ": file exceeds 4096 bytes");
     text.resize(filled);
     return text;
 }
@@ -85,8 +85,8 @@ Result<Access> Access::create(std::string_view listen_host, std::string token_fi
                               bool serves_mutating_calls, std::string_view setting) {
     if (token_file.empty() && serves_mutating_calls && !is_loopback(listen_host)) {
         return failure(std::string{setting} + ": '" + std::string{listen_host} +
-                       "' is not a loopback address, so calls that change something need a token: give "
-                       "http.token_file, or listen on 127.0.0.1");
+                       "' is not a loopback address, so write requests require a token: set http.token_file, "
+                       "or listen on 127.0.0.1");
     }
     Access access{std::move(token_file)};
     if (access.token_needed()) {
@@ -99,12 +99,12 @@ Result<Access::Digest> Access::token() const {
     const auto text = read_small(token_file_);
     if (!text) return tl::unexpected{text.error()};
     const std::string_view token = trimmed(*text);
-    if (token.empty()) return failure("token_file " + token_file_ + ": holds no token");
+    if (token.empty()) return failure("token_file " + token_file_ + ": file is empty");
     const bool printable =
         std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });
     if (!printable)
         return failure("token_file " + token_file_ +
-                       ": a token is one line of printable ASCII characters without spaces");
+                       ": token must be one line of printable ASCII characters without spaces");
     return digest_of(token);
 }
 
@@ -131,20 +131,20 @@ std::optional<HttpResponse> Access::refusal(const HttpRequest& request) const {
         const std::string* host = find_header(request.headers, "Host");
         if (origin == nullptr) return std::nullopt;  // no page in a browser
         if (host != nullptr && without_scheme(*origin) == *host && is_own_host(*host)) return std::nullopt;
-        return error_response(403, "pages of other sites may not change anything here");
+        return error_response(403, "cross-origin request denied");
     }
     const auto refuse = [](std::string_view message, std::string challenge) {
         HttpResponse response = error_response(401, message);
         response.headers.push_back({"WWW-Authenticate", std::move(challenge)});
         return response;
     };
-    if (!request.bearer) return refuse("this call needs the header 'Authorization: Bearer TOKEN'", "Bearer");
+    if (!request.bearer) return refuse("header 'Authorization: Bearer TOKEN' is required", "Bearer");
     const auto expected = token();
     if (!expected)
-        return refuse("the server's token file cannot be used now", "Bearer error=\"invalid_token\"");
+        return refuse("the server failed to load its token file", "Bearer error=\"invalid_token\"");
     const Digest given = digest_of(*request.bearer);
     if (::CRYPTO_memcmp(given.data(), expected->data(), given.size()) != 0)
-        return refuse("the token is not the right one", "Bearer error=\"invalid_token\"");
+        return refuse("invalid token", "Bearer error=\"invalid_token\"");
     return std::nullopt;
 }
 

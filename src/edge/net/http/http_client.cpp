@@ -65,7 +65,7 @@ public:
         if (auto problem = problem_with(*call)) {
             fail_later(call, std::move(*problem));
         } else {
-            arm(call, call->deadline, "no answer in time");
+            arm(call, call->deadline, "request timed out");
             queue_.push_back(call);
             pump_later();
         }
@@ -102,7 +102,7 @@ private:
         const auto no_space = [](std::string_view text) {
             return is_header_text(text) && text.find_first_of(" \t") == std::string_view::npos;
         };
-        if (request.method.empty() || !no_space(request.method)) return "the method is not valid";
+        if (request.method.empty() || !no_space(request.method)) return "invalid method";
         if (!request.target.starts_with('/') || !no_space(request.target))
             return "the target must begin with '/' and have no spaces";
         bool clean = is_header_text(call.authorization);
@@ -110,7 +110,7 @@ private:
             for (const Header& header : headers)
                 clean =
                     clean && !header.name.empty() && no_space(header.name) && is_header_text(header.value);
-        if (!clean) return "a header has a line end or another control character";
+        if (!clean) return "a header contains a line break or other control character";
         if (queue_.size() >= options_.queue_max)
             return "more than " + std::to_string(options_.queue_max) + " requests are waiting";
         if (call.stream && of_streams_.size() >= options_.streams_max)
@@ -168,8 +168,7 @@ private:
 
     void start(const CallPtr& call, const std::shared_ptr<ClientConnection>& connection) {
         call->connection = connection;
-        arm(call, std::min(call->deadline, Clock::now() + options_.connect_timeout),
-            "cannot connect in time");
+        arm(call, std::min(call->deadline, Clock::now() + options_.connect_timeout), "connection timed out");
         const ClientRequest& request = call->request;
         Headers headers = options_.headers;
         headers.insert(headers.end(), request.headers.begin(), request.headers.end());
@@ -185,7 +184,7 @@ private:
             };
         };
         exchange.on_connected =
-            guarded([](Pool& self, const CallPtr& c) { self.arm(c, c->deadline, "no answer in time"); });
+            guarded([](Pool& self, const CallPtr& c) { self.arm(c, c->deadline, "request timed out"); });
         exchange.on_head =
             guarded([](Pool& self, const CallPtr& c, const HttpResponse& head) { self.on_head(c, head); });
         exchange.on_body =
@@ -213,7 +212,7 @@ private:
     void listen_on(const CallPtr& call) {
         const auto silence_max = call->stream->silence_max;
         if (silence_max.count() == 0) return cancel_timer(*call);
-        arm(call, Clock::now() + silence_max, "the stream was silent for too long");
+        arm(call, Clock::now() + silence_max, "stream idle timeout");
     }
 
     void on_body(const CallPtr& call, std::string_view piece) {
@@ -224,14 +223,14 @@ private:
                 on_line(line);
                 return calls_.contains(call->id);  // the callback may have cancelled
             });
-            if (!fits) fail(call, "a line is longer than " + std::to_string(options_.line_max) + " bytes");
+            if (!fits) fail(call, "response line exceeds " + std::to_string(options_.line_max) + " bytes");
             return;
         }
         std::string& body = call->answer.body;
         if (call->stream) {
             body.append(piece.substr(0, refusal_max - std::min(refusal_max, body.size())));
         } else if (body.size() + piece.size() > options_.response_max) {
-            fail(call, "the answer is larger than " + std::to_string(options_.response_max) + " bytes");
+            fail(call, "response exceeds " + std::to_string(options_.response_max) + " bytes");
         } else {
             body.append(piece);
         }

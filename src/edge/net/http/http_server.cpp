@@ -25,9 +25,9 @@ constexpr std::chrono::milliseconds accept_pause{100};
 
 std::string remedy_for(const error_code& error) {
     if (error == asio::error::address_in_use)
-        return "stop the program that holds it, or choose another port (0: any free one)";
-    if (error == asio::error::access_denied) return "ports below 1024 need a privilege: choose a higher one";
-    return "give an address of this machine";
+        return "stop the process using the port, or choose another port (0 picks a free one)";
+    if (error == asio::error::access_denied) return "ports below 1024 are privileged: choose a higher one";
+    return "use an address of this host";
 }
 
 }  // namespace
@@ -134,7 +134,7 @@ Result<void> HttpServer::start() {
         address = asio::ip::address_v4::loopback();
     } else if (!options.host.empty()) {
         address = asio::ip::make_address(options.host, error);
-        if (error) return fail("is not an IP address", "give one of this machine's, or localhost");
+        if (error) return fail("not an IP address", "use an address of this host, or localhost");
     }
     tcp::endpoint endpoint{address, options.port};
     tcp::acceptor& acceptor = impl_->acceptor;
@@ -151,7 +151,7 @@ Result<void> HttpServer::start() {
     if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
     tcp::endpoint local;
     if (!error) local = acceptor.local_endpoint(error);
-    if (error) return fail("cannot listen: " + error.message(), remedy_for(error));
+    if (error) return fail("failed to listen: " + error.message(), remedy_for(error));
     impl_->port = local.port();
     impl_->address = HostPort{local.address().to_string(), local.port()}.authority();
     impl_->accept();

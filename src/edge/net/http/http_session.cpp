@@ -163,10 +163,10 @@ void HttpSession::dispatch() {
     head_only_ = request.method == "HEAD";
     if (context_->stopping) {
         keep_alive_ = false;
-        return respond(error_response(503, "the server is stopping"));
+        return respond(error_response(503, "server is shutting down"));
     }
     if (!context_->admits(request)) {
-        HttpResponse refusal = error_response(429, "too many requests; try again in a second");
+        HttpResponse refusal = error_response(429, "too many requests; retry in 1 s");
         refusal.headers.push_back({"Retry-After", "1"});
         return respond(refusal);
     }
@@ -281,7 +281,7 @@ void HttpSession::client_gone() {
 
 void HttpSession::stop() {
     keep_alive_ = false;
-    const HttpResponse refusal = error_response(503, "the server is stopping");
+    const HttpResponse refusal = error_response(503, "server is shutting down");
     if (phase_ == Phase::waiting) {
         const auto waiting = std::exchange(waiting_, nullptr);
         respond(refusal);
@@ -339,7 +339,7 @@ void HttpSession::on_deadline() {
         case Deadline::body:
             ++context_->counts.timeouts;
             keep_alive_ = false;
-            return respond(error_response(408, "the request was not complete in time"));
+            return respond(error_response(408, "timed out reading the request"));
         case Deadline::write: ++context_->counts.timeouts; return close();
     }
 }

@@ -23,7 +23,7 @@ void Reply::on_gone(std::function<void()> callback) {
 
 void Reply::drop() {
     if (auto target = std::exchange(target_, nullptr))
-        target->answer(error_response(500, "the request was not answered: an error of the server"));
+        target->answer(error_response(500, "internal server error"));
 }
 
 }  // namespace dynaplan::net

@@ -39,32 +39,30 @@ struct RequestReader::Impl {
     State refuse(const beast::error_code& error, const std::string& bytes) {
         if (error == http::error::header_limit) return too_long(bytes);
         if (error == http::error::body_limit || error == http::error::buffer_overflow)
-            return refuse(413, "the body is larger than " + std::to_string(limits.body_max) + " bytes");
-        return refuse(400, "not a valid HTTP/1.1 request: " + error.message());
+            return refuse(413, "request body exceeds " + std::to_string(limits.body_max) + " bytes");
+        return refuse(400, "invalid HTTP/1.1 request: " + error.message());
     }
 
     State too_long(const std::string& bytes) {
         // While the request line is not complete, the parser has consumed nothing.
         if (!line_seen && bytes.find('\n') == std::string::npos)
-            return refuse(414,
-                          "the request line is longer than " + std::to_string(limits.target_max) + " bytes");
-        return refuse(431, "the header is larger than " + std::to_string(limits.header_max) + " bytes");
+            return refuse(414, "request line exceeds " + std::to_string(limits.target_max) + " bytes");
+        return refuse(431, "request headers exceed " + std::to_string(limits.header_max) + " bytes");
     }
 
     // What the parser lets pass and RFC 7230 forbids (3.3.3, 5.3, 5.4).
     State check_header() {
         const auto& message = parser.get();
         if (message.version() >= 11 && message.count(http::field::host) != 1)
-            return refuse(400, "the header needs one Host field");
+            return refuse(400, "exactly one Host header is required");
         if (message.find(http::field::transfer_encoding) != message.end() && !parser.chunked())
-            return refuse(400, "the only transfer encoding that is understood is chunked");
+            return refuse(400, "unsupported Transfer-Encoding; only chunked is supported");
         const auto expect = message.find(http::field::expect);
         if (expect != message.end() && !equals_nocase(expect->value(), "100-continue"))
-            return refuse(400, "the only expectation that is understood is 100-continue");
+            return refuse(400, "unsupported Expect header; only 100-continue is supported");
         std::string target = text_of(message.target());
         if (target.size() > limits.target_max)
-            return refuse(
-                414, "the path and query are longer than " + std::to_string(limits.target_max) + " bytes");
+            return refuse(414, "path and query exceed " + std::to_string(limits.target_max) + " bytes");
         // A proxy's form, http://host/path.
         if (const std::size_t scheme = target.find("://");
             scheme != std::string::npos && target.front() != '/') {
@@ -77,7 +75,7 @@ struct RequestReader::Impl {
         request.path = target.substr(0, mark);
         const std::string rest = mark < target.size() ? target.substr(mark + 1) : std::string{};
         auto query = parse_query(std::string_view{rest}.substr(0, rest.find('#')));
-        if (!query) return refuse(400, "the query has a broken percent escape");
+        if (!query) return refuse(400, "invalid percent-encoding in query");
         request.query = std::move(*query);
         return State::need_more;
     }

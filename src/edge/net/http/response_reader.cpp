@@ -113,16 +113,16 @@ ResponseReader::State ResponseReader::put(std::string& bytes) {
         bytes.erase(0, used);
         impl.held = error == http::error::need_more ? bytes.size() : 0;
         if (error && error != http::error::need_more)
-            return impl.bad("the answer is not valid HTTP/1.1: " + error.message());
+            return impl.bad("invalid HTTP/1.1 response: " + error.message());
         if (!had_header) {
             // Counted over all calls and interim answers: line by line the parser would take a header without
             // end.
             impl.header_bytes += used;
-            if (impl.header_bytes > header_max) return impl.bad("the answer's header is too large");
+            if (impl.header_bytes > header_max) return impl.bad("response headers too large");
         }
         if (!had_header && impl.parser->is_header_done()) {
             const unsigned status = impl.parser->get().result_int();
-            if (status == 101) return impl.bad("the answer asks for another protocol");
+            if (status == 101) return impl.bad("unexpected protocol upgrade");
             if (status / 100 == 1) {
                 impl.begin();
                 continue;
@@ -132,7 +132,7 @@ ResponseReader::State ResponseReader::put(std::string& bytes) {
         if (impl.parser->is_done()) return State::complete;
         if (error == http::error::need_more) {
             // Chunk headers and trailers, which the parser itself does not bound.
-            if (bytes.size() > header_max) return impl.bad("the answer's chunk header is too large");
+            if (bytes.size() > header_max) return impl.bad("response chunk header too large");
             return State::need_more;
         }
     }
@@ -141,10 +141,10 @@ ResponseReader::State ResponseReader::put(std::string& bytes) {
 
 ResponseReader::State ResponseReader::put_eof() {
     Impl& impl = *impl_;
-    if (!impl.parser->got_some()) return impl.bad("the server closed the connection before it answered");
+    if (!impl.parser->got_some()) return impl.bad("the server closed the connection before responding");
     beast::error_code error;
     impl.parser->put_eof(error);
-    if (error) return impl.bad("the server closed the connection in the middle of its answer");
+    if (error) return impl.bad("the server closed the connection mid-response");
     return State::complete;
 }
 

@@ -78,7 +78,7 @@ bool Router::matches(const std::vector<Segment>& pattern, const std::vector<std:
 
 void Router::route(HttpRequest request, Reply reply) const {
     const auto segments = decoded_segments(request.path);
-    if (!segments) return reply.answer(error_response(400, "the path has a broken percent escape"));
+    if (!segments) return reply.answer(error_response(400, "invalid percent-encoding in path"));
     RouteParameters parameters;
     std::set<std::string> allowed;
     const Row* of_get = nullptr;
@@ -96,10 +96,10 @@ void Router::route(HttpRequest request, Reply reply) const {
     }
     if (request.method == "HEAD" && of_get != nullptr)
         return of_get->handler(std::move(request), parameters_of_get, std::move(reply));
-    if (allowed.empty()) return reply.answer(error_response(404, "there is nothing at " + request.path));
+    if (allowed.empty()) return reply.answer(error_response(404, "path not found: " + request.path));
     std::string list;
     for (const std::string& method : allowed) list += (list.empty() ? "" : ", ") + method;
-    HttpResponse refusal = error_response(405, request.method + " is not possible here, but " + list);
+    HttpResponse refusal = error_response(405, request.method + " is not allowed; allowed methods: " + list);
     refusal.headers.push_back({"Allow", list});
     reply.answer(std::move(refusal));
 }

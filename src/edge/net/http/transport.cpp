@@ -62,12 +62,11 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
     ssl::context& context = made->context;
     error_code error;
     const auto fail = [&](const std::string& what, const std::string& given) {
-        if (is_pem(given))
-            return failure("TLS " + what + ": the text given is not sound: " + error.message());
+        if (is_pem(given)) return failure("TLS " + what + ": invalid PEM data: " + error.message());
         // OpenSSL has no word for a file that is not there.
         const bool readable = ::access(given.c_str(), R_OK) == 0;
         const std::string why = readable ? error.message() : std::generic_category().message(errno);
-        return failure("TLS " + what + ": " + given + " cannot be used: " + why);
+        return failure("TLS " + what + ": " + given + " failed to load: " + why);
     };
     context.set_options(ssl::context::default_workarounds | ssl::context::no_sslv2 | ssl::context::no_sslv3 |
                             ssl::context::no_tlsv1 | ssl::context::no_tlsv1_1,
@@ -81,7 +80,7 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
     }
     if (error) return fail("certificate authority", options.certificate_authority);
     if (options.client_certificate.empty() != options.client_key.empty())
-        return failure("TLS: a client certificate and its key are given together");
+        return failure("TLS: a client certificate and its key must be set together");
     if (const std::string& certificate = options.client_certificate; is_pem(certificate)) {
         context.use_certificate_chain(asio::buffer(certificate), error);
     } else if (!certificate.empty()) {
@@ -115,7 +114,7 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
             [self = shared_from_this(), done = std::move(done)](
                 const error_code& failed, const tcp::resolver::results_type& found) mutable {
                 if (self->closed) return;
-                if (failed) return done(self->refused("cannot be resolved", failed));
+                if (failed) return done(self->refused("failed to resolve host", failed));
                 std::vector<tcp::endpoint> all;
                 for (const auto& entry : found) all.push_back(entry.endpoint());
                 self->connect_to(std::move(all), std::move(done));
@@ -128,7 +127,7 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
                             [self = shared_from_this(), done = std::move(done)](
                                 const error_code& failed, const tcp::endpoint&) mutable {
                                 if (self->closed) return;
-                                if (failed) return done(self->refused("cannot be reached", failed));
+                                if (failed) return done(self->refused("failed to connect", failed));
                                 error_code ignored;
                                 self->socket.set_option(tcp::no_delay{true}, ignored);
                                 keep_asking(self->socket);
@@ -194,7 +193,7 @@ void Transport::write(std::string bytes, std::function<void(Result<void>)> done)
     impl_->out = std::move(bytes);
     impl_->write_all([impl = impl_, done = std::move(done)](const error_code& error, std::size_t) {
         if (impl->closed) return;
-        if (error) return done(impl->refused("cannot be written to", error));
+        if (error) return done(impl->refused("failed to send", error));
         done({});
     });
 }
@@ -203,7 +202,7 @@ void Transport::read(std::function<void(Result<std::string_view>)> done) {
     impl_->read_some([impl = impl_, done = std::move(done)](const error_code& error, std::size_t size) {
         if (impl->closed) return;
         if (error && is_end(error)) return done(std::string_view{});
-        if (error) return done(impl->refused("the connection broke", error));
+        if (error) return done(impl->refused("connection lost", error));
         done(std::string_view{impl->piece.data(), size});
     });
 }

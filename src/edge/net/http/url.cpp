@@ -57,16 +57,16 @@ std::string HostPort::authority() const {
 Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint16_t> default_port) {
     const auto bad = [&](std::string_view what) {
         return failure(quoted(text) + ": " + std::string{what} +
-                       "; an address reads 127.0.0.1:9086, [::1]:9086 or name:9086");
+                       "; expected an address such as 127.0.0.1:9086, [::1]:9086 or name:9086");
     };
-    if (text.empty()) return bad("is empty");
+    if (text.empty()) return bad("empty address");
     std::string_view host;
     std::optional<std::string_view> port_text;
     if (text.front() == '[') {
         const std::size_t close = text.find(']');
-        if (close == std::string_view::npos) return bad("the bracket is not closed");
+        if (close == std::string_view::npos) return bad("missing closing bracket");
         host = text.substr(1, close - 1);
-        if (!is_ipv6(host)) return bad("there is no IPv6 address between the brackets");
+        if (!is_ipv6(host)) return bad("invalid IPv6 address");
         const std::string_view rest = text.substr(close + 1);
         if (!rest.empty()) {
             if (rest.front() != ':') return bad("a ':' and a port must follow the bracket");
@@ -75,19 +75,19 @@ Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint1
     } else {
         const std::size_t colon = text.find(':');
         if (colon != std::string_view::npos && text.find(':', colon + 1) != std::string_view::npos)
-            return bad("an IPv6 address stands in brackets");
+            return bad("an IPv6 address must be in brackets");
         const bool only_port = colon == std::string_view::npos && !default_port && port_of(text).has_value();
         host = only_port ? std::string_view{} : text.substr(0, colon);
         if (only_port) port_text = text;
         if (colon != std::string_view::npos) port_text = text.substr(colon + 1);
-        if (!host.empty() && !is_name(host)) return bad("the host has a character that no host has");
+        if (!host.empty() && !is_name(host)) return bad("invalid character in host");
     }
     if (!port_text) {
-        if (!default_port) return bad("the port is missing");
+        if (!default_port) return bad("missing port");
         return HostPort{std::string{host}, *default_port};
     }
     const auto port = port_of(*port_text);
-    if (!port) return bad("the port is not a number from 0 to 65535");
+    if (!port) return bad("port must be a number from 0 to 65535");
     return HostPort{std::string{host}, *port};
 }
 
@@ -102,19 +102,19 @@ Result<Url> parse_url(std::string_view text) {
         rest.remove_prefix(8);
         url.tls = true;
     } else {
-        return failure(quoted(text) + ": does not begin with http:// or https://");
+        return failure(quoted(text) + ": must start with http:// or https://");
     }
     const std::size_t slash = std::min(rest.find_first_of("/?#"), rest.size());
     const std::string_view authority = rest.substr(0, slash);
     std::string_view path = rest.substr(slash);
     if (authority.find('@') != std::string_view::npos)
-        return failure("a URL with a user and password is refused: give them in their own settings");
+        return failure("a URL must not contain a user and password; use their separate settings");
     const auto at = parse_host_port(authority, static_cast<std::uint16_t>(url.tls ? 443 : 80));
     if (!at) return failure(quoted(text) + ": " + at.error().message);
-    if (at->host.empty()) return failure(quoted(text) + ": the host is missing");
-    if (at->port == 0) return failure(quoted(text) + ": nothing can be reached on port 0");
+    if (at->host.empty()) return failure(quoted(text) + ": missing host");
+    if (at->port == 0) return failure(quoted(text) + ": cannot connect to port 0");
     if (path.find_first_of("?#") != std::string_view::npos)
-        return failure(quoted(text) + ": a base URL has no query and no fragment");
+        return failure(quoted(text) + ": a base URL must not have a query or fragment");
     for (const char c : path) {
         if (static_cast<unsigned char>(c) <= 0x20 || static_cast<unsigned char>(c) >= 0x7f)
             return failure(quoted(text) + ": the path has a character that must be percent-encoded");

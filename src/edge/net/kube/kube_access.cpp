@@ -32,7 +32,7 @@ Result<KubeAccess> pod_access(std::string_view host, std::string_view port, cons
     std::string token;
     if (const int error = port::read_file(access.token_file, small_file, token); error != 0) {
         return failure(access.token_file + ": " + port::reason_of(error) +
-                       ": this pod has no service account's token (automountServiceAccountToken)");
+                       ": this pod has no service account token; check automountServiceAccountToken");
     }
     std::string name_space;
     if (port::read_file(folder + "/namespace", small_file, name_space) == 0)
@@ -49,10 +49,10 @@ Result<std::string> pem_of_base64(std::string_view text) {
                          : ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
                                              reinterpret_cast<const unsigned char*>(encoded.data()),
                                              static_cast<int>(encoded.size()));
-    if (size < 0) return failure("not base64");
+    if (size < 0) return failure("invalid base64");
     const std::size_t padding = encoded.ends_with("==") ? 2 : encoded.ends_with('=') ? 1 : 0;
     out.resize(static_cast<std::size_t>(size) - padding);
-    if (out.find("-----BEGIN ") == std::string::npos) return failure("no PEM text in base64");
+    if (out.find("-----BEGIN ") == std::string::npos) return failure("not base64-encoded PEM data");
     return out;
 }
 

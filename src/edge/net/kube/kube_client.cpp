@@ -54,7 +54,7 @@ std::string refusal_text(const wire::KubeCall& call, unsigned status, std::strin
     const std::string words = words_of(body);
     std::string text = place_of(call) + ": " + std::to_string(status) + ": " + words;
     if (status == http_status::unauthorized) {
-        text += ": the API server does not accept the token or certificate";
+        text += ": the API server rejected the token or certificate";
     } else if (status == http_status::forbidden && words.find("admission webhook") == std::string::npos) {
         text += ": the role of the service account must allow the verb '" + call.verb +
                 "' on the resource '" + call.resource + "' of the API group '" + group_of(call.path) + "'";

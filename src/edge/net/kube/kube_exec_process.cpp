@@ -104,17 +104,16 @@ int ExecProcess::spawn() {
 
 std::optional<Result<ExecCredential>> ExecProcess::poll() {
     if (spawn_error_ != 0)
-        return failure("cannot be started: " + port::reason_of(spawn_error_) + detail(plugin_.install_hint));
+        return failure("failed to start: " + port::reason_of(spawn_error_) + detail(plugin_.install_hint));
     int status = 0;
     if (::waitpid(pid_, &status, WNOHANG) != 0) pid_ = 0;
     if (size_of(output_) + size_of(errors_) > output_bytes_max) return failure("printed more than 1 MiB");
     if (pid_ != 0 && std::chrono::steady_clock::now() < deadline_) return std::nullopt;
     const std::string message = detail(tail_of(errors_, message_bytes_max));
     if (pid_ != 0) return failure("timed out" + message);
-    if (WIFSIGNALED(status))
-        return failure("ended with signal " + std::to_string(WTERMSIG(status)) + message);
+    if (WIFSIGNALED(status)) return failure("killed by signal " + std::to_string(WTERMSIG(status)) + message);
     if (WEXITSTATUS(status) != 0)
-        return failure("exited with code " + std::to_string(WEXITSTATUS(status)) + message);
+        return failure("exited with status " + std::to_string(WEXITSTATUS(status)) + message);
     return parse_exec_credential(tail_of(output_, output_bytes_max), plugin_.api_version);
 }
 

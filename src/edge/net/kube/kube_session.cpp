@@ -56,7 +56,7 @@ std::string KubeSession::token() const {
 
 void KubeSession::dispatch(Id id, Entry& entry) {
     if (entry.exchange.may_send && !entry.exchange.may_send())
-        return refuse(id, entry, 0, "not sent, because this planner is not the active one");
+        return refuse(id, entry, 0, "not sent: this planner is not the leader");
     ClientRequest request = std::move(entry.exchange.request);
     if (const std::string bearer = token(); !bearer.empty())
         request.headers.push_back({"Authorization", "Bearer " + bearer});

@@ -72,7 +72,7 @@ private:
         const auto items = list_object.is_object() ? list_object.find("items") : list_object.end();
         if (!list_object.is_object() || items == list_object.end() ||
             !(items->is_array() || items->is_null()))
-            return broken(client_.server() + options_.path + ": the answer is no list of objects");
+            return broken(client_.server() + options_.path + ": invalid list response");
         for (const json& item : *items) {
             if (auto object = object_of(item)) listed_.push_back(std::move(*object));
         }
@@ -121,14 +121,14 @@ private:
         const json event = json::parse(line, nullptr, false);
         const auto object = event.is_object() ? event.find("object") : event.end();
         if (!event.is_object() || object == event.end() || !object->is_object() || !event.contains("type"))
-            return broken(client_.server() + options_.path + ": the watch sent what is no event");
+            return broken(client_.server() + options_.path + ": invalid watch event");
         const json& type = event.at("type");
         // The server no longer knows the place from which to go on, or cannot go on for another reason.
         if (type == "ERROR") {
             const auto words = object->find("message");
-            return broken(
-                client_.server() + options_.path + ": the watch ended: " +
-                (words != object->end() && words->is_string() ? words->get<std::string>() : "no reason"));
+            return broken(client_.server() + options_.path + ": watch failed: " +
+                          (words != object->end() && words->is_string() ? words->get<std::string>()
+                                                                        : "no reason given"));
         }
         const std::string version = text_of(*object, "metadata", "resourceVersion");
         if (!version.empty()) version_ = version;

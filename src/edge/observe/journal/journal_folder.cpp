@@ -29,10 +29,11 @@ Result<port::FileDescriptor> lock_folder(const std::string& folder) {
     port::FileDescriptor opened{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!opened.is_open()) return failure(folder + ": " + port::reason_of(errno));
     if (::flock(opened.get(), LOCK_EX | LOCK_NB) != 0) {
-        return failure(folder + ": " +
-                       (errno == EWOULDBLOCK
-                            ? "another process writes its journal there; give each its own journal.dir"
-                            : port::reason_of(errno)));
+        return failure(
+            folder + ": " +
+            (errno == EWOULDBLOCK
+                 ? "journal directory is in use by another process; give each process its own journal.dir"
+                 : port::reason_of(errno)));
     }
     return opened;
 }
@@ -70,7 +71,7 @@ Result<std::unique_ptr<JournalFolder>> JournalFolder::open(JournalFolderOptions 
     try {
         journal->thread_ = std::thread{[worker = journal->worker_] { worker->run(); }};
     } catch (const std::system_error& e) {
-        return failure(folder + ": no thread for the journal: " + e.what());
+        return failure(folder + ": failed to start the journal thread: " + e.what());
     }
     return journal;
 }
@@ -154,7 +155,7 @@ port::JournalState JournalFolder::state() const {
     const DiskTrouble trouble = worker_->trouble();
     if (!trouble && !dropping_) return {};
     std::string reason = options_.folder + ": ";
-    reason += trouble ? text_of(trouble) : "the disk does not keep up, the buffer was full";
+    reason += trouble ? text_of(trouble) : "buffer full: the disk is too slow";
     if (dropped_ > 0) reason += "; " + std::to_string(dropped_) + " records dropped so far";
     return {true, std::move(reason)};
 }

@@ -37,7 +37,8 @@ Result<KeptCheckpoint> checkpoint_in(std::string_view bytes) {
             }
             case wire::JournalItemKind::note: break;
             case wire::JournalItemKind::torn_tail:
-                return failure("torn at offset " + std::to_string(item->offset) + ", before its checkpoint");
+                return failure("truncated at offset " + std::to_string(item->offset) +
+                               ", before its checkpoint");
             default: return failure("does not begin with a checkpoint");
         }
     }

@@ -12,7 +12,7 @@ std::string text_of(const DiskTrouble& trouble) {
     std::string_view what;
     switch (trouble.what) {
         case DiskTrouble::What::none: return {};
-        case DiskTrouble::What::create: what = "a new segment"; break;
+        case DiskTrouble::What::create: what = "create segment"; break;
         case DiskTrouble::What::write: what = "write"; break;
         case DiskTrouble::What::sync: what = "sync"; break;
         case DiskTrouble::What::remove: what = "delete the oldest segment"; break;

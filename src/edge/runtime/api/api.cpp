@@ -29,10 +29,8 @@ net::HttpResponse text(unsigned status, std::string body) {
 net::HttpResponse standing_by(const Service& service) {
     if (service.leading() && service.store_takes_nothing && service.store_takes_nothing())
         return net::error_response(net::http_status::unavailable,
-                                   "the store of decisions cannot be used now: " + service.store_reason());
-    return net::error_response(
-        net::http_status::unavailable,
-        "this planner stands by or has not read its store yet: ask the leader, or again");
+                                   "decision store unavailable: " + service.store_reason());
+    return net::error_response(net::http_status::unavailable, "not the leader, or still starting; retry");
 }
 
 net::HttpResponse settlement_response(const Service& service, const decision::Settlement& settled,
@@ -57,8 +55,8 @@ void answer_later(const Api::Parts::Later& make, std::string_view content_type, 
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     make([waiting, content_type](const Api::Parts::Text& made) {
         if (!made) {
-            waiting->answer(net::error_response(net::http_status::unavailable,
-                                                "there is nothing to show yet: ask again in a few seconds"));
+            waiting->answer(
+                net::error_response(net::http_status::unavailable, "no data yet; retry in a few seconds"));
             return;
         }
         net::HttpResponse response = text(net::http_status::ok, "");
@@ -134,8 +132,7 @@ void Api::add_dashboard(net::Router& router) {
 
 void Api::listen(net::Reply reply) {
     if (feed_.add(reply)) return;
-    reply.answer(net::error_response(net::http_status::unavailable,
-                                     "too many clients listen already: ask again later"));
+    reply.answer(net::error_response(net::http_status::unavailable, "subscriber limit reached; retry later"));
 }
 
 void Api::add_health(net::Router& router) {
@@ -216,7 +213,7 @@ void Api::next_decision(const net::HttpRequest& request, net::Reply reply) {
         });
     if (!ticket) {
         waiting->answer(net::error_response(net::http_status::unavailable,
-                                            "too many clients wait for a decision already: ask again later"));
+                                            "too many clients are waiting for a decision; retry later"));
         return;
     }
     waiting->on_gone([this, ticket = *ticket] { waiters_.drop(ticket); });
@@ -226,7 +223,7 @@ void Api::explain(net::Reply reply) {
     const Service& service = parts_.service;
     if (!service.diagnostics()) {
         reply.answer(net::error_response(net::http_status::unavailable,
-                                         "no tick has run yet: ask again in a few seconds"));
+                                         "no tick has run yet; retry in a few seconds"));
         return;
     }
     std::string body;
@@ -262,7 +259,7 @@ void Api::show_decision(const std::string& id, net::Reply reply) {
     }
     if (record == nullptr) {
         reply.answer(net::error_response(net::http_status::not_found,
-                                         "decision " + id + " is not known, or too old to be kept"));
+                                         "decision " + id + " not found, or no longer retained"));
         return;
     }
     reply.answer(json(net::http_status::ok, decision_json(*record)));

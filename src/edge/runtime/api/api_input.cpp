@@ -42,7 +42,7 @@ bool parse_wait(std::string_view text, Seconds& out) {
 Result<DecisionId> decision_id(std::string_view text) {
     DecisionId id = 0;
     if (!whole(text, id) || id < 0)
-        return failure("decision id: expected a number of 0 or more, not " + shown(text));
+        return failure("decision id: expected a non-negative integer, got " + shown(text));
     return id;
 }
 
@@ -51,14 +51,14 @@ Result<NextQuery> next_query(const net::HttpRequest& request) {
     for (const net::QueryItem& item : request.query) {
         if (item.name == "after") {
             if (!whole(item.value, query.after) || query.after < -1)
-                return failure("after: expected a decision id, or -1 for the first, not " +
+                return failure("after: expected a decision id, or -1 for the first, got " +
                                shown(item.value));
         } else if (item.name == "wait") {
             if (!parse_wait(item.value, query.wait))
-                return failure("wait: expected a time from 0s to 60s, as 30s or 500ms, not " +
+                return failure("wait: expected a duration from 0s to 60s, such as 30s or 500ms, got " +
                                shown(item.value));
         } else {
-            return failure("unknown parameter " + shown(item.name) + ": expected after and wait");
+            return failure("unknown parameter " + shown(item.name) + ": expected after or wait");
         }
     }
     return query;
@@ -74,7 +74,7 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
     for (const auto& [name, value] : document.items()) {
         const auto role = role_from(name);
         if (!role || !has_role(mode, *role))
-            return failure("inventory: " + shown(name) + " is no role of mode " +
+            return failure("inventory: " + shown(name) + " is not a role in mode " +
                            std::string{to_string(mode)});
         if (!value.is_object()) return failure("inventory." + name + ": " + shape);
         InventoryRead read;
@@ -86,7 +86,8 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
             }
             const bool cost = key == "gpus_per_replica";
             if (key != "ready" && key != "expected" && !cost)
-                return failure("inventory." + name + ": unknown or mistyped " + shown(key) + ": " + shape);
+                return failure("inventory." + name + ": unknown field or wrong type for " + shown(key) +
+                               ": " + shape);
             if (field.is_null()) continue;
             constexpr std::uint64_t most = 1'000'000;
             const std::uint64_t least = cost ? 1 : 0;

@@ -75,9 +75,9 @@ Result<ordered_json> object_of(const std::string& body) {
     };
     ordered_json parsed = ordered_json::parse(body, keep, false);
     if (too_deep) return failure("the body is nested too deeply");
-    if (parsed.is_discarded()) return failure("the body is no JSON");
+    if (parsed.is_discarded()) return failure("the body is not valid JSON");
     if (!parsed.is_object()) return failure("the body must be an object: {\"ttft\": 400}");
-    if (parsed.empty()) return failure("the object is empty: name what is to change");
+    if (parsed.empty()) return failure("the object is empty: at least one field is required");
     return parsed;
 }
 
@@ -122,11 +122,11 @@ tl::expected<std::vector<NamedValue>, net::HttpResponse> limits_of(const std::st
     std::vector<NamedValue> set;
     for (const auto& [name, value] : wanted->items()) {
         if (!is_minimum(name) && !is_budget(name))
-            return refuse(net::http_status::bad_request, name + ": no such field");
+            return refuse(net::http_status::bad_request, name + ": unknown field");
         constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
         if (!value.is_number_integer() ||
             (value.is_number_unsigned() && value.get<std::uint64_t>() > largest))
-            return refuse(net::http_status::unprocessable, name + ": must be a whole number");
+            return refuse(net::http_status::unprocessable, name + ": must be an integer");
         set.emplace_back(name, value.get<std::int64_t>());
     }
     return set;
@@ -209,7 +209,7 @@ Result<PlannerConfig> Control::preview(const std::vector<NamedValue>& set) const
         const std::string& name = setting.first;
         const auto named = [&name](const Minimum& m) { return name == m.name; };
         if (is_minimum(name) && std::ranges::none_of(minimums_of(config.mode), named))
-            return failure(name + ": not in mode " + std::string{to_string(config.mode)});
+            return failure(name + ": not supported in mode " + std::string{to_string(config.mode)});
         if (is_budget(name) && budget_shared_) return failure(shared_budget_problem(name));
         sets_limits = sets_limits || is_minimum(name) || is_budget(name);
     }

@@ -143,7 +143,7 @@ net::HttpResponse ConfigUpdates::patch_config(const std::string& body) {
     if (const Operation* earlier = find(update.request_id)) {
         if (earlier->request == update) return earlier->response(net::http_status::accepted);
         return error_response(net::http_status::conflict,
-                              "request_id: names an earlier update with other content; choose a new one");
+                              "request_id: already used for a different update; choose a new one");
     }
     if (update.expected_revision != control_.revision())
         return error_response(net::http_status::conflict, stale_revision(control_.revision()));
@@ -189,7 +189,7 @@ void ConfigUpdates::expire() {
     Operation& last = *operations_.back();
     if (last.warming() && service_.now() >= last.deadline)
         last.fail("TimeoutError",
-                  "warmup_trace: was not read within " + text_of(warm_up_timeout.count()) + " s");
+                  "warmup_trace: read timed out after " + text_of(warm_up_timeout.count()) + " s");
 }
 
 void ConfigUpdates::apply(Operation& operation, Windows windows) {

@@ -13,7 +13,7 @@ namespace {
 
 net::HttpResponse not_set_up() {
     return net::error_response(net::http_status::not_found,
-                               "this planner answers no scale requests: scale_requests.enabled is false");
+                               "scale requests are disabled: scale_requests.enabled is false");
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ void ScaleApi::take(const std::string& body, net::Reply reply) {
     });
     if (!taken)
         waiting->answer(net::error_response(net::http_status::unavailable,
-                                            "too many scale requests wait already: ask again later"));
+                                            "too many pending scale requests; retry later"));
 }
 
 net::HttpResponse ScaleApi::health() const {

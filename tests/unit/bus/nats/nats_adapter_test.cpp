@@ -133,7 +133,7 @@ TEST_SUITE("unit") {
         CHECK(rig.seen.links == std::vector<bool>{false});
         CHECK_FALSE(rig.counts.connected);
         CHECK(rig.troubled_by(address));
-        CHECK(rig.troubled_by("trying again"));
+        CHECK(rig.troubled_by("retrying"));
         server.process().start_again();
         rig.until([&] { return rig.counts.connected; });
         CHECK(rig.seen.links == std::vector<bool>{false, true});
@@ -158,7 +158,7 @@ TEST_SUITE("unit") {
                 server.process().kill();
             }
             rig.until([&] { return !rig.counts.connected; });
-            CHECK(rig.troubled_by("trying again"));
+            CHECK(rig.troubled_by("retrying"));
             server.process().start_again();
             rig.until([&] { return rig.counts.connected; });
             NatsRig::send(*NatsRig::publisher(options, Era::august, prefill_scope), payload("7", 1));

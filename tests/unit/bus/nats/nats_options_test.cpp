@@ -18,7 +18,7 @@ TEST_SUITE("unit") {
         CHECK(message({.server = "tls://nats.example", .tls_insecure = true}).empty());
         CHECK(message({.server = "nats.example:4222"}).find("nats://") != std::string::npos);
         CHECK(message({.server = "http://nats.example"}).find("http://nats.example") != std::string::npos);
-        CHECK(message({.server = "nats://"}).find("no host") != std::string::npos);
+        CHECK(message({.server = "nats://"}).find("missing host") != std::string::npos);
         CHECK(message({.server = "nats://a:1, nats://b:2"}).empty());
         CHECK(message({.server = "nats://a:1,b:2"}).find("'b:2'") != std::string::npos);
         CHECK(message({.server = "nats://h", .tls_ca_path = "ca.pem"}).find("tls://") != std::string::npos);
@@ -29,7 +29,7 @@ TEST_SUITE("unit") {
     }
 
     TEST_CASE("nats options: a login is shown as the one that counts, without its secret") {
-        CHECK(shown(NatsLogin{}) == "user user, since no login is given");
+        CHECK(shown(NatsLogin{}) == "the default user 'user' (no credentials configured)");
         CHECK(shown(NatsLogin{.user = "a", .password = "secret", .token = "t"}) == "user a");
         CHECK(shown(NatsLogin{.user = "a", .token = "secret"}) == "the token");
         CHECK(shown(NatsLogin{.nkey_seed = "secret", .credentials_file = "x"}) == "the nkey");

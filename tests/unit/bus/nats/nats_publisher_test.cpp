@@ -36,8 +36,8 @@ TEST_SUITE("unit") {
         };
         const NatsOptions right{.server = server.address(), .login = {.user = "a", .password = "b"}};
         CHECK(message(right, "a.b").empty());
-        CHECK(message(right, "a.b c").find("blank") != std::string::npos);
-        CHECK(message(right, "a.b\nPUB x 0").find("blank") != std::string::npos);
+        CHECK(message(right, "a.b c").find("a space or control") != std::string::npos);
+        CHECK(message(right, "a.b\nPUB x 0").find("a space or control") != std::string::npos);
         const std::string login = message({.server = server.address()}, "a.b");
         CHECK_MESSAGE(login.find("uthorization") != std::string::npos, login);
         server.process().terminate();

@@ -200,7 +200,7 @@ TEST_SUITE("unit") {
         const auto second = rig.publisher();
         rig.open();
         CHECK_FALSE(rig.counts.connected);
-        CHECK(rig.counts.trouble == "no publisher is known yet");
+        CHECK(rig.counts.trouble == "no publishers discovered yet");
         const std::string key = "v1/event_channels/dynamo/backend/forward-pass-metrics/4d";
         rig.plane->channel_added({key, first->endpoint(), Role::decode});
         rig.plane->channel_added({key, first->endpoint(), Role::decode});
@@ -225,7 +225,7 @@ TEST_SUITE("unit") {
         rig.plane->channel_removed(key);
         rig.until([&] { return second->subscribers() == 0; });
         CHECK_FALSE(rig.counts.connected);
-        CHECK(rig.counts.trouble == "no publisher is known yet");
+        CHECK(rig.counts.trouble == "no publishers discovered yet");
         CHECK(rig.seen.links == std::vector<bool>{true, false, true, false, true});
     }
 

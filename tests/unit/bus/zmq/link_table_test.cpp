@@ -12,15 +12,15 @@ TEST_SUITE("unit") {
     TEST_CASE("links: one publisher of several is enough, losing the last is an outage") {
         testing::Rig rig;
         LinkTable links{rig.seen, rig.counts};
-        CHECK(rig.counts.trouble == "no publisher is known yet");
+        CHECK(rig.counts.trouble == "no publishers discovered yet");
         links.add("a", "tcp://a");
         links.add("b", "tcp://b");
         CHECK_FALSE(rig.counts.connected);
-        CHECK(rig.counts.trouble == "2 of 2 publishers do not answer: tcp://a, tcp://b");
+        CHECK(rig.counts.trouble == "2 of 2 publishers unreachable: tcp://a, tcp://b");
         CHECK(rig.seen.links.empty());
         links.set("a", true);
         CHECK(rig.counts.connected);
-        CHECK(rig.counts.trouble == "1 of 2 publishers do not answer: tcp://b");
+        CHECK(rig.counts.trouble == "1 of 2 publishers unreachable: tcp://b");
         links.set("b", true);
         CHECK(rig.counts.trouble.empty());
         links.set("a", false);
@@ -76,10 +76,10 @@ TEST_SUITE("unit") {
     TEST_CASE("links: an address that cannot be used is named with its reason, and not all are listed") {
         testing::Rig rig;
         LinkTable links{rig.seen, rig.counts};
-        links.add("a", "nonsense", "neither tcp nor ipc");
-        CHECK(rig.counts.trouble == "1 of 1 publisher does not answer: nonsense (neither tcp nor ipc)");
+        links.add("a", "nonsense", "unsupported scheme");
+        CHECK(rig.counts.trouble == "1 of 1 publisher unreachable: nonsense (unsupported scheme)");
         for (const char* key : {"b", "c", "d", "e"}) links.add(key, key);
         CHECK(rig.counts.trouble ==
-              "5 of 5 publishers do not answer: nonsense (neither tcp nor ipc), b, c, ...");
+              "5 of 5 publishers unreachable: nonsense (unsupported scheme), b, c, ...");
     }
 }

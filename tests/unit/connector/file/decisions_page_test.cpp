@@ -91,17 +91,16 @@ TEST_CASE("decisions file: a sound line that makes no sense is refused by its of
     port::Transaction late = publication();
     late.expected_revision = 7;
     CHECK(refusal(late) ==
-          "offset " + std::to_string(start.size()) + ": the line expects revision 7 where the file is at 0");
-    CHECK(read_decisions(decisions_header).error().message ==
-          "offset 21: the state that a file begins with is missing");
+          "offset " + std::to_string(start.size()) + ": the line expects revision 7 but the file is at 0");
+    CHECK(read_decisions(decisions_header).error().message == "offset 21: missing initial state snapshot");
     std::string twice = start;
     append_state_line(twice, {});
     CHECK(read_decisions(twice).error().message ==
-          "offset " + std::to_string(start.size()) + ": the line is a second state");
+          "offset " + std::to_string(start.size()) + ": the line is a duplicate state snapshot");
     std::string headless{decisions_header};
     append_transaction_line(headless, publication());
     CHECK(read_decisions(headless).error().message ==
-          "offset 21: the line is not the state that a file begins with");
+          "offset 21: the line is not the initial state snapshot");
 }
 
 }  // namespace dynaplan::connector

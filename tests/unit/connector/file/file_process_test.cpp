@@ -71,7 +71,7 @@ TEST_CASE("file store: a holder whose lock file was deleted writes no more, so t
     REQUIRE(::unlink((folder / "lock").c_str()) == 0);
     REQUIRE(second.try_lock()->held);
     CHECK(first.commit(support::publication({}, 0))->result == port::CommitResult::failed);
-    CHECK(first.trouble() == folder.path() + "/lock: was deleted or replaced, the lock is lost");
+    CHECK(first.trouble() == folder.path() + "/lock: file was deleted or replaced; lock lost");
     CHECK_FALSE(first.held());
     CHECK(second.commit(support::publication({}, 0))->result == port::CommitResult::ok);
 }

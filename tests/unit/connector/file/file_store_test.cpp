@@ -79,8 +79,8 @@ TEST_CASE("file store: a torn tail of any length is cut off and reported, and no
         CHECK(state_of(o.store) == before);
         const auto remarks = o.store.take_remarks();
         REQUIRE(remarks.size() == 1);
-        CHECK(
-            remarks[0].starts_with(path + ": cut off a torn tail at offset " + std::to_string(size_before)));
+        CHECK(remarks[0].starts_with(path + ": truncated a partial write at offset " +
+                                     std::to_string(size_before)));
         CHECK(support::bytes_of(path).size() == size_before);
     }
     // What was torn can be written again.
@@ -140,7 +140,7 @@ TEST_CASE("file store: damage in the middle is an error that names file and offs
     const auto answer = store.try_lock();
     REQUIRE_FALSE(answer);
     CHECK(answer.error().message.starts_with(path + ": offset " + std::to_string(second_line) +
-                                             ": the line is damaged, but a sound one follows at offset "));
+                                             ": corrupt line, followed by a valid one at offset "));
 }
 
 TEST_CASE(
@@ -325,7 +325,7 @@ TEST_CASE("file store: a folder that cannot be used is an error that names it") 
     FileStore store{{folder.path(), 1U << 20U, nullptr}};
     const auto answer = store.try_lock();
     REQUIRE_FALSE(answer);
-    CHECK(answer.error().message == (folder / "decisions") + ": offset 0: not a decisions file of version 1");
+    CHECK(answer.error().message == (folder / "decisions") + ": offset 0: not a version 1 decisions file");
 }
 
 // The kernel's own refusals, not a fake's: files may not grow beyond a limit, whoever the user is.

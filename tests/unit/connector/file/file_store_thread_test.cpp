@@ -67,7 +67,7 @@ TEST_CASE("file store's thread: a disk that hangs is given up, and what it did i
     desk.disk->hold_syncs();
     desk.commit(publication({}, 0));
     CHECK(desk.commits == std::vector{CommitResult::unknown});
-    CHECK(desk.store.trouble() == folder / "decisions: the disk does not answer");
+    CHECK(desk.store.trouble() == folder / "decisions: disk is not responding");
     desk.commit(publication({}, 0));
     CHECK(desk.commits == std::vector{CommitResult::failed});
     CHECK_FALSE(desk.read().state);

@@ -121,7 +121,7 @@ TEST_CASE("global store: no answer but a yes writes anything (G-1)") {
     CHECK(desk.store->verdicts().at("rejected") == 1);
     CHECK(desk.store->verdicts().at("failed") == 4);
     CHECK(desk.commit(decision(0, 0, {}, 2), 200, yes) == CommitResult::ok);
-    CHECK(desk.remarks.back() == "agrees again");
+    CHECK(desk.remarks.back() == "accepting scale requests again");
 }
 
 TEST_CASE("global store: nothing is asked for that could not be written down") {
@@ -185,7 +185,7 @@ TEST_CASE("global store: the token is read for each request; without one nothing
     const auto refused = desk.store->commit(decision(desk.kept().revision, 1, {}, 3));
     REQUIRE(refused);
     CHECK(refused->result == CommitResult::failed);
-    CHECK(desk.store->trouble().ends_with("no token can be read there"));
+    CHECK(desk.store->trouble().ends_with("token file is unreadable or empty"));
     CHECK(desk.requests.size() == 1);
 }
 

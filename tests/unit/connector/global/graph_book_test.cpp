@@ -65,7 +65,7 @@ TEST_CASE("graph book: a graph or a pool that is not listed changes nothing") {
           GraphApplied::Kind::failed);
     const auto half = apply(
         **book, a, {{Role::prefill, std::nullopt, Replicas{5}}, {Role::decode, std::nullopt, Replicas{5}}});
-    CHECK(half.trouble == "has no decode at scale_requests.pools");
+    CHECK(half.trouble == "has no decode pool in scale_requests.pools");
     CHECK(counts(**book) == Counts{1});
     (*book)->read({{"ns", "b"}}, std::nullopt, [](const std::vector<GraphReading>& graphs) {
         REQUIRE(graphs.size() == 1);
@@ -93,7 +93,7 @@ TEST_CASE("graph book: a file that is none is not overwritten") {
         support::write_bytes(path, text);
         const auto book = GraphBook::open(listed(), path);
         REQUIRE_FALSE(book);
-        CHECK(book.error().message.find("is no book of granted replicas") != std::string::npos);
+        CHECK(book.error().message.find("invalid replica grants file") != std::string::npos);
     }
 }
 

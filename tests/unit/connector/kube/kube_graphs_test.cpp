@@ -127,6 +127,6 @@ TEST_CASE("graphs on Kubernetes: replicas that do not start are waited for, and 
     rig.cluster.starts = false;
     const GraphApplied applied = rig.await("a");
     CHECK(applied.kind == GraphApplied::Kind::failed);
-    CHECK(applied.trouble.find("do not run yet") != std::string::npos);
+    CHECK(applied.trouble.find("are not ready yet") != std::string::npos);
     CHECK(rig.apply("a", 3).kind == GraphApplied::Kind::applied);
 }

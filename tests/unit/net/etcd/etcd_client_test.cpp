@@ -196,7 +196,7 @@ TEST_CASE("etcd client: a user gets a token, and another one when the server has
     const auto unknown = transact(loop, wrong, putting("k", "x"));
     REQUIRE_FALSE(unknown);
     CHECK(unknown.error().fault == EtcdFault::unreachable);
-    CHECK(unknown.error().message.starts_with("etcd: user root gets no token: "));
+    CHECK(unknown.error().message.starts_with("etcd: user root failed to authenticate: "));
 }
 
 TEST_CASE("etcd client: over TLS with a client's certificate, as text and as paths") {
@@ -233,7 +233,7 @@ TEST_CASE("etcd client: over TLS with a client's certificate, as text and as pat
 
 TEST_CASE("etcd client: endpoints that cannot be used are refused at once") {
     asio::io_context loop;
-    CHECK(EtcdClient::create(loop, options_for({})).error().message == "etcd: no endpoint is given");
+    CHECK(EtcdClient::create(loop, options_for({})).error().message == "etcd: no endpoint configured");
     CHECK_FALSE(EtcdClient::create(loop, options_for({"ftp://a"})));
     EtcdOptions options = options_for({"https://127.0.0.1:1"});
     options.tls.certificate_authority = "/nowhere.pem";

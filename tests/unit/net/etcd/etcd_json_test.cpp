@@ -58,13 +58,13 @@ TEST_CASE("etcd json: a listing has its revision, and what is missing is zero") 
 
 TEST_CASE("etcd json: what makes no sense is an error that says what") {
     for (const auto& [text, message] : {
-             std::pair{"", "etcd's answer: is no JSON object"},
-             std::pair{"[]", "etcd's answer: is no JSON object"},
-             std::pair{R"({"header":{"revision":"x"}})", "etcd's answer: revision is no integer"},
-             std::pair{R"({"kvs":3})", "etcd's answer: kvs is no array"},
-             std::pair{R"({"kvs":[{"key":"YQ="}]})", "etcd's answer: key is not base64"},
-             std::pair{R"({"kvs":[{"key":"Y!=="}]})", "etcd's answer: key is not base64"},
-             std::pair{R"({"kvs":[{"key":7}]})", "etcd's answer: key is no text"},
+             std::pair{"", "invalid etcd response: not a JSON object"},
+             std::pair{"[]", "invalid etcd response: not a JSON object"},
+             std::pair{R"({"header":{"revision":"x"}})", "invalid etcd response: revision is not an integer"},
+             std::pair{R"({"kvs":3})", "invalid etcd response: kvs is not an array"},
+             std::pair{R"({"kvs":[{"key":"YQ="}]})", "invalid etcd response: key is not base64"},
+             std::pair{R"({"kvs":[{"key":"Y!=="}]})", "invalid etcd response: key is not base64"},
+             std::pair{R"({"kvs":[{"key":7}]})", "invalid etcd response: key is not a string"},
          }) {
         const auto listing = read_etcd_listing(text);
         REQUIRE_FALSE(listing);
@@ -124,7 +124,7 @@ TEST_CASE("etcd json: a watch's line tells events, a cancellation, or its end") 
     const auto ended = read_etcd_watch_line(
         R"({"error":{"grpc_code":14,"http_code":503,"message":"etcdserver: server stopped"}})");
     REQUIRE_FALSE(ended);
-    CHECK(ended.error().message == "etcd ended the watch: etcdserver: server stopped");
+    CHECK(ended.error().message == "etcd closed the watch: etcdserver: server stopped");
 }
 
 TEST_CASE("etcd json: a refusal tells whether something may have been carried out") {

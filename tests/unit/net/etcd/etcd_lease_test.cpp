@@ -71,7 +71,7 @@ TEST_CASE("etcd lease: it is lost when etcd says so, and another may be asked fo
     REQUIRE(run_until(loop, [&] { return !told.lost.empty(); }));
     CHECK_FALSE(lease.held());
     CHECK(told.lost ==
-          std::vector<std::string>{"lease " + std::to_string(first) + " is lost: etcd no longer has it"});
+          std::vector<std::string>{"lease " + std::to_string(first) + " lost: expired or revoked in etcd"});
     lease.start(2s);
     REQUIRE(run_until(loop, [&] { return told.granted->lease != first; }));
     CHECK(lease.held());

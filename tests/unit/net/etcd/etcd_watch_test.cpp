@@ -170,7 +170,7 @@ TEST_CASE("etcd watch: all watches leave an endpoint that is frozen, though nobo
     frozen.freeze();
     REQUIRE(run_until(loop, [&] { return first.keys == Keys{{"p/a", "1"}}; }));
     REQUIRE(run_until(loop, [&] { return second.keys == Keys{{"q/a", "2"}}; }));
-    CHECK(first.why.front() == "POST " + frozen.url() + "/v3/kv/range: no answer in time");
+    CHECK(first.why.front() == "POST " + frozen.url() + "/v3/kv/range: request timed out");
     put(loop, neighbour, "p/a", "3");
     CHECK(run_until(loop, [&] { return first.keys == Keys{{"p/a", "3"}}; }));
 }
@@ -328,8 +328,8 @@ TEST_CASE("etcd watch: lines that make no sense and error objects break it") {
     watch.start();
     REQUIRE(run_until(loop, [&] { return seen.listings == 3; }));
     REQUIRE(seen.why.size() == 2);
-    CHECK(seen.why[0].ends_with("etcd's answer: is no JSON object"));
-    CHECK(seen.why[1].ends_with("etcd ended the watch: bye"));
+    CHECK(seen.why[0].ends_with("invalid etcd response: not a JSON object"));
+    CHECK(seen.why[1].ends_with("etcd closed the watch: bye"));
 }
 
 TEST_CASE("etcd watch: it may be destroyed in its own callbacks") {

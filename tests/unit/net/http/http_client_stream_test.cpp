@@ -113,7 +113,7 @@ TEST_CASE("stream: silence ends it where a bound was asked for") {
     f.open();
     REQUIRE(f.until([&] { return f.ends.size() == 1; }));
     REQUIRE(!f.ends[0]);
-    CHECK(f.ends[0].error().message.find("silent") != std::string::npos);
+    CHECK(f.ends[0].error().message.find("idle timeout") != std::string::npos);
 }
 
 TEST_CASE("stream: a head that does not come is a time-out") {

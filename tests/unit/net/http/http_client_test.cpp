@@ -186,25 +186,25 @@ TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too
         return message;
     };
     CHECK(ask("http://127.0.0.1:" + std::to_string(free_port), milliseconds{60'000})
-              .find("cannot be reached") != std::string::npos);
+              .find("failed to connect") != std::string::npos);
     const auto ask_server = [&](std::function<void(RawPeer&)> script,
                                 milliseconds timeout = milliseconds{60'000}) {
         RawServer server{loop, std::move(script)};
         return ask(server.url(), timeout);
     };
-    CHECK(ask_server([](RawPeer&) {}, soon).find("no answer in time") != std::string::npos);
+    CHECK(ask_server([](RawPeer&) {}, soon).find("request timed out") != std::string::npos);
     CHECK(
-        ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab"), soon).find("no answer in time") !=
+        ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab"), soon).find("request timed out") !=
         std::string::npos);
-    CHECK(ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab", true)).find("middle") !=
+    CHECK(ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab", true)).find("mid-response") !=
           std::string::npos);
-    CHECK(ask_server(says("", true)).find("before it answered") != std::string::npos);
-    CHECK(ask_server(says("SSH-2.0-OpenSSH\r\n")).find("not valid") != std::string::npos);
+    CHECK(ask_server(says("", true)).find("before responding") != std::string::npos);
+    CHECK(ask_server(says("SSH-2.0-OpenSSH\r\n")).find("invalid HTTP/1.1 response") != std::string::npos);
     CHECK(ask_server(says("HTTP/1.1 200 OK\r\nContent-Length: 1001\r\n\r\n" + std::string(1001, 'x')))
-              .find("larger than 1000") != std::string::npos);
-    CHECK(ask_server(says("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")).find("not valid") !=
-          std::string::npos);
-    CHECK(ask_server([](RawPeer& peer) { peer.reset(); }).find("broke") != std::string::npos);
+              .find("exceeds 1000") != std::string::npos);
+    CHECK(ask_server(says("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"))
+              .find("invalid HTTP/1.1 response") != std::string::npos);
+    CHECK(ask_server([](RawPeer& peer) { peer.reset(); }).find("connection lost") != std::string::npos);
 }
 
 TEST_CASE("client: a connection that the server closed in between is replaced") {

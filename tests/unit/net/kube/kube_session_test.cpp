@@ -88,7 +88,7 @@ TEST_CASE_FIXTURE(Session, "Kubernetes session: a failing plugin is reported wit
         KubeClient client = client_with(plugin);
         return outcome(client);
     };
-    CHECK(contains(error_of(shell("echo log in first >&2; exit 3")), "exited with code 3: log in first"));
+    CHECK(contains(error_of(shell("echo log in first >&2; exit 3")), "exited with status 3: log in first"));
     CHECK(contains(error_of({"v", folder / "absent", {}, {}, "install it"}),
                    "No such file or directory: install it"));
     CHECK(contains(error_of(shell("head -c 2000000 /dev/zero")), "more than 1 MiB"));

@@ -147,7 +147,8 @@ TEST_CASE("journal folder: one process writes there at a time") {
     const auto second = JournalFolder::open(b.options());
     REQUIRE_FALSE(second);
     CHECK(second.error().message ==
-          b.folder + ": another process writes its journal there; give each its own journal.dir");
+          b.folder +
+              ": journal directory is in use by another process; give each process its own journal.dir");
     journal.reset();
     CHECK(JournalFolder::open(b.options()));
 }
@@ -174,7 +175,7 @@ TEST_CASE("journal folder: one without permission is an error that names it") {
     const auto journal = JournalFolder::open(b.options());
     if (root) REQUIRE(::seteuid(0) == 0);
     REQUIRE_FALSE(journal);
-    CHECK(journal.error().message == b.folder + ": a new segment: Permission denied");
+    CHECK(journal.error().message == b.folder + ": create segment: Permission denied");
 }
 
 }  // namespace dynaplan::observe

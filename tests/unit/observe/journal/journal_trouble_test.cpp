@@ -102,8 +102,7 @@ TEST_CASE("journal folder: a slow disk never holds the caller up") {
     b.disk->hold_syncs();
     // Each append returns although no sync does.
     while (journal->dropped() < 500) b.append(*journal, 100);
-    CHECK(
-        journal->state().reason.starts_with(b.folder + ": the disk does not keep up, the buffer was full; "));
+    CHECK(journal->state().reason.starts_with(b.folder + ": buffer full: the disk is too slow; "));
     b.disk->let_go();
     run_until_well(b, *journal);
     b.append(*journal, 100);
@@ -131,7 +130,7 @@ TEST_CASE("journal folder: with no room for its first segment it begins degraded
     Bench b;
     b.disk->create_error = ENOSPC;
     auto journal = b.open(b.options());
-    CHECK(journal->state().reason == b.folder + ": a new segment: No space left on device");
+    CHECK(journal->state().reason == b.folder + ": create segment: No space left on device");
     b.append(*journal, 100);
     b.disk->create_error = 0;
     CHECK(journal->flush_and_close(long_enough));

@@ -76,7 +76,7 @@ TEST_CASE("newest checkpoint: a torn or damaged newest segment is passed over wi
     }
     SUBCASE("cut in the checkpoint") {
         bytes.resize(head + 12);
-        wanted = "torn at offset " + std::to_string(head) + ", before its checkpoint";
+        wanted = "truncated at offset " + std::to_string(head) + ", before its checkpoint";
     }
     SUBCASE("a checkpoint with a wrong byte") {
         bytes[head + 20] ^= 1;
