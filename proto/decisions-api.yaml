@@ -1,28 +1,28 @@
 openapi: 3.0.3
 info:
-  title: Dynaplan, decisions for external schedulers
+  title: Dynaplan HTTP API
   version: "1"
   description: |
-    What `dynaplan serve` answers at `http.listen`. A scheduler waits for the next decision, brings the fleet to what it asks
-    for, and acknowledges it:
+    `dynaplan serve` provides this API at `http.listen`. A scheduler waits for the next decision, applies it,
+    and acknowledges it:
 
         GET  /v1/decisions/next?after=-1&wait=30s    -> 200 {"decision_id": 0, "prefill": null, "decode": 5, ...}
         POST /v1/decisions/0/complete                -> 200, or .../fail
-        GET  /v1/decisions/next?after=0&wait=30s     -> 204 nothing within the time; ask again
+        GET  /v1/decisions/next?after=0&wait=30s     -> 204 on timeout; retry
 
-    Ids begin at 0 and are never repeated, across restarts and take-overs. At most one decision is open (`published`) at a time.
-    A scheduler that starts anew looks at the newest one (`/v1/state`, or the last of `/v1/decisions`) and carries it out again
-    while it is open: counts are targets, not differences.
+    IDs start at 0 and never repeat, even after a restart or failover. At most one decision is open (`published`) at a time.
+    After a restart, a scheduler reads the newest decision (`/v1/state`, or the last of `/v1/decisions`) and applies it again
+    if it is open. Counts are absolute.
 
-    A planner that stands by serves everything that reads; calls that settle a decision are answered 503 until it leads.
+    A standby serves reads, and answers 503 to `complete` and `fail`.
 
-    Every refusal is `{"error": "..."}`, one line that says what was expected. GET also answers HEAD. A path that does not
-    exist is 404, another method on one that does is 405 with `Allow`.
+    Errors have the body `{"error": "..."}`. Every GET route also supports HEAD. An unknown path
+    returns 404, and an unsupported method returns 405 with `Allow`.
 
     Without a token file, a `Host` header that is neither loopback nor in `http.allowed_hosts` is answered 403.
 
-    Bounds: 500 requests/s that read, over all clients, and as many that change something (429 with Retry-After; `/healthz`, `/live`,
-    `/health` and `/readyz` are always answered), 256 connections, 128 clients that wait, 1 MiB of body, 16 KiB of header, 8 KiB of path and query,
+    Limits: 500 reads and 500 writes per second across all clients (429 with Retry-After; `/healthz`, `/live`,
+    `/health` and `/readyz` are exempt), 256 connections, 128 waiting clients, 1 MiB of body, 16 KiB of header, 8 KiB of path and query,
     10 s to send a header.
 servers:
   - url: http://127.0.0.1:9086
@@ -30,11 +30,11 @@ security: []
 paths:
   /v1/decisions/next:
     get:
-      summary: The oldest decision with a larger id, as soon as there is one
+      summary: Wait for the oldest decision after an ID
       parameters:
         - name: after
           in: query
-          description: The last id that was seen; -1 (the default) asks for the first that is kept.
+          description: The last ID seen. The default, -1, selects the oldest stored decision.
           schema: {type: integer, format: int64, minimum: -1, default: -1}
         - name: wait
           in: query
@@ -42,16 +42,16 @@ paths:
           schema: {type: string, pattern: '^[0-9]+(\.[0-9]+)?(ms|s)?$', default: 0s}
       responses:
         "200": {$ref: '#/components/responses/Decision'}
-        "204": {description: None came within the time.}
+        "204": {description: The wait timed out.}
         "400": {$ref: '#/components/responses/Refusal'}
         "503": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/decisions:
     get:
-      summary: The decisions that are kept, oldest first; the last 100 at least
+      summary: List stored decisions, oldest first (at least the last 100)
       responses:
         "200":
-          description: Also by a planner that stands by, as far as it knows them.
+          description: The decisions. A standby returns those that it knows.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decisions'}
@@ -60,13 +60,13 @@ paths:
   /v1/decisions/{id}:
     parameters: [{$ref: '#/components/parameters/id'}]
     get:
-      summary: One decision as it now is
+      summary: Get a decision
       responses:
         "200": {$ref: '#/components/responses/Decision'}
         "400": {$ref: '#/components/responses/Refusal'}
         "404": {$ref: '#/components/responses/Refusal'}
         "503":
-          description: It is not known here; the planner stands by, or has not read its store yet. Ask the leader, or again.
+          description: The planner is a standby or is starting, and does not have this decision. Retry, or query the leader.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Error'}
@@ -74,12 +74,12 @@ paths:
   /v1/decisions/{id}/complete:
     parameters: [{$ref: '#/components/parameters/id'}]
     post:
-      summary: The fleet is as the decision asked
-      description: May be repeated. A decision that is over already stays as it is, and the answer is 200 all the same.
+      summary: Acknowledge a decision
+      description: Idempotent. A decision in a final state is returned unchanged with 200.
       security: [{}, {token: []}]
       responses: &settled
         "200":
-          description: The decision as it now is; of one that is no longer kept, only its id.
+          description: The decision, or only its ID if it is no longer stored.
           content:
             application/json:
               schema:
@@ -89,12 +89,12 @@ paths:
         "400": {$ref: '#/components/responses/Refusal'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "409":
-          description: No decision has had this id yet.
+          description: This ID has not been published.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Error'}
         "503":
-          description: The planner stands by, or its store has not been read yet or cannot be written. Ask again.
+          description: The planner is a standby, is starting or cannot write to its store. Retry.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Error'}
@@ -102,19 +102,19 @@ paths:
   /v1/decisions/{id}/fail:
     parameters: [{$ref: '#/components/parameters/id'}]
     post:
-      summary: The decision could not be carried out
+      summary: Mark a decision as failed
       description: |
         Expected counts fall back to those that are ready, and the same target may be proposed again under a new id.
-        May be repeated, as `complete`.
+        Idempotent.
       security: [{}, {token: []}]
       responses: *settled
   /v1/inventory:
     put:
-      summary: What the scheduler knows of the fleet
+      summary: Set the fleet's replica counts
       description: |
-        Without it ready is the number of workers that discovery knows, or that report where there is none, and expected the last
-        published target. A count that is null or left out is not known. It holds until the next one, or until the fleet shows a count
-        that was acknowledged since without one. A stand-by answers 503: tell the leader.
+        Without an inventory, ready is the number of workers that are discovered or send FPMs, and expected is the last
+        published count. Null or omitted counts are unknown. An inventory applies until the next one, or until the workers show
+        that a later decision was applied. A standby answers 503.
       security: [{}, {token: []}]
       requestBody:
         required: true
@@ -123,17 +123,17 @@ paths:
             schema: {$ref: '#/components/schemas/InventoryTold'}
             example: {decode: {ready: 3, expected: 4, rolling: true}}
       responses:
-        "204": {description: Taken.}
+        "204": {description: Accepted.}
         "400": {$ref: '#/components/responses/Refusal'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/scale-requests:
     post:
-      summary: Another planner asks for other counts of its graph
+      summary: Request replicas from a global planner
       description: |
-        The bodies are those of Dynamo's GlobalPlanner. A request that could be read is answered 200; its `status` says what became of
-        it: `success`, `rejected` (the budget, or a graph that is busy: ask again), `error`. Counts are targets, so that a request may
-        be repeated. Answered where `scale_requests.enabled` is set.
+        Uses the bodies of Dynamo's GlobalPlanner. A well-formed request returns 200 with the `status`
+        `success`, `rejected` (over budget or busy; retry) or `error`. Counts are absolute, so requests are
+        idempotent. Requires `scale_requests.enabled`.
       security: [{}, {token: []}]
       requestBody:
         required: true
@@ -147,7 +147,7 @@ paths:
               target_replicas: [{sub_component_type: decode, component_name: null, desired_replicas: 3}]
       responses:
         "200":
-          description: What was decided.
+          description: The result.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ScaleAnswer'}
@@ -157,10 +157,10 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/scale-requests/health:
     get:
-      summary: Who answers scale requests here, and whose
+      summary: Get the global planner's status
       responses:
         "200":
-          description: As Dynamo's GlobalPlanner says it.
+          description: The status, in the format of Dynamo's GlobalPlanner.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ScaleHealth'}
@@ -168,15 +168,15 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/config:
     get:
-      summary: The settings that may change while the planner runs
+      summary: Get the settings that can change at runtime
       responses:
         "200": {$ref: '#/components/responses/Config'}
         default: {$ref: '#/components/responses/Refusal'}
     patch:
-      summary: Change some of them, all or nothing
+      summary: Change settings atomically
       description: |
-        Targets, minimums, budget, `advisory`, and `pause_prefill` and `pause_decode`, which leave a role alone whatever happens. Every
-        change stands in the journal and in the log. What is named by its section has dots: `policy.trigger`.
+        These include targets, minimums, budgets, `advisory`, `pause_prefill` and `pause_decode`. Each
+        change is journaled and logged. Fields in a section have dotted names.
       security: [{}, {token: []}]
       requestBody:
         required: true
@@ -192,12 +192,12 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/min-endpoints:
     get:
-      summary: The minimums and GPU budgets in force, as Dynamo's planner answers
+      summary: Get the minimums and GPU budgets in Dynamo's format
       responses:
         "200": {$ref: '#/components/responses/Minimums'}
         default: {$ref: '#/components/responses/Refusal'}
     patch:
-      summary: Change them, as Dynamo's clients do
+      summary: Change the minimums and GPU budgets
       description: |
         All fields change, or none. -1 turns a budget off. With several deployments, this path at the root takes and returns only the
         two bounds of the shared budget, and below `/deployments/NAME` it takes only minimums.
@@ -264,13 +264,13 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/explain:
     get:
-      summary: Why the last tick did, or did not, change something
+      summary: Explain the last tick
       description: |
-        The same that `dynaplan replay --explain TIME` tells of the past. Estimates stand beside what they were compared with, so
-        that the nearest change with another outcome can be read off.
+        Returns each role's estimates, targets and stage results.
+        For an earlier tick, use `dynaplan replay --explain TIME`.
       responses:
         "200":
-          description: The last tick, whatever it concluded.
+          description: The explanation.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Explanation'}
@@ -278,13 +278,13 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/events:
     get:
-      summary: The state as it changes, as server-sent events
+      summary: Stream the state as server-sent events
       description: |
-        An event `state` at once, with each tick, with each change of a decision, and after ten seconds without either. Its data are one
-        line of JSON (`Summary`). A client that does not read is disconnected; at most 64 listen.
+        Sends a `state` event on connection, at each tick, when a decision changes, and at least every 10 s. The data is one
+        line of JSON (`Summary`). Slow clients are disconnected. The limit is 64 subscribers.
       responses:
         "200":
-          description: Goes on until one side ends it.
+          description: The event stream.
           content:
             text/event-stream:
               schema: {type: string, pattern: '^retry: \d+\n\nevent: state\ndata: \{.*\}\n\n'}
@@ -292,11 +292,11 @@ paths:
         default: {$ref: '#/components/responses/Refusal'}
   /v1/run:
     get:
-      summary: The last hours as the dashboard draws them
-      description: What `dynaplan report` puts into its page; for the dashboard of the same version.
+      summary: Get the dashboard's chart data
+      description: An internal format for the dashboard of the same version.
       responses:
         "200":
-          description: Between two and four hours, or all there is.
+          description: Up to the last 2 to 4 hours.
           content:
             application/json:
               schema: {type: object, required: [schema, run, totals, lines]}
@@ -307,28 +307,28 @@ paths:
       summary: The dashboard
       responses:
         "200":
-          description: A page that asks this server alone, for `/v1/events` and `/v1/run`.
+          description: An HTML page that loads only `/v1/events` and `/v1/run`.
           content:
             text/html:
               schema: {type: string, pattern: '^<!DOCTYPE html>'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/state:
     get:
-      summary: What the planner sees and why it does not act
-      description: Served from the start, also without store, bus or engines, and by a planner that stands by.
+      summary: Get the planner's state and holds
+      description: Always available, including on a standby and without a store, bus or engines.
       responses:
         "200":
-          description: The state now.
+          description: The current state.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/State'}
         default: {$ref: '#/components/responses/Refusal'}
   /healthz:
     get:
-      summary: Is the process alive
+      summary: Check that the process is alive
       responses:
         "200":
-          description: Always.
+          description: The process is alive.
           content:
             text/plain:
               schema: {type: string, enum: ["ok\n"]}
@@ -349,10 +349,10 @@ paths:
       responses: *started
   /readyz:
     get:
-      summary: Can decisions be expected
+      summary: Check that the planner can make decisions
       responses:
         "200": &missing
-          description: Nothing is missing, or (503) what is.
+          description: Readiness. With 503, `missing` lists the causes.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MissingParts'}
@@ -363,7 +363,7 @@ paths:
       summary: Metrics in Prometheus' text format
       responses:
         "200":
-          description: The metrics now.
+          description: The current metrics.
           content:
             text/plain:
               schema: {type: string, pattern: '# TYPE dynaplan_'}
@@ -373,7 +373,7 @@ components:
     token:
       type: http
       scheme: bearer
-      description: Needed by calls that change something where the planner has a `token_file`, and on any address but loopback.
+      description: Required for writes if `http.token_file` is set, which is mandatory on addresses other than loopback.
   parameters:
     id:
       name: id
@@ -424,13 +424,13 @@ components:
               error_type: {type: string, enum: [conflict, ValueError, TimeoutError]}
     Refusal:
       description: |
-        Why not. Without a status of their own: 400 (not HTTP, a broken escape), 403, 404, 405, 408, 413, 414, 429, 431, 500, and
+        An error. Any route can return 400 (malformed request), 403, 404, 405, 408, 413, 414, 429, 431, 500, or
         503 (too many connections, too many clients that wait, or the planner is stopping).
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Error'}
     Unauthorized:
-      description: The call changes something and needs the planner's token.
+      description: The token is missing or invalid.
       headers:
         WWW-Authenticate: {schema: {type: string, pattern: '^Bearer'}, required: true}
       content:
@@ -461,7 +461,7 @@ components:
       type: object
       required: [caller_namespace, graph_deployment_name, k8s_namespace, target_replicas]
       properties:
-        caller_namespace: {type: string, minLength: 1, description: Dynamo namespace of the planner that asks.}
+        caller_namespace: {type: string, minLength: 1, description: The caller's Dynamo namespace.}
         graph_deployment_name: {type: string, minLength: 1}
         k8s_namespace: {type: string, minLength: 1}
         target_replicas:
@@ -471,9 +471,9 @@ components:
             required: [sub_component_type, desired_replicas]
             properties:
               sub_component_type: {$ref: '#/components/schemas/Role'}
-              component_name: {type: string, nullable: true, description: Finds the pool where none says that it has the role.}
+              component_name: {type: string, nullable: true, description: Selects the pool if none declares the role.}
               desired_replicas: {type: integer, maximum: 1000000}
-        blocking: {type: boolean, nullable: true, description: Answer only when the replicas run.}
+        blocking: {type: boolean, nullable: true, description: Respond only when the replicas are ready.}
         timestamp: {type: number, nullable: true, description: Unix time.}
         predicted_load:
           type: object
@@ -491,7 +491,7 @@ components:
         message: {type: string, minLength: 1}
         current_replicas:
           type: object
-          description: What the graph is to have now; empty unless it was scaled.
+          description: The graph's desired replicas; empty unless it was scaled.
           additionalProperties: false
           properties:
             prefill: {$ref: '#/components/schemas/Count'}
@@ -519,11 +519,11 @@ components:
       properties:
         decision_id: {type: integer, format: int64, minimum: 0}
         state: {$ref: '#/components/schemas/DecisionState'}
-        prefill: {type: integer, minimum: 0, nullable: true, description: Replicas wanted; null where it was never set.}
-        decode: {type: integer, minimum: 0, nullable: true, description: Replicas wanted; null where it was never set.}
+        prefill: {type: integer, minimum: 0, nullable: true, description: Desired replicas; null if never set.}
+        decode: {type: integer, minimum: 0, nullable: true, description: Desired replicas; null if never set.}
         reason: {type: string, nullable: true, description: Null where another coordinator wrote the decision.}
         published_at: {type: string, format: date-time, nullable: true, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
-        timeout_s: {type: number, minimum: 0, description: Time for an acknowledgement.}
+        timeout_s: {type: number, minimum: 0, description: Acknowledgement timeout.}
         why:
           type: object
           nullable: true
@@ -635,7 +635,7 @@ components:
           items: {$ref: '#/components/schemas/Missing'}
     Hold:
       type: object
-      description: What keeps a role from acting.
+      description: A condition that blocks scaling.
       additionalProperties: false
       required: [role, reason, since, deadline]
       properties:
@@ -647,8 +647,8 @@ components:
           format: date-time
           nullable: true
           description: >-
-            When it ends by itself at the latest; where it waits for the store or the bus, when that is looked at again.
-            Null: a pause, or another planner leads.
+            The latest time at which the hold ends, or the next retry if it waits for the store or bus.
+            Null if there is no deadline, as for a pause or standby.
     Engine:
       type: object
       additionalProperties: false
@@ -657,7 +657,7 @@ components:
         worker_id: {type: string}
         dp_rank: {type: integer, minimum: 0}
         role: {$ref: '#/components/schemas/Role'}
-        silent_s: {type: number, minimum: 0, description: Since its last report.}
+        silent_s: {type: number, minimum: 0, description: Seconds since the last FPM.}
     Explanation:
       type: object
       additionalProperties: false
@@ -672,7 +672,7 @@ components:
             additionalProperties: false
             required: [text, why]
             properties:
-              text: {type: string, description: For people.}
+              text: {type: string, description: Human-readable explanation.}
               why:
                 type: object
                 description: As in `why` of a decision, one role.
@@ -680,7 +680,7 @@ components:
                   stages: {$ref: '#/components/schemas/Stages'}
         holds:
           type: array
-          description: What keeps a role from acting.
+          description: Conditions that block scaling.
           items: {type: object}
     Summary:
       type: object
@@ -723,8 +723,8 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Missing'}
         leader: {type: boolean}
-        listen: {type: string, description: The address that is really served.}
-        token_needed: {type: boolean, description: By calls that change something.}
+        listen: {type: string, description: The bound address.}
+        token_needed: {type: boolean, description: Whether writes require a token.}
         inventory:
           type: object
           description: The roles of the mode.
@@ -757,8 +757,8 @@ components:
           required: [transport, connected, reason, received, decoded, gaps, refused, errors]
           properties:
             transport: {type: string, minLength: 1}
-            connected: {type: boolean, description: Can a report arrive now.}
-            reason: {type: string, description: What is wrong with the connections; empty when nothing is.}
+            connected: {type: boolean, description: Whether FPMs can be received.}
+            reason: {type: string, description: The connection error; empty if there is none.}
             received: {$ref: '#/components/schemas/Count'}
             decoded: {$ref: '#/components/schemas/Count'}
             gaps: {$ref: '#/components/schemas/Count'}
@@ -768,11 +768,11 @@ components:
               additionalProperties: {$ref: '#/components/schemas/Count'}
             errors:
               type: object
-              description: Attempts of the connections themselves that failed, by cause.
+              description: Connection failures, by cause.
               additionalProperties: {$ref: '#/components/schemas/Count'}
         discovery:
           type: object
-          description: What discovery knows of the fleet.
+          description: The state of discovery.
           additionalProperties: false
           required: [backend, state, reason, workers, refused, remarks]
           properties:
@@ -796,7 +796,7 @@ components:
           additionalProperties: false
           required: [source, state, reason, window_s, num_req, isl, osl, kv_hit_rate, accept_length, read_at, never_matched, remarks, forecast_by]
           properties:
-            source: {type: string, nullable: true, description: Who is asked; null for nobody.}
+            source: {type: string, nullable: true, description: The traffic source; null if there is none.}
             state: {type: string, enum: [unknown, idle, known]}
             reason: {type: string, description: Why it is unknown.}
             window_s: {type: number, nullable: true, exclusiveMinimum: true, minimum: 0}
@@ -805,10 +805,10 @@ components:
             osl: {type: number, nullable: true, minimum: 0, description: Mean output length in tokens.}
             kv_hit_rate: {type: number, nullable: true, minimum: 0, maximum: 1}
             accept_length: {type: number, nullable: true, minimum: 0, description: Tokens that a pass yields with speculative decoding.}
-            read_at: {type: string, format: date-time, nullable: true, description: Of the last reading that was not unknown.}
+            read_at: {type: string, format: date-time, nullable: true, description: Time of the last successful reading.}
             never_matched:
               type: array
-              description: Fields of the configuration that were to select series and have matched none.
+              description: Settings whose selectors have never matched a series.
               items: {type: string}
             remarks: {type: array, items: {type: string}}
             forecast_by:
@@ -825,15 +825,15 @@ components:
             reason: {type: string}
         fleet:
           type: object
-          description: Who carries decisions out, with environment kubernetes.
+          description: The scaled graph, with environment kubernetes.
           additionalProperties: false
           required: [environment, place, state, reason, last]
           properties:
             environment: {type: string, enum: [kubernetes]}
             place: {type: string, minLength: 1, description: Namespace and name of the graph.}
             state: {type: string, enum: [ok, unavailable]}
-            reason: {type: string, description: Why it takes no decision now.}
-            last: {type: string, description: What became of the last decision; empty before the first.}
+            reason: {type: string, description: Why the graph cannot accept a decision.}
+            last: {type: string, description: The outcome of the last decision; empty before the first.}
         journal:
           type: object
           additionalProperties: false
