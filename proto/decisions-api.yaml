@@ -709,6 +709,19 @@ components:
               ready: {$ref: '#/components/schemas/Count'}
               expected: {type: integer, minimum: 0, nullable: true}
               text: {type: string, description: "As in `/v1/explain`; empty before the first tick."}
+              desired: {$ref: '#/components/schemas/Count'}
+              gpus_per_replica: {type: integer, minimum: 0, nullable: true}
+              reason: {type: string, nullable: true, description: The reason that the last tick gave for this role.}
+        estimated_ttft_ms: {type: number, nullable: true, description: The highest estimate of any engine.}
+        estimated_itl_ms: {type: number, nullable: true, description: The highest estimate of any engine.}
+        target_ttft_ms: {type: number}
+        target_itl_ms: {type: number}
+        gpu_budget: {type: integer, minimum: 0, nullable: true, description: Null means unlimited.}
+        scale_down_window_s: {type: number, nullable: true}
+        warnings:
+          type: array
+          description: Current problems of the traffic source and the decision store.
+          items: {type: string}
         decision:
           nullable: true
           description: The newest one, as in `/v1/decisions`.

@@ -1,170 +1,163 @@
-"""Every command that README.md and the task pages show is run as it stands, in a folder with the files it names."""
+"""Runs the commands and loads the files that the manual shows."""
 
+import contextlib
+import http.client
+import json
 import os
 import pathlib
 import re
 import shlex
-import signal
+import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
-import urllib.error
-import urllib.request
+import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-DYNAPLAN = os.environ["DYNAPLAN"]
-MAKE_RECORDING = os.environ["MAKE_RECORDING"]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
-COMMAND = re.compile(r"^\s+(?:\$ )?((?:build/src/app/)?dynaplan\s.*)$")
-CURL = re.compile(r"^\s+(curl\s.*)$")
-# These go on until they are told to stop, which is no failure; what they print when they have begun. Here nobody answers the watch;
-# tests/program/examples_test.py runs it with a planner.
-LIVE = {"serve": r"(http://[0-9.]+:[0-9]+)", "record": r"(recording)", "decisions": r"(http://)"}
+import manual
+from manual import ROOT
+
+COMMANDS = [command for command in manual.commands() if not command.place.startswith(tuple(manual.TESTED_BY))]
+BLOCKS = [(page, *block) for page in manual.PAGES for block in manual.FENCE.findall(page.read_text())]
+STEPS = '{"t":0,"event":"inventory","role":"decode","ready":1,"expected":1,"rolling":false}\n{"t":5,"event":"tick"}\n'
 
 
-def shown_commands(pattern=COMMAND):
-    for page in PAGES:
-        for number, line in enumerate(page.read_text().splitlines(), 1):
-            match = pattern.match(line)
-            if match:
-                yield f"{page.relative_to(ROOT)}:{number}", match[1].split(" #")[0].strip()
+def kind_of(command):
+    if command.startswith("curl "):
+        return "client"
+    if not manual.PROGRAM.match(command):
+        return "developer" if manual.DEVELOPER_COMMAND.match(command) else "other"
+    if "--help" in command:
+        return "offline"
+    kinds = {"serve": "server", "record": "server", "decisions": "client", "control": "client", "publish": "other"}
+    return kinds.get(command.split()[1], "offline")
+
+
+def request(url, method="GET", body=None):
+    """The status and the first line of the body, so that an event stream does not block."""
+    parts = urllib.parse.urlsplit(url)
+    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=manual.TIMEOUT_S)) as connection:
+        connection.request(method, url.partition(parts.netloc)[2], body)
+        with connection.getresponse() as response:
+            return response.status, response.readline().decode()
 
 
 class ShownCommands(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.scratch = tempfile.TemporaryDirectory()
-        folder = pathlib.Path(cls.scratch.name)
-        record = [MAKE_RECORDING, "--shape", "ramp", "--mode", "disagg", "--engines", "2", "--minutes", "5", "--seed", "1"]
+        cls.directory = directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        for _, _, name, text in BLOCKS:
+            if name:
+                (directory / name).write_text(text.replace("tcp://127.0.0.1:", "ipc://engine-"))
+        for name in ("steps.jsonl", "events.jsonl"):
+            (directory / name).write_text(STEPS)
+        shutil.copy(ROOT / "docs/examples/shell-scheduler/scale.sh", directory)
+        subprocess.run([sys.executable, ROOT / "tests/tools/profile_files.py", directory], check=True)
+        record = [os.environ["MAKE_RECORDING"], "--shape", "ramp", "--mode", "disagg", "--engines", "2", "--minutes", "5", "--seed", "1"]
         for name in ("fpm-trace.jsonl.gz", "fpm-trace.jsonl"):
-            subprocess.run([*record, "--out", str(folder / name)], check=True, capture_output=True)
-        (folder / "planner.yaml").write_text(sample_configuration())
-        (folder / "deployments.yaml").write_text(sample_configuration("several-deployments.md"))
-        for name, text in sample_traces():
-            (folder / name).write_text(text)
-        (folder / "steps.jsonl").write_text(step_lines())
-        subprocess.run([sys.executable, str(ROOT / "tests" / "tools" / "profile_files.py"), str(folder)], check=True)
-        cls.run_in(folder, [DYNAPLAN, "replay", "fpm-trace.jsonl.gz", "--journal", "run.journal"])
+            subprocess.run([*record, "--out", directory / name], check=True, capture_output=True)
+        cls.shell("dynaplan replay fpm-trace.jsonl.gz --journal run.journal")
+        with cls.running("dynaplan serve --config planner.yaml") as (process, log):  # creates journal/
+            cls.open_decision(manual.logged(process, log))
 
     @classmethod
-    def tearDownClass(cls):
-        cls.scratch.cleanup()
+    def shell(cls, command, url=""):
+        done = subprocess.run(manual.isolated(command, url), shell=True, cwd=cls.directory, env=manual.environment(), input=STEPS,
+                              capture_output=True, text=True, timeout=manual.TIMEOUT_S)
+        assert done.returncode == 0, f"{command}: exit status {done.returncode}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
+        return done
+
+    @classmethod
+    @contextlib.contextmanager
+    def running(cls, command):
+        log = cls.directory / "server.log"
+        with log.open("w") as output, subprocess.Popen(shlex.split(manual.isolated(command.rstrip("& "))), cwd=cls.directory,
+                                                       env=manual.environment(), stdout=output, stderr=output) as process:
+            try:
+                yield process, log
+                process.terminate()
+                assert process.wait(manual.TIMEOUT_S) == 0, log.read_text()
+            finally:
+                process.kill()
 
     @staticmethod
-    def run_in(folder, words, text=""):
-        return subprocess.run(words, cwd=folder, input=text, capture_output=True, text=True, timeout=120)
+    def open_decision(url):
+        """Reports a fleet below its minimum, which makes the planner publish decision 0."""
+        empty = '{"decode": {"ready": 0, "expected": 0}}'
+        manual.until(lambda: request(url + "/v1/inventory", "PUT", empty)[0] == 204, lambda: request(url + "/v1/state"))
+        manual.until(lambda: request(url + "/v1/decisions/next?wait=1s")[0] == 200, lambda: request(url + "/v1/state"))
 
-    def test_there_are_commands(self):
-        self.assertGreater(len(list(shown_commands())), 4)
-
-    def test_each_runs(self):
-        for place, command in shown_commands():
+    def for_each(self, kind, check):
+        places = {text: place for place, text in COMMANDS if kind_of(text) == kind}
+        self.assertTrue(places)
+        for command, place in places.items():
             with self.subTest(place=place, command=command):
-                words = shlex.split(command.split(" < ")[0].split(" > ")[0].split(" | ")[0])
-                if words[1] in LIVE:
-                    self.live(words[1:], lambda _: None)
-                    continue
-                words = [name for word in words for name in self.expanded(word)]
-                done = self.run_in(self.scratch.name, [DYNAPLAN, *words[1:]], step_lines())
-                self.assertEqual(done.returncode, 0, f"{place}: {command}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}")
+                check(command)
 
-    def test_each_configuration_loads(self):
-        for page in PAGES:
-            for number, block in enumerate(re.findall(r"```yaml\n(.*?)```", page.read_text(), re.S)):
-                with self.subTest(page=page.name, block=number):
-                    path = pathlib.Path(self.scratch.name) / "shown.yaml"
-                    path.write_text(block)
-                    done = self.run_in(self.scratch.name, [DYNAPLAN, "config", "check", str(path)])
-                    self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+    def test_offline_commands_succeed(self):
+        self.for_each("offline", self.shell)
 
-    def test_each_trace_of_requests_is_read(self):
-        names = [name for name, _ in sample_traces()]
-        self.assertEqual(len(names), 8)
+    def test_servers_start_and_stop(self):
+        def check(command):
+            with self.running(command) as (process, log):
+                manual.logged(process, log, "http://" if " serve" in command else "recording")
+        self.for_each("server", check)
+
+    def test_clients_succeed_against_a_planner(self):
+        def check(command):
+            config = "deployments" if "deployment " in command or "/deployments" in command else "planner"
+            config = "global" if "/scale-requests" in command else config
+            fresh = f"--set decisions.store=memory --set journal.dir={tempfile.mkdtemp(dir=self.directory)}"
+            with self.running(f"dynaplan serve --config {config}.yaml {fresh} --set load_adjustment_interval=1") as (process, log):
+                url = manual.logged(process, log)
+                if re.search("decisions|explain|inventory", command):
+                    self.open_decision(url + ("/deployments/chat" if config == "deployments" else ""))
+                if command.startswith("curl "):
+                    self.check_request(shlex.split(command), url)
+                else:
+                    self.shell(command if "--count" in command else command.replace(" watch", " watch --count 1"), url)
+        self.for_each("client", check)
+
+    def check_request(self, words, url):
+        options = dict(zip(words, words[1:]))
+        path = re.sub(r"^http://[^/]*", "", next(word for word in words if word.startswith("http://")))
+        status, body = request(url + path, options.get("-X", "GET"), options.get("-d"))
+        if path == "/readyz":  # this planner has no engines
+            self.assertIn("engines", json.loads(body)["missing"])
+        else:
+            self.assertLess(status, 300, body)
+        if path == "/v1/scale-requests":
+            self.assertEqual(json.loads(body)["status"], "success")
+
+    def test_developer_commands_name_existing_files_and_targets(self):
+        build_files = "".join(path.read_text() for top in ("src", "tests") for path in (ROOT / top).rglob("meson.build"))
+
+        def check(command):
+            for path in re.findall(r"(?:^| )(?:\./|build[\w-]*/)?((?:tools|tests|src)/[\w./-]+)", command):
+                self.assertTrue((ROOT / path).exists() or f"'{pathlib.Path(path).name}'" in build_files, path)
+        self.for_each("developer", check)
+
+    def test_every_other_command_has_a_test(self):
+        tested = {text for place, text in manual.commands() if place.startswith(tuple(manual.TESTED_BY))}
+        self.assertEqual([command for command in COMMANDS if kind_of(command.text) == "other" and command.text not in tested], [])
+        self.assertEqual([test for test in manual.TESTED_BY.values() if not (ROOT / test).is_file()], [])
+
+    def test_configurations_are_valid(self):
+        for page, language, _, text in BLOCKS:
+            if language == "yaml" and not text.startswith(("image:", "- apiGroups:")):  # parts of Kubernetes manifests
+                with self.subTest(page=page.name, text=text):
+                    (self.directory / "shown.yaml").write_text(text)
+                    self.shell("dynaplan config check shown.yaml")
+
+    def test_request_traces_are_read(self):
+        names = [name for page, _, name, _ in BLOCKS if name and page.name == "traces.md"]
+        self.assertGreaterEqual(len(names), 8)
         for name in names:
             with self.subTest(trace=name):
-                done = self.run_in(self.scratch.name, [DYNAPLAN, "replay", "steps.jsonl", "--set", f"load_predictor_warmup_trace={name}"])
-                self.assertEqual((done.returncode, done.stderr), (0, ""))
-                self.assertRegex(done.stdout, rf"forecasts begin with .* from {name} ")
-
-    def expanded(self, word):
-        """As a shell does with FOLDER/*."""
-        found = sorted(pathlib.Path(self.scratch.name).glob(word)) if "*" in word else []
-        return [str(path) for path in found] or [word]
-
-    def live(self, words, then):
-        """Starts it on a free port, does `then` with what it printed first, and asks it to stop: that is no failure."""
-        port = ["--set", "http.listen=127.0.0.1:0"] if words[0] == "serve" else []
-        program = subprocess.Popen([DYNAPLAN, *words, *port], cwd=self.scratch.name, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                                   text=True)
-        try:
-            said = ""
-            while not (begun := re.search(LIVE[words[0]], said)):
-                line = program.stderr.readline()
-                self.assertNotEqual(line, "", f"{words} ended too early: {said}")
-                said += line
-            then(begun[1])
-            program.send_signal(signal.SIGTERM)
-            program.stderr.read()
-            self.assertEqual(program.wait(timeout=60), 0, words)
-        finally:
-            program.kill()
-            program.wait()
-            program.stderr.close()
-
-    def store_read(self, url):
-        """Until then nobody knows what has been decided, and the answer is 503."""
-        for _ in range(3000):
-            try:
-                return urllib.request.urlopen(url + "/v1/decisions", timeout=60).close()
-            except urllib.error.HTTPError:
-                time.sleep(0.02)
-        self.fail("the store is never read")
-
-    def test_each_call_of_the_api_reaches_a_route(self):
-        def call_all(url, of_several=False):
-            self.store_read(url + ("/deployments/chat" if of_several else ""))
-            for place, command in shown_commands(CURL):
-                if place.startswith("docs/several-deployments.md") != of_several:
-                    continue
-                words = shlex.split(command)
-                method = words[words.index("-X") + 1] if "-X" in words else "GET"
-                body = words[words.index("-d") + 1].encode() if "-d" in words else None
-                address = next(word for word in words if word.startswith("http"))
-                path = re.sub(r"wait=\d+s", "wait=0s", re.sub(r"^http://[^/]*", url, address))
-                with self.subTest(place=place, command=command):
-                    try:
-                        with urllib.request.urlopen(urllib.request.Request(path, data=body, method=method), timeout=60) as answer:
-                            self.assertLess(answer.status, 300)
-                    except urllib.error.HTTPError as error:
-                        # Decision 0 has never been published here, and no tick has run; all else would be a fault of the page.
-                        expected = 409 if "/decisions/0/" in path else 503 if path.endswith("/explain") else None
-                        self.assertEqual(error.code, expected, error.read())
-
-        self.assertGreater(len(list(shown_commands(CURL))), 2)
-        self.live(["serve", "--config", "planner.yaml", "--set", "decisions.path=other", "--set", "journal.dir=other-journal", "--set",
-                   "scale_requests.enabled=true", "--set", 'scale_requests.pools=[{"graph": "ns/chat", "role": "decode", "gpus": 4}]'],
-                  call_all)
-        self.live(["serve", "--config", "deployments.yaml"], lambda url: call_all(url, of_several=True))
-
-
-def sample_configuration(page="operating.md"):
-    """The first YAML block of a page: what it shows has to load, and to serve."""
-    return re.search(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.S)[1]
-
-
-def sample_traces():
-    """The blocks of docs/traces.md that name a file, with it."""
-    return re.findall(r"```\w+ (\S+)\n(.*?)```", (ROOT / "docs" / "traces.md").read_text(), re.S)
-
-
-def step_lines():
-    return '{"t":0,"event":"inventory","role":"decode","ready":1,"expected":1,"rolling":false}\n{"t":5,"event":"tick"}\n'
+                done = self.shell(f"dynaplan replay steps.jsonl --set load_predictor_warmup_trace={name}")
+                self.assertEqual(done.stderr, "")
+                self.assertRegex(done.stdout, rf"with \d+ windows? .*from {name} ")
 
 
 if __name__ == "__main__":
-    sys.path.insert(0, str(ROOT / "tests" / "lint"))
-    import case_runner
-
-    case_runner.run()
+    manual.run_tests()

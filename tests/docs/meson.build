@@ -1,6 +1,8 @@
-# What the pages show is run as it stands.
-test('shown commands', find_program('python3'), args: [files('commands_test.py')], suite: 'unit', timeout: 180,
-  depends: [dynaplan, make_recording],
-  env: {'DYNAPLAN': dynaplan.full_path(), 'MAKE_RECORDING': make_recording.full_path()})
+docs_env = {'DYNAPLAN': dynaplan.full_path(), 'MAKE_RECORDING': make_recording.full_path()}
+test('shown commands', find_program('python3'), args: [files('commands_test.py')], suite: 'unit', timeout: 600,
+  depends: [dynaplan, make_recording], env: docs_env)
+test('quickstart', find_program('python3'), args: [files('quickstart_test.py')], suite: 'unit', timeout: 300,
+  depends: dynaplan, env: docs_env)
 test('troubleshooting page', find_program('python3'), args: [files('troubleshooting_test.py')], suite: 'unit', timeout: 60,
-  depends: dynaplan, env: {'DYNAPLAN': dynaplan.full_path()})
+  depends: dynaplan, env: docs_env)
+test('links', find_program('python3'), args: [files('links_test.py')], suite: 'unit', timeout: 120)

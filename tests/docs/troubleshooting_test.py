@@ -1,4 +1,4 @@
-"""docs/troubleshooting.md has every reason, refusal and exit code that the program can give, and no others."""
+"""The manual has every reason, refusal and exit code that the program can give, and no others."""
 
 import os
 import pathlib
@@ -9,12 +9,12 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DYNAPLAN = os.environ["DYNAPLAN"]
-PAGE = (ROOT / "docs" / "troubleshooting.md").read_text()
+PAGE = (ROOT / "docs" / "reference" / "reasons.md").read_text()
 
 
-def table_below(heading: str) -> list[list[str]]:
+def table_below(heading: str, page: str = PAGE) -> list[list[str]]:
     """The rows of the first table whose head begins with this word."""
-    rows = re.search(rf"^\| {heading} \|.*\n\|[-|]+\|\n((?:\|.*\n)+)", PAGE, re.M)[1]
+    rows = re.search(rf"^\| {heading} \|.*\n\|[-|]+\|\n((?:\|.*\n)+)", page, re.M)[1]
     return [[cell.strip().strip("`") for cell in row.strip("|").split(" | ")] for row in rows.splitlines()]
 
 
@@ -31,13 +31,21 @@ class Troubleshooting(unittest.TestCase):
         self.assertGreater(len(reasons), 20)
         self.assertEqual([reason for reason in reasons if f"`{reason}`" not in PAGE], [])
 
+    def test_each_reason_that_can_prevent_a_scale_down_has_a_remedy(self) -> None:
+        section = (ROOT / "docs/guides/troubleshooting.md").read_text().split("## Why does it not scale down?")[1].split("\n## ")[0]
+        sources = ("pipeline/stabilize", "pipeline/hold", "pipeline/limit", "fleet/guard")
+        code = "".join((ROOT / f"src/pure/plan/{name}.cpp").read_text() for name in sources)
+        reasons = set(re.findall(r"Reason::(\w+)", code)) - {"scale", "scale_down", "budget_capped"}
+        self.assertGreater(len(reasons), 10)
+        self.assertEqual({reason for reason in reasons if f"`{reason}`" not in section}, set())
+
     def test_each_refusal_of_a_proposal(self) -> None:
-        section = PAGE.split("## A proposal became no decision")[1]
+        section = PAGE.split("## Rejected proposals")[1]
         refusals = words_of("Refusal", "src/pure/core/event.cpp")
         self.assertEqual({word for word in refusals if f"| `{word}` |" not in section}, set())
 
     def test_each_answer_of_a_global_planner(self) -> None:
-        told = {row[0] for row in table_below("result")}
+        told = {row[0] for row in table_below("Result")}
         counted = re.findall(r'(?:"(not_ready|failed)"|counts_\["(\w+)"\])', (ROOT / "src/edge/runtime/scale_requests.cpp").read_text())
         expected = words_of("RulingKind", "src/pure/global/global_planner.cpp") | {a or b for a, b in counted}
         self.assertEqual(told, expected)
@@ -51,7 +59,8 @@ class Troubleshooting(unittest.TestCase):
         for command in commands:
             if line := re.search(r"Exit codes:(.*?)\.", help_of(command), re.S):
                 codes |= set(re.findall(r"(?:^|,)\s+(\d+)\s", line[1]))
-        self.assertEqual({row[0] for row in table_below("exit code")}, codes)
+        section = (ROOT / "docs/reference/cli.md").read_text().split("## Exit codes")[1]
+        self.assertEqual({row[0] for row in table_below("Code", section)}, codes)
 
 
 if __name__ == "__main__":
