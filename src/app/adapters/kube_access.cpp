@@ -30,9 +30,8 @@ Result<net::KubeAccess> kube_access(const KubernetesConfig& config, const Enviro
     const std::string home = environment("HOME").value_or("") + "/.kube/config";
     std::error_code error;
     if (std::filesystem::exists(home, error)) return net::read_kubeconfig(home);
-    return failure(
-        "no credentials for Kubernetes: this is no pod (KUBERNETES_SERVICE_HOST is not set), there is no " +
-        home + ", and kubernetes.kubeconfig names no file");
+    return failure("no Kubernetes credentials: not running in a pod (KUBERNETES_SERVICE_HOST is not set), " +
+                   home + " does not exist, and kubernetes.kubeconfig is not set");
 }
 
 std::string kube_namespace(const AppConfig& config, const net::KubeAccess& access) {

@@ -67,7 +67,7 @@ private:
         call.resource = "dynamoworkermetadatas";
         client_.call(call, [this](const net::KubeResult<std::string>& answer) {
             if (!answer) {
-                remark = "what engines can hold is not known yet: " + answer.error().message;
+                remark = "engine capacity unknown: " + answer.error().message;
             } else if (const auto list = nlohmann::json::parse(*answer, nullptr, false);
                        list.is_object() && list.contains("items") && list.at("items").is_array()) {
                 for (const auto& item : list.at("items"))
@@ -129,8 +129,8 @@ void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, De
         const auto fault = pool.gpus ? wire::GraphFault::gpus_invalid : wire::GraphFault::gpus_not_given;
         const std::string why = wire::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
         if (!rules.configured) return add_once(read.problems, why);
-        read.remarks.push_back(why + "; the configuration's " + std::to_string(rules.configured->count()) +
-                               " counts");
+        read.remarks.push_back(why + "; using " + std::to_string(rules.configured->count()) +
+                               " from the configuration");
     }
     if (c.planner.enable_power_awareness && !cost.watts) read.problems.push_back(missing_power_cap(pool));
     facts.components[role] = pool.runtime_component;
@@ -234,11 +234,11 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
     DeploymentFacts facts;
     facts.era = era;
     if (graph.pools.empty())
-        return refused("the graph has neither spec.services nor spec.components: nothing can be scaled",
+        return refused("the graph has neither spec.services nor spec.components, so it cannot be scaled",
                        true);
     for (const wire::GraphPool& pool : graph.pools) {
         if (pool.arguments_broken)
-            read.remarks.push_back(pool.name + ": its arguments cannot be read, since a quote is not closed");
+            read.remarks.push_back(pool.name + ": failed to parse its arguments: unclosed quote");
     }
     for (const Role role : all_roles) {
         if (wanted.needed[role]) read_pool(c, graph, role, facts, read);
@@ -286,9 +286,7 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     if (!graph_name(given.config)) {
         return refused(
             "environment kubernetes needs the name of the DynamoGraphDeployment in DYN_PARENT_DGD_K8S_NAME "
-            "or kubernetes.graph; "
-            "with "
-            "environment: virtual an external scheduler carries decisions out",
+            "or kubernetes.graph; to use an external scheduler, set environment: virtual",
             true);
     }
     const auto access = kube_access(given.config.kubernetes, environment);

@@ -32,7 +32,7 @@ public:
         if (!watch_trouble_.empty()) return watch_trouble_;
         if (!leads_) {
             if (!leader_trouble_.empty()) return leader_trouble_;
-            return leader_.holder().empty() ? "nobody leads yet" : "led by " + leader_.holder();
+            return leader_.holder().empty() ? "no leader yet" : "the leader is " + leader_.holder();
         }
         return store_.trouble();
     }
@@ -100,7 +100,8 @@ private:
         };
         callbacks.on_watch = [this](const std::string& why) {
             if (why != watch_trouble_ && !why.empty()) spdlog::warn("decisions: {}", why);
-            if (why.empty() && !watch_trouble_.empty()) spdlog::info("decisions: the store is back");
+            if (why.empty() && !watch_trouble_.empty())
+                spdlog::info("decisions: the store is available again");
             watch_trouble_ = why;
         };
         callbacks.on_fenced = [this] { leader_.deposed(); };

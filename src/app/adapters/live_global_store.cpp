@@ -53,7 +53,7 @@ public:
     }
     // Not before: the first address in the log is the planner's own (serve.cpp).
     void start(StoreCallbacks callbacks) override {
-        spdlog::info("decisions need the consent of {}", consent_of_);
+        spdlog::info("decisions require approval from {}", consent_of_);
         callbacks_ = std::move(callbacks);
         StoreCallbacks passed = callbacks_;
         passed.on_read = [this](const decision::ReadAnswer& answer) {
@@ -78,7 +78,7 @@ std::vector<std::string> global_planner_problems(const AppConfig& config) {
     if (config.deployment.environment != DeployedBy::global_planner) return problems;
     if (!config.global_planner.url)
         problems.emplace_back(
-            "global_planner.url: is needed by environment global-planner, as http://host:9086");
+            "global_planner.url: is required by environment global-planner, for example http://host:9086");
     if (!config.deployment.graph_name)
         problems.emplace_back(
             "DYN_PARENT_DGD_K8S_NAME: is not set; environment global-planner needs the graph's name");

@@ -61,7 +61,7 @@ public:
         if (status_ == Status::alone || local_->takes_nothing()) return local_->reason();
         if (!election_.problem().empty()) return name_ + ": " + election_.problem();
         if (!election_.other_holder().empty())
-            return "led by " + election_.other_holder() + " (" + name_ + ')';
+            return "the leader is " + election_.other_holder() + " (" + name_ + ')';
         return status_ == Status::standby && has_lock_ ? "waiting for the " + name_ : local_->reason();
     }
     [[nodiscard]] bool takes_nothing() const override {
@@ -216,7 +216,7 @@ private:
             spdlog::warn("{}: {}", name_, problem);
         const std::string holder = election_.other_holder();
         if (std::exchange(logged_holder_, holder) != holder && !holder.empty())
-            spdlog::info("standing by: {} holds the {}", holder, name_);
+            spdlog::info("standby: {} holds the {}", holder, name_);
     }
 
     void stop_local() {

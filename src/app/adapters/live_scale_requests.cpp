@@ -87,8 +87,8 @@ std::vector<std::string> scale_request_problems(const AppConfig& config) {
     if (on_kubernetes(c)) {
         if (const auto access = kube_access(config.kubernetes, process_environment()); !access)
             problems.push_back(
-                "scale_requests.pools: name the pools that are shared, as [{graph: ns/a, role: decode, "
-                "replicas: 2, gpus: 4}]; without them the graphs are those on Kubernetes, but " +
+                "scale_requests.pools: list the shared pools, for example [{graph: ns/a, role: decode, "
+                "replicas: 2, gpus: 4}]; reading them from Kubernetes failed: " +
                 access.error().message);
     }
     std::set<std::pair<std::string, Role>> seen;
@@ -120,7 +120,7 @@ Result<std::unique_ptr<LiveScaleRequests>> LiveScaleRequests::open(boost::asio::
             wanted +=
                 ' ' + std::string{to_string(target.role)} + '=' + std::to_string(target.desired.count());
         spdlog::log(answer.status == ScaleStatus::success ? spdlog::level::info : spdlog::level::warn,
-                    "scale request of {}:{}: {}: {}", request.caller_namespace, wanted,
+                    "scale request from {}:{}: {}: {}", request.caller_namespace, wanted,
                     to_string(answer.status), answer.message);
     };
     return live;

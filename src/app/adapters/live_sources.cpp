@@ -251,7 +251,7 @@ private:
     Result<void> open_broker(const std::vector<std::string>& urls) {
         close_bus();
         if (urls.empty()) {
-            counts_.trouble = "discovery knows no broker; they register as " +
+            counts_.trouble = "no broker discovered; expected one registered as " +
                               config_.deployment.dynamo_namespace + "/" +
                               std::string{discovery::broker_component};
             return {};
@@ -267,7 +267,7 @@ private:
     void brokers_changed(const std::vector<std::string>& urls) {
         found_brokers_ = urls;
         if (!listens_ || config_.bus.broker) return;
-        spdlog::info("discovery: {} addresses of brokers", urls.size());
+        spdlog::info("discovery: broker addresses found: {}", urls.size());
         if (const auto opened = open_broker(urls); !opened) spdlog::error("{}", opened.error().message);
     }
     void tell_core(bool complete) {
@@ -276,7 +276,7 @@ private:
     }
     void source_changed(const discovery::SourceState& state) {
         if (state.stale && !state.reason.empty() && state.reason != source_.reason)
-            spdlog::warn("{}; the workers known so far stay", state.reason);
+            spdlog::warn("{}; keeping the last known workers", state.reason);
         if (!state.stale && source_.stale) spdlog::info("discovery: up to date");
         if (state.complete && !source_.complete) tell_core(true);
         source_ = state;

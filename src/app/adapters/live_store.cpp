@@ -77,9 +77,9 @@ private:
     void found(const connector::FileStoreThread::Look& look) {
         if (look.reason != reason_ && !look.reason.empty()) {
             if (look.others) {
-                spdlog::warn("standing by: {}", look.reason);
+                spdlog::warn("standby: {}", look.reason);
             } else {
-                spdlog::error("standing by: {}; repair it, or set decisions.path to a writable folder",
+                spdlog::error("standby: {}; repair it, or set decisions.path to a writable directory",
                               look.reason);
             }
         }
@@ -91,7 +91,7 @@ private:
             callbacks_.on_lead(false);
         }
         if (look.taken) {
-            spdlog::info("decisions are kept in {}", store_.path());
+            spdlog::info("storing decisions in {}", store_.path());
             leads_ = true;
             callbacks_.on_lead(true);
         }
@@ -101,7 +101,7 @@ private:
     void say_trouble() {
         const std::string trouble = store_.trouble();
         if (trouble == trouble_said_) return;
-        if (trouble.empty()) spdlog::info("decisions: {} can be written again", store_.path());
+        if (trouble.empty()) spdlog::info("decisions: {} is writable again", store_.path());
         if (!trouble.empty()) spdlog::warn("decisions: {}", trouble);
         trouble_said_ = trouble;
     }

@@ -43,7 +43,7 @@ private:
             spdlog::warn("traffic: unknown: {}", answer.reason);
         } else if (answer.traffic.is_known() && known_ != now) {
             const Traffic& t = answer.traffic.value();
-            spdlog::info("traffic: {:.4g} requests/s, {:.4g} tokens in and {:.4g} out each",
+            spdlog::info("traffic: {:.4g} requests/s, mean ISL {:.4g}, mean OSL {:.4g}",
                          t.num_req / t.duration.count(), t.isl, t.osl);
         } else if (answer.traffic.is_idle() && known_ != now) {
             spdlog::info("traffic: idle");
@@ -56,7 +56,7 @@ private:
         }
         for (const std::string& field : counts().never_matched) {
             if (remarks_.insert(field).second)
-                spdlog::error("{}: has not matched a single series yet: {}", field, answer.reason);
+                spdlog::error("{}: has not matched any series yet: {}", field, answer.reason);
         }
     }
 
@@ -168,14 +168,14 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
     if (!c.traffic.accept_length) return problems;
     if (c.planner.preset == Preset::dynamo) {
         problems.emplace_back(
-            "traffic.accept_length: preset dynamo asks as Dynamo's planner of April 2026, which does not "
-            "know it");
+            "traffic.accept_length: is not supported with preset dynamo, which uses the queries of Dynamo's "
+            "April 2026 planner");
     } else if (!c.traffic.scrape_urls.empty()) {
         problems.emplace_back(
-            "traffic.accept_length: only Prometheus has the engines' metrics; name it in "
+            "traffic.accept_length: requires engine metrics from Prometheus; set "
             "metric_pulling_prometheus_endpoint instead of traffic.scrape_urls");
     } else if (c.deployment.backend == Backend::mocker) {
-        problems.emplace_back("traffic.accept_length: backend mocker does not speculate");
+        problems.emplace_back("traffic.accept_length: backend mocker does not support speculative decoding");
     }
     return problems;
 }
@@ -207,7 +207,7 @@ void say_source(const port::TrafficSource* source) {
     if (source != nullptr) {
         spdlog::info("traffic: {}", source->description());
     } else {
-        spdlog::info("traffic: no source is given; the engines' reports decide alone");
+        spdlog::info("traffic: no source configured; scaling on FPMs only");
     }
 }
 

@@ -52,7 +52,7 @@ void check_static(const AppConfig& c, std::vector<std::string>& problems) {
         if (endpoint.worker_id &&
             std::ranges::count(c.discovery.workers, *endpoint.worker_id, &ListedWorker::worker_id) == 0)
             problems.push_back("bus.endpoints: " + endpoint.url + ": worker_id " + *endpoint.worker_id +
-                               " is not in discovery.workers; name the worker there");
+                               " is not in discovery.workers; add it there");
     }
 }
 
@@ -63,15 +63,15 @@ void check_bus(const AppConfig& c, std::vector<std::string>& problems) {
             // A planner may be there for the requests of others alone.
             if (c.bus.endpoints.empty() && !c.scale_requests.enabled) {
                 problems.emplace_back(
-                    "bus.endpoints: plane engine needs the engines' addresses, as [{url: "
+                    "bus.endpoints: plane engine needs the engines' addresses, for example [{url: "
                     "\"tcp://127.0.0.1:20380\", role: decode}]");
             }
             break;
         case BusKind::event_direct:
             if (c.bus.endpoints.empty() && !found) {
                 problems.emplace_back(
-                    "bus.endpoints: plane event needs the publishers' addresses where discovery (backend "
-                    "file, etcd or kubernetes) does not find them");
+                    "bus.endpoints: plane event needs the publishers' addresses unless discovery.backend is "
+                    "file, etcd or kubernetes");
             }
             break;
         case BusKind::event_broker:
@@ -79,8 +79,8 @@ void check_bus(const AppConfig& c, std::vector<std::string>& problems) {
                 problems.push_back(urls.error().message);
             } else if (urls->empty() && !found) {
                 problems.emplace_back(
-                    "bus.broker: name the brokers (xsub=URL,xpub=URL), or let discovery (backend file, "
-                    "etcd or kubernetes) find them");
+                    "bus.broker: list the brokers (xsub=URL,xpub=URL), or set discovery.backend to file, "
+                    "etcd or kubernetes");
             }
             break;
         case BusKind::nats:
@@ -110,8 +110,8 @@ std::vector<std::string> source_problems(const AppConfig& c) {
     const bool listens_to_addresses = kind == BusKind::engine_hop || kind == BusKind::event_direct;
     if (listens_to_addresses && !finds_workers(c) && !knows_workers(c)) check_endpoints(c, problems);
     if (!listens_to_addresses && !c.bus.endpoints.empty()) {
-        problems.push_back("bus.endpoints: are not used with " + std::string{to_string(kind)} +
-                           ": leave them out, or set bus.transport: zmq");
+        problems.push_back("bus.endpoints: is not used with " + std::string{to_string(kind)} +
+                           "; remove it, or set bus.transport: zmq");
     }
     if (c.discovery.backend == DiscoveryBackend::static_list) check_static(c, problems);
     if (const auto scope = discovery_scope(c); !scope) problems.push_back(scope.error().message);

@@ -64,25 +64,23 @@ AppField row(std::string_view section, std::string_view name, Traits traits, std
 std::vector<AppField> deployment_rows() {
     using D = DeploymentConfig;
     return {
-        row<&C::deployment, &D::environment>("", "environment", {},
-                                             "Who runs the fleet. Default: kubernetes when "
-                                             "DYN_PARENT_DGD_K8S_NAME is set or under preset dynamo, "
-                                             "else virtual."),
+        row<&C::deployment, &D::environment>(
+            "", "environment", {},
+            "How decisions are applied. Defaults to kubernetes if DYN_PARENT_DGD_K8S_NAME is set or the "
+            "preset is dynamo, otherwise virtual."),
         row<&C::deployment, &D::dynamo_namespace>("", "namespace", {.environment = "DYN_NAMESPACE"},
                                                   "Dynamo namespace of the deployment."),
         row<&C::deployment, &D::backend>(
-            "", "backend", {}, "Engine, which gives the names of its components and so their roles."),
-        row<&C::deployment, &D::model_name>(
-            "", "model_name", {},
-            "Model whose traffic counts, as the metrics' label has it in any case; null "
-            "for all models of the namespace."),
+            "", "backend", {}, "Inference engine. Determines the default component name of each role."),
+        row<&C::deployment, &D::model_name>("", "model_name", {},
+                                            "Model whose traffic is measured; matches the metric label "
+                                            "case-insensitively. null: all models in the namespace."),
         row<&C::deployment, &D::global_planner_namespace>("", "global_planner_namespace", {},
                                                           "Namespace of the global planner, for environment "
                                                           "global-planner."),
-        row<&C::deployment, &D::log_dir>("", "log_dir", {}, "Accepted and without effect, as in Dynamo."),
-        row<&C::deployment, &D::load_metric_samples>("", "load_metric_samples",
-                                                     {.minimum = 0, .maximum = 1e9},
-                                                     "Accepted and without effect, as in Dynamo."),
+        row<&C::deployment, &D::log_dir>("", "log_dir", {}, "Accepted and ignored, as in Dynamo."),
+        row<&C::deployment, &D::load_metric_samples>(
+            "", "load_metric_samples", {.minimum = 0, .maximum = 1e9}, "Accepted and ignored, as in Dynamo."),
     };
 }
 
@@ -91,20 +89,19 @@ std::vector<AppField> metric_rows() {
     return {
         row<&C::metrics, &M::pulling_endpoint>(
             "", "metric_pulling_prometheus_endpoint", {.environment = "PROMETHEUS_ENDPOINT"},
-            "Prometheus that knows the traffic. Giving it makes a traffic source."),
+            "URL of the Prometheus server with the traffic metrics. Setting it enables a traffic source."),
         row<&C::metrics, &M::pulling_token>("", "metric_pulling_prometheus_token",
                                             {.secret = true, .environment = "PROMETHEUS_TOKEN"},
-                                            "Bearer token for it, read once."),
-        row<&C::metrics, &M::pulling_token_file>("", "metric_pulling_prometheus_token_file",
-                                                 {.environment = "PROMETHEUS_TOKEN_FILE"},
-                                                 "File with the bearer token, read for each request; it "
-                                                 "comes before metric_pulling_prometheus_token."),
+                                            "Bearer token for Prometheus, read at startup."),
+        row<&C::metrics, &M::pulling_token_file>(
+            "", "metric_pulling_prometheus_token_file", {.environment = "PROMETHEUS_TOKEN_FILE"},
+            "Bearer token file, read for each request. Overrides metric_pulling_prometheus_token."),
         row<&C::metrics, &M::pulling_ssl_verify>("", "metric_pulling_prometheus_ssl_verify",
                                                  {.environment = "PROMETHEUS_SSL_VERIFY"},
-                                                 "Check the server's certificate."),
+                                                 "Verify the TLS certificate of Prometheus."),
         row<&C::metrics, &M::pulling_ca_bundle>("", "metric_pulling_prometheus_ca_bundle",
                                                 {.environment = "PROMETHEUS_CA_BUNDLE"},
-                                                "Certificates to check it with; an existing file."),
+                                                "CA bundle for verifying Prometheus. The file must exist."),
         row<&C::metrics, &M::pulling_request_timeout_s>(
             "", "metric_pulling_prometheus_request_timeout_seconds",
             {.unit = "s",
@@ -114,20 +111,21 @@ std::vector<AppField> metric_rows() {
              .environment = "DYN_PLANNER_PROMETHEUS_REQUEST_TIMEOUT_SECONDS"},
             "Sets traffic.query_timeout_s and raises traffic_wait_s to fit, unless those are given."),
         row<&C::metrics, &M::throughput_source>("", "throughput_metrics_source", {},
-                                                "Whose counters give the traffic."),
+                                                "Component whose metrics measure the traffic."),
         row<&C::metrics, &M::profile_results_dir>(
             "", "profile_results_dir", {},
-            "A profile of one engine, from which the models begin and throughput_method: interpolation "
-            "sizes: the "
-            "folder of a sweep, or the name of a pre-swept configuration (docs/profiles.md)."),
-        row<&C::metrics, &M::warmup_trace>("", "load_predictor_warmup_trace", {},
-                                           "Requests of the past, from which the forecasts begin: a file, a "
-                                           "glob (** goes through folders) or "
-                                           "a folder. docs/traces.md lists the formats."),
+            "Engine profile: a profiling sweep directory, or the name of a pre-swept configuration. "
+            "Initializes the models and is used by throughput_method: interpolation. See "
+            "docs/concepts/capacity.md."),
+        row<&C::metrics, &M::warmup_trace>(
+            "", "load_predictor_warmup_trace", {},
+            "Request trace that initializes the predictors: a file, a directory or a glob (** is recursive). "
+            "See docs/reference/traces.md for the formats."),
         row<&C::metrics, &M::reporting_port>(
             "", "metric_reporting_prometheus_port",
             {.unit = "port", .minimum = 0, .maximum = port_max, .environment = "PLANNER_PROMETHEUS_PORT"},
-            "Above 0: a second listener on all addresses, for /metrics, /healthz and /readyz only."),
+            "Port of an additional listener on all addresses for /metrics, /healthz and /readyz. 0 disables "
+            "it."),
     };
 }
 
@@ -136,21 +134,21 @@ std::vector<AppField> traffic_rows() {
     return {
         row<&C::traffic, &T::query_timeout>(
             "traffic", "query_timeout_s", {.unit = "s", .minimum = 0, .above_minimum = true, .maximum = 3600},
-            "Time for one query or page; it is tried again while traffic_wait_s lasts."),
-        row<&C::traffic, &T::self_check_windows>("traffic", "self_check_windows",
-                                                 {.unit = "windows", .minimum = 1, .maximum = 1e6},
-                                                 "Windows without a single matching series until the field "
-                                                 "that selects them is named; also until a "
-                                                 "page that cannot be read is left out."),
-        row<&C::traffic, &T::username>("traffic", "username", {.environment = "DYNAPLAN_TRAFFIC_USERNAME"},
-                                       "User for basic authentication at Prometheus or traffic.scrape_urls."),
+            "Timeout for one query or scrape. Failures are retried until traffic_wait_s expires."),
+        row<&C::traffic, &T::self_check_windows>(
+            "traffic", "self_check_windows", {.unit = "windows", .minimum = 1, .maximum = 1e6},
+            "Number of windows before a selector that matches no series is logged as an error, or a failing "
+            "scrape target is excluded."),
+        row<&C::traffic, &T::username>(
+            "traffic", "username", {.environment = "DYNAPLAN_TRAFFIC_USERNAME"},
+            "Username for basic authentication to Prometheus or traffic.scrape_urls."),
         row<&C::traffic, &T::password>("traffic", "password",
                                        {.secret = true, .environment = "DYNAPLAN_TRAFFIC_PASSWORD"},
-                                       "Password of that user."),
+                                       "Password for traffic.username."),
         row<&C::traffic, &T::accept_length>(
             "traffic", "accept_length", {},
-            "Also ask Prometheus how many tokens a pass yields with speculative decoding (the engines' own "
-            "metrics): ITL is the time of a pass divided by it."),
+            "Query Prometheus for the engines' speculative decoding accept length (tokens per pass). ITL is "
+            "then the pass time divided by the accept length."),
     };
 }
 
@@ -159,21 +157,18 @@ std::vector<AppField> report_rows() {
     return {
         row<&C::report, &R::interval_hours>(
             "", "report_interval_hours", {.unit = "h", .minimum = 0, .above_minimum = true, .maximum = 1e6},
-            "How often `serve` writes a report of the time since the last one; null for never. `dynaplan "
-            "report` "
-            "makes one of the journal at any time."),
-        row<&C::report, &R::output_dir>("", "report_output_dir", {}, "Folder of the reports."),
+            "Interval at which `serve` writes an HTML report covering that interval. null disables it. "
+            "`dynaplan report` builds one from the journal on demand."),
+        row<&C::report, &R::output_dir>("", "report_output_dir", {}, "Directory for HTML reports."),
         row<&C::report, &R::filename>(
             "", "report_filename", {},
-            "Fixed name of the report, written over each time; null for a name with time "
-            "and number."),
+            "File name that each report overwrites. null: a new name with a timestamp and sequence number."),
         row<&C::report, &R::write_gzip_log>("", "report_write_gzip_log", {},
-                                            "Write the report's numbers beside it as compressed JSON lines."),
-        row<&C::report, &R::dashboard_port>("", "live_dashboard_port",
-                                            {.unit = "port", .minimum = 0, .maximum = port_max},
-                                            "A listener of its own for the dashboard, which http.listen "
-                                            "serves too; opened only when this is written, "
-                                            "on the same address."),
+                                            "Also write each report's data as gzipped JSON Lines."),
+        row<&C::report, &R::dashboard_port>(
+            "", "live_dashboard_port", {.unit = "port", .minimum = 0, .maximum = port_max},
+            "Additional port for the dashboard, on the host of http.listen. Opened only if set explicitly; "
+            "http.listen serves the dashboard too."),
     };
 }
 
@@ -182,61 +177,57 @@ std::vector<AppField> bus_rows() {
     using Components = PerRole<std::optional<std::string>>;
     return {
         row<&C::bus, &BusConfig::transport>("bus", "transport", {.environment = "DYN_EVENT_PLANE"},
-                                            "How the engines' reports arrive."),
-        row<&C::bus, &BusConfig::plane>(
-            "bus", "plane", {},
-            "engine: the raw frames of each engine. event: Dynamo's event plane, with "
-            "endpoints found by discovery or listed; the default without bus.endpoints in a Dynamo "
-            "deployment (docs/guides/dynamo.md)."),
-        row<&C::bus, &BusConfig::server>(
-            "bus", "server", {.environment = "NATS_SERVER"},
-            "NATS server, or several with commas between, which are tried in turn."),
-        row<&C::bus, &B::username>(
-            "bus", "username", {.environment = "NATS_AUTH_USERNAME"},
-            "NATS user; together with the password. Without any way to log in: user, user."),
+                                            "Transport for forward pass metrics (FPMs)."),
+        row<&C::bus, &BusConfig::plane>("bus", "plane", {},
+                                        "engine: raw frames from each engine. event: Dynamo's event plane, "
+                                        "with discovered or listed endpoints. Defaults to event in a Dynamo "
+                                        "deployment without bus.endpoints. See docs/guides/dynamo.md."),
+        row<&C::bus, &BusConfig::server>("bus", "server", {.environment = "NATS_SERVER"},
+                                         "Comma-separated NATS server URLs, tried in order."),
+        row<&C::bus, &B::username>("bus", "username", {.environment = "NATS_AUTH_USERNAME"},
+                                   "NATS username; requires bus.password. If no credentials are configured, "
+                                   "both default to `user`."),
         row<&C::bus, &B::password>("bus", "password", {.secret = true, .environment = "NATS_AUTH_PASSWORD"},
-                                   "Password of that user."),
+                                   "Password for bus.username."),
         row<&C::bus, &B::token>("bus", "token", {.secret = true, .environment = "NATS_AUTH_TOKEN"},
-                                "NATS token, where no user is given."),
+                                "NATS token. Used if no username is set."),
         row<&C::bus, &B::nkey>("bus", "nkey", {.secret = true, .environment = "NATS_AUTH_NKEY"},
-                               "NATS nkey seed, where neither is given."),
-        row<&C::bus, &B::credentials_file>("bus", "credentials_file",
-                                           {.environment = "NATS_AUTH_CREDENTIALS_FILE"},
-                                           "NATS credentials file, where none of these is given."),
+                               "NATS NKey seed. Used if no username or token is set."),
+        row<&C::bus, &B::credentials_file>(
+            "bus", "credentials_file", {.environment = "NATS_AUTH_CREDENTIALS_FILE"},
+            "NATS credentials file. Used if no username, token or NKey is set."),
         row<&C::bus, &B::tls_ca>("bus", "tls_ca", {.environment = "NATS_TLS_CA_CERT_PATH"},
-                                 "File with the certificates to trust, for a tls:// server."),
+                                 "CA bundle for verifying a tls:// NATS server."),
         row<&C::bus, &B::tls_client_cert>("bus", "tls_client_cert",
                                           {.environment = "NATS_TLS_CLIENT_CERT_PATH"},
                                           "Client certificate file for a NATS server that verifies clients."),
         row<&C::bus, &B::tls_client_key>("bus", "tls_client_key", {.environment = "NATS_TLS_CLIENT_KEY_PATH"},
-                                         "Private key file of that certificate."),
+                                         "Private key file for bus.tls_client_cert."),
         row<&C::bus, &B::tls_insecure>("bus", "tls_insecure", {.environment = "NATS_TLS_INSECURE"},
-                                       "Do not check the certificate of a tls:// server."),
-        row<&C::bus, &B::broker>(
-            "bus", "broker", {.environment = "DYN_ZMQ_BROKER_URL"},
-            "Brokers of the event plane over ZeroMQ: xsub=URL[;URL...],xpub=URL[;URL...]."),
-        row<&C::bus, &B::broker_enabled>(
-            "bus", "broker_enabled", {.environment = "DYN_ZMQ_BROKER_ENABLED"},
-            "The event plane over ZeroMQ goes through brokers, which discovery finds."),
-        row<&C::bus, &B::broker_drop_repeats>("bus", "broker_drop_repeats", {},
-                                              "With several brokers: drop what comes again by publisher and "
-                                              "sequence. Off for publishers of April, "
-                                              "whose ranks share both."),
+                                       "Skip certificate verification for a tls:// NATS server."),
+        row<&C::bus, &B::broker>("bus", "broker", {.environment = "DYN_ZMQ_BROKER_URL"},
+                                 "ZeroMQ event plane brokers: xsub=URL[;URL...],xpub=URL[;URL...]."),
+        row<&C::bus, &B::broker_enabled>("bus", "broker_enabled", {.environment = "DYN_ZMQ_BROKER_ENABLED"},
+                                         "Connect to the ZeroMQ event plane through discovered brokers."),
+        row<&C::bus, &B::broker_drop_repeats>(
+            "bus", "broker_drop_repeats", {},
+            "With several brokers, deduplicate messages by publisher and sequence number. Disable for April "
+            "2026 publishers, whose ranks share both."),
         row<&C::discovery, &DiscoveryConfig::backend>(
             "discovery", "backend", {.environment = "DYN_DISCOVERY_BACKEND"},
-            "How engines are found: those that report (engines), those listed at discovery.workers or "
-            "with a worker_id at bus.endpoints (static), Dynamo's files, etcd, or the workers' objects on "
-            "Kubernetes. ETCD_ENDPOINTS without a configured bus selects etcd."),
+            "How workers are discovered. engines: from their FPMs. static: from discovery.workers, or "
+            "worker_id in bus.endpoints. file, etcd, kubernetes: from Dynamo's registrations. ETCD_ENDPOINTS "
+            "without a configured bus selects etcd."),
         row<&C::discovery, &DiscoveryConfig::path>(
             "discovery", "path", {.environment = "DYN_FILE_KV"},
-            "Root folder of the file backend; null: dynamo_store_kv in the "
-            "folder for temporary files."),
+            "Root directory of the file backend. null: dynamo_store_kv in the temporary directory."),
         row<&C::discovery, &DiscoveryConfig::components, &Components::prefill>(
             "discovery.components", "prefill", {},
-            "Component of the prefill workers, or component/endpoint, on the event plane and in discovery; "
-            "null: the one that backend gives, and its endpoint generate."),
+            "COMPONENT or COMPONENT/ENDPOINT of the prefill workers, for discovery and the event plane. "
+            "null: the backend's default component and the endpoint generate."),
         row<&C::discovery, &DiscoveryConfig::components, &Components::decode>(
-            "discovery.components", "decode", {}, "The same of the decode or aggregated workers."),
+            "discovery.components", "decode", {},
+            "Like discovery.components.prefill, for decode or aggregated workers."),
     };
 }
 
@@ -246,20 +237,18 @@ std::vector<AppField> decision_rows() {
     return {
         row<&C::decisions, &D::store>(
             "decisions", "store", {},
-            "Where decisions are kept: a file (the default), memory (tests), or etcd, "
-            "which brings leader election. environment: virtual with ETCD_ENDPOINTS selects etcd unless a "
-            "file store is in use."),
-        row<&C::decisions, &D::path>("decisions", "path", {}, "Folder of the file store."),
-        row<&C::decisions, &D::timeout>(
-            "decisions", "timeout_s",
-            {.unit = "s",
-             .minimum = 0,
-             .above_minimum = true,
-             .maximum = year_s,
-             .environment = "SCALING_MAX_WAIT_TIME"},
-            "After this time without an acknowledgement a decision may be superseded."),
+            "Decision store: file, memory (for tests) or etcd (with leader election). environment: virtual "
+            "with ETCD_ENDPOINTS selects etcd unless a file store is in use."),
+        row<&C::decisions, &D::path>("decisions", "path", {}, "Directory of the file store."),
+        row<&C::decisions, &D::timeout>("decisions", "timeout_s",
+                                        {.unit = "s",
+                                         .minimum = 0,
+                                         .above_minimum = true,
+                                         .maximum = year_s,
+                                         .environment = "SCALING_MAX_WAIT_TIME"},
+                                        "Acknowledgement timeout, after which a decision can be superseded."),
         row<&C::decisions, &D::timeout_from>("decisions", "timeout_from", {},
-                                             "What that time is counted from."),
+                                             "Event that starts the acknowledgement timeout."),
         row<&C::decisions, &D::check_interval>(
             "decisions", "check_interval_s",
             {.unit = "s",
@@ -267,25 +256,23 @@ std::vector<AppField> decision_rows() {
              .above_minimum = true,
              .maximum = year_s,
              .environment = "SCALING_CHECK_INTERVAL"},
-            "Time between two looks at an open decision where nothing announces "
-            "its change."),
-        row<&C::decisions, &D::attach_lease>(
-            "decisions", "attach_lease", {},
-            "With store etcd: the planner's keys hang on its lease, as those of Dynamo's own planner do, so "
-            "that they vanish when no planner runs. Off: they stay."),
+            "Polling interval for a pending decision when change notifications are unavailable."),
+        row<&C::decisions, &D::attach_lease>("decisions", "attach_lease", {},
+                                             "Attach the planner's etcd keys to its lease, as Dynamo's "
+                                             "planner does, so that they are deleted when no planner runs."),
         row<&C::etcd, &E::lease_ttl>(
             "etcd", "lease_ttl_s",
             {.unit = "s", .minimum = 1, .maximum = 86400, .environment = "ETCD_LEASE_TTL", .whole = true},
-            "Life of the leader's lease."),
-        row<&C::etcd, &E::username>("etcd", "username", {.environment = "ETCD_AUTH_USERNAME"}, "User name."),
+            "TTL of the leader's lease."),
+        row<&C::etcd, &E::username>("etcd", "username", {.environment = "ETCD_AUTH_USERNAME"},
+                                    "etcd username."),
         row<&C::etcd, &E::password>("etcd", "password", {.secret = true, .environment = "ETCD_AUTH_PASSWORD"},
-                                    "Password of that user."),
-        row<&C::etcd, &E::ca>("etcd", "ca", {.environment = "ETCD_AUTH_CA"},
-                              "File with the certificates to trust."),
+                                    "Password for etcd.username."),
+        row<&C::etcd, &E::ca>("etcd", "ca", {.environment = "ETCD_AUTH_CA"}, "CA bundle for verifying etcd."),
         row<&C::etcd, &E::client_cert>("etcd", "client_cert", {.environment = "ETCD_AUTH_CLIENT_CERT"},
-                                       "File with our own certificate."),
+                                       "Client certificate file."),
         row<&C::etcd, &E::client_key>("etcd", "client_key", {.environment = "ETCD_AUTH_CLIENT_KEY"},
-                                      "File with the key to our certificate."),
+                                      "Private key file for etcd.client_cert."),
     };
 }
 
@@ -294,11 +281,10 @@ std::vector<AppField> service_rows() {
     return {
         row<&C::http, &HttpConfig::listen>(
             "http", "listen", {},
-            "Address of the one HTTP server; port 0 means any free one, off means no "
-            "server. Beyond loopback http.token_file is needed. Dynamo's control_api_port sets this port, "
-            "too."),
-        row<&C::http, &HttpConfig::token_file>(
-            "http", "token_file", {}, "File with the token that calls which change something must bring."),
+            "Listen address of the HTTP API. Port 0 picks a free port; off disables the server. A "
+            "non-loopback address requires http.token_file. Dynamo's control_api_port also sets the port."),
+        row<&C::http, &HttpConfig::token_file>("http", "token_file", {},
+                                               "File with the bearer token required for mutating requests."),
         row<&C::http, &HttpConfig::system_port>(
             "http", "system_port",
             {.unit = "port", .minimum = -port_max, .maximum = port_max, .environment = "DYN_SYSTEM_PORT"},
@@ -306,23 +292,25 @@ std::vector<AppField> service_rows() {
             "negative value turns it off."),
         row<&C::http, &HttpConfig::enable_runtime_reconfiguration>(
             "", "enable_runtime_reconfiguration", {},
-            "Serve /engine/planner/config on http.system_port. Changes need no login unless http.token_file "
-            "is set."),
+            "Serve /engine/planner/config on http.system_port. Requests are unauthenticated unless "
+            "http.token_file is set."),
         row<&C::http, &HttpConfig::runtime_warmup_trace_dir>(
             "", "runtime_warmup_trace_dir", {},
-            "Folder of the warm-up traces that a runtime reconfiguration may name."),
-        row<&C::journal, &J::dir>("journal", "dir", {}, "Folder of the journal; null for none."),
+            "Directory from which a runtime reconfiguration can load warm-up traces."),
+        row<&C::journal, &J::dir>("journal", "dir", {}, "Journal directory. null disables the journal."),
         row<&C::journal, &J::segment_mb>("journal", "segment_mb",
                                          {.unit = "MB", .minimum = 1, .maximum = 1e6},
-                                         "A segment of this size is closed."),
+                                         "Size at which a segment is rotated."),
         row<&C::journal, &J::segment_age>("journal", "segment_s",
                                           {.unit = "s", .minimum = 1, .maximum = year_s},
-                                          "A segment of this age is closed."),
-        row<&C::journal, &J::kept_mb>("journal", "kept_mb", {.unit = "MB", .minimum = 1, .maximum = 1e9},
-                                      "All segments together; the oldest go first."),
-        row<&C::log, &LogConfig::format>(
-            "log", "format", {}, "Lines for people, or one JSON object each with time, level and message."),
-        row<&C::log, &LogConfig::level>("log", "level", {}, "The least entry that is written."),
+                                          "Age at which a segment is rotated."),
+        row<&C::journal, &J::kept_mb>(
+            "journal", "kept_mb", {.unit = "MB", .minimum = 1, .maximum = 1e9},
+            "Maximum total size of the journal. The oldest segments are deleted first."),
+        row<&C::log, &LogConfig::format>("log", "format", {},
+                                         "Log format. json writes one object per line with time, level and "
+                                         "message, plus the full record for a decision."),
+        row<&C::log, &LogConfig::level>("log", "level", {}, "Minimum log level."),
     };
 }
 
@@ -333,31 +321,32 @@ std::vector<AppField> scale_rows() {
     return {
         row<&C::global_planner, &G::url>(
             "global_planner", "url", {},
-            "With environment global-planner: where the planner that owns the GPUs "
-            "answers scale requests, as http://host:port."),
+            "URL of the global planner (http://host:port), for environment global-planner."),
         row<&C::global_planner, &G::token_file>(
             "global_planner", "token_file", {},
-            "File with the token that it asks for, read for each request."),
+            "Bearer token file for the global planner, read for each request."),
         row<&C::global_planner, &G::timeout>(
             "global_planner", "timeout_s",
             {.unit = "s", .minimum = 0, .above_minimum = true, .maximum = 3600},
-            "Time for its answer; a decision without one is refused and proposed again."),
+            "Scale request timeout. After a timeout, the decision is rejected and proposed again."),
         row<&C::scale_requests, &S::enabled>(
             "scale_requests", "enabled", {},
-            "Answer the scale requests of other planners (docs/scale-requests.md)."),
+            "Serve scale requests from other planners. See docs/guides/shared-gpus.md."),
         row<&C::scale_requests, &S::max_total_gpus>("scale_requests", "max_total_gpus",
                                                     {.unit = "GPUs", .minimum = -1, .maximum = gpus_max},
-                                                    "Most GPUs of all graphs together; -1 for any number."),
+                                                    "Maximum total GPUs across all graphs. -1: unlimited."),
         row<&C::scale_requests, &S::min_total_gpus>("scale_requests", "min_total_gpus",
                                                     {.unit = "GPUs", .minimum = -1, .maximum = gpus_max},
-                                                    "Fewest GPUs of all graphs together; -1 for none."),
+                                                    "Minimum total GPUs across all graphs. -1: no minimum."),
         row<&C::scale_requests, &S::intent_cache_ttl>(
             "scale_requests", "intent_cache_ttl_s", {.unit = "s", .minimum = 0, .maximum = year_s},
-            "For how long a refused wish may still be granted along with another request."),
-        row<&C::scale_requests, &S::no_operation>("scale_requests", "no_operation", {},
-                                                  "Say yes to all who may ask, and change nothing."),
-        row<&C::scale_requests, &S::path>("scale_requests", "path", {},
-                                          "File with what the listed pools were granted."),
+            "How long a rejected request can still be granted together with another request."),
+        row<&C::scale_requests, &S::no_operation>(
+            "scale_requests", "no_operation", {},
+            "Approve every authorized request without scaling anything."),
+        row<&C::scale_requests, &S::path>(
+            "scale_requests", "path", {},
+            "File that stores the replica counts granted to scale_requests.pools."),
     };
 }
 
@@ -378,15 +367,13 @@ std::span<const AppField> app_fields() {
 std::span<const ListField> list_fields() {
     static const std::vector<ListField> rows{
         {.path = "bus.endpoints",
-         .help = "Engines or publishers to connect to: {url, role, worker_id} each, or a bare url. With "
-                 "discovery.backend "
-                 "static and an id for each, only these workers are listened to.",
+         .help = "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id}. With "
+                 "discovery.backend static and a worker_id in every entry, other workers are ignored.",
          .endpoints = [](AppConfig& c) -> std::vector<BusEndpoint>& { return c.bus.endpoints; }},
         {.path = "discovery.workers",
-         .help =
-             "With backend static: the workers that run, {worker_id, role, rank_first, ranks, capabilities} "
-             "each, or a bare worker_id. Nobody else is listened to. What a worker's capabilities leave "
-             "out is as for its role.",
+         .help = "Workers for discovery.backend static; all others are ignored. Each entry is a worker_id or "
+                 "{worker_id, role, rank_first, ranks, capabilities}. Omitted capabilities default to those "
+                 "of the role.",
          .workers = [](AppConfig& c) -> std::vector<ListedWorker>& { return c.discovery.workers; }},
         {.path = "etcd.endpoints",
          .environment = "ETCD_ENDPOINTS",
@@ -397,25 +384,23 @@ std::span<const ListField> list_fields() {
                  "\"*\" accepts any.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.http.allowed_hosts; }},
         {.path = "scale_requests.managed_namespaces",
-         .help = "Dynamo namespaces whose planners may ask, each for its own graph; \"*\" for any, empty for "
-                 "none.",
+         .help = "Dynamo namespaces whose planners can scale their own graph. \"*\" allows all; an empty "
+                 "list allows none.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& {
              return c.scale_requests.managed_namespaces;
          }},
         {.path = "scale_requests.trusted_namespaces",
-         .help = "Dynamo namespaces whose planners may ask for any graph.",
+         .help = "Dynamo namespaces whose planners can scale any graph.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& {
              return c.scale_requests.trusted_namespaces;
          }},
         {.path = "scale_requests.pools",
-         .help = "The pools that requests are about: {graph, role, replicas, gpus} each, with graph as "
-                 "NAMESPACE/NAME, the replicas that run at the first start, and the GPUs of one replica. "
-                 "None: the graphs on Kubernetes.",
+         .help = "Shared pools, each {graph, role, replicas, gpus}: graph is NAMESPACE/NAME, replicas is the "
+                 "initial count, and gpus is per replica. If empty, the graphs are read from Kubernetes.",
          .pools = [](AppConfig& c) -> std::vector<ListedPool>& { return c.scale_requests.pools; }},
         {.path = "traffic.scrape_urls",
-         .help =
-             "Metrics pages of the frontends (or routers), one URL each: read directly instead of through "
-             "Prometheus. Giving one makes a traffic source.",
+         .help = "Frontend or router metrics URLs to scrape directly instead of querying Prometheus. Setting "
+                 "it enables a traffic source.",
          .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.traffic.scrape_urls; }},
         {.path = "traffic.headers",
          .environment = "DYNAPLAN_TRAFFIC_HEADERS",
@@ -424,7 +409,7 @@ std::span<const ListField> list_fields() {
          .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& { return c.traffic.headers; }},
         {.path = "metric_pulling_prometheus_extra_query_params",
          .environment = "PROMETHEUS_EXTRA_QUERY_PARAMS",
-         .help = "Parameters added to each query; in the environment as a query string.",
+         .help = "Parameters added to each Prometheus query. The environment variable takes a query string.",
          .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& {
              return c.metrics.pulling_query_params;
          }},

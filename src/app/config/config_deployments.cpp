@@ -57,7 +57,7 @@ DeploymentEntry entry_of(Node node, const std::string& place, std::vector<Placed
     const auto name = node.kind == Kind::map ? take(node, "name") : std::nullopt;
     const auto* text = name ? std::get_if<std::string>(&name->scalar) : nullptr;
     if (text == nullptr || !is_name(*text)) {
-        problem("deployments: each needs a name of small letters, digits, - and _, at most 63");
+        problem("deployments: each entry requires a name of at most 63 lowercase letters, digits, - and _");
         return entry;
     }
     entry.name = *text;
@@ -92,8 +92,8 @@ void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string
         const std::string& name = one.share->name;
         if (c.scale_requests.enabled)
             problems.push_back("deployments: " + name +
-                               ": scale_requests: are answered by a process that plans one deployment: start "
-                               "another `dynaplan serve` for them");
+                               ": scale_requests: is not supported with multiple deployments; run a separate "
+                               "`dynaplan serve` for scale requests");
         std::vector<std::string> places;
         if (c.decisions.store == StoreKind::file) places.push_back("decisions.path " + c.decisions.path);
         if (c.decisions.store == StoreKind::etcd)
@@ -103,7 +103,7 @@ void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string
             const auto [at, fresh] = taken.emplace(place, name);
             if (!fresh)
                 problems.push_back("deployments: " + at->second + " and " + name + " would both write to " +
-                                   place + ": give each its own");
+                                   place + "; use a different value for each");
         }
     }
 }
@@ -119,7 +119,7 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         for (const Role role : all_roles) {
             if (budget < 0 || !has_role(c.mode, role) || c.gpus(role)) continue;
             problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
-                               "_engine_num_gpu: is needed where deployments share a budget");
+                               "_engine_num_gpu: is required when deployments share a budget");
         }
         const std::int64_t least = minimum_gpus(c);
         all += least;
@@ -131,8 +131,8 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
     }
     const std::int64_t floor = list.front().share->least_gpus;
     if (budget >= 0 && floor > budget) {
-        problems.push_back("min_gpu_budget: " + std::to_string(floor) +
-                           " GPUs are more than max_gpu_budget, " + std::to_string(budget));
+        problems.push_back("min_gpu_budget: " + std::to_string(floor) + " exceeds max_gpu_budget, " +
+                           std::to_string(budget));
     }
 }
 
@@ -157,7 +157,7 @@ SplitDocument split_document(Document document, std::vector<PlacedProblem>& prob
             split.entries.push_back(entry_of(std::move(item), place, problems));
             const std::string& name = split.entries.back().name;
             if (!name.empty() && !names.insert(name).second)
-                problems.push_back({place, line, "deployments: " + name + " is there twice"});
+                problems.push_back({place, line, "deployments: " + name + " is listed twice"});
         }
         if (const auto least = take(document.root, "min_gpu_budget")) {
             const auto value = least->kind == Kind::scalar ? whole_of(least->scalar) : std::nullopt;
@@ -175,8 +175,9 @@ void gather_entry(const DeploymentEntry& entry, bool allow_unknown, Gathered& ou
     gather_document(entry.own, allow_unknown, out);
     for (const auto& [path, setting] : out.settings) {
         if (of_process(path))
-            out.problems.push_back({setting.origin.place, setting.origin.line,
-                                    setting.origin.name + ": is of the whole process: write it at the top"});
+            out.problems.push_back(
+                {setting.origin.place, setting.origin.line,
+                 setting.origin.name + ": applies to the whole process; set it at the top level"});
     }
 }
 

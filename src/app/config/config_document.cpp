@@ -21,14 +21,14 @@ std::string lower_extension(const std::string& path) {
 
 Result<std::string> read_file(const std::string& path) {
     std::ifstream in{path, std::ios::binary};
-    if (!in) return failure(path + ": cannot be read");
+    if (!in) return failure(path + ": failed to read the file");
     std::string text(config_bytes_max + 1, '\0');
     in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (in.bad()) return failure(path + ": cannot be read");
+    if (in.bad()) return failure(path + ": failed to read the file");
     text.resize(static_cast<std::size_t>(in.gcount()));
     if (text.size() > config_bytes_max) {
         return failure(path + ": is larger than " + std::to_string(config_bytes_max) +
-                       " bytes: this is no configuration");
+                       " bytes, the limit for a configuration file");
     }
     return text;
 }
@@ -53,14 +53,14 @@ bool looks_like_json(const std::string& value) {
 // A name that is meant as a file is told as such; anything else gets both possibilities named.
 Error not_a_source(const std::string& value) {
     return Error{"--config: \"" + printable(value) +
-                 "\" is neither a file that exists nor inline JSON ({...})"};
+                 "\" is neither an existing file nor inline JSON ({...})"};
 }
 
 Result<Document> checked(std::string place, Result<Node> node) {
     if (!node) return failure(place + ":" + node.error().message);
     if (node->kind != Node::Kind::map) {
         return failure(place + ":" + std::to_string(std::max(1, node->line)) +
-                       ": a configuration is a map of fields, as in \"ttft: 500\"");
+                       ": expected a map of fields, such as \"ttft: 500\"");
     }
     return Document{std::move(place), std::move(*node)};
 }
@@ -73,7 +73,7 @@ tl::unexpected<Error> document_failure(int line, std::string_view what) {
 }
 
 Result<Document> read_document(const std::string& value) {
-    if (value.empty()) return failure("--config: is empty; give a file or inline JSON");
+    if (value.empty()) return failure("--config: is empty; pass a file or inline JSON");
     // A path error ("name too long") counts as "not a file".
     std::error_code error;
     const auto status = fs::status(value, error);
@@ -83,7 +83,7 @@ Result<Document> read_document(const std::string& value) {
     }
     if (error || !fs::is_regular_file(status)) {
         if (!looks_like_json(value)) return tl::unexpected<Error>{not_a_source(value)};
-        if (value.size() > config_bytes_max) return failure("--config: inline JSON of this size is refused");
+        if (value.size() > config_bytes_max) return failure("--config: inline JSON is too large");
         return checked("--config", parse_json(value));
     }
     const auto text = read_file(value);

@@ -132,7 +132,7 @@ private:
             loaded_.origins["traffic_wait_s"] = origin(path);
         }
         if (planner.traffic_wait < timeout / share) {
-            warn(path, "is cut short by traffic_wait_s (" + text_of(planner.traffic_wait.count()) +
+            warn(path, "is limited by traffic_wait_s (" + text_of(planner.traffic_wait.count()) +
                            " s); raise " +
                            (written("traffic_wait_s") ? "traffic_wait_s" : "throughput_adjustment_interval"));
         }

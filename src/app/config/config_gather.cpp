@@ -22,7 +22,7 @@ bool asks_for_nothing(const Node& node) {
 // Dynamo's own value of a field that we do not have: is it at its default?
 void check_later(const LaterField& f, const Node& node, const Origin& at, Gathered& out) {
     const auto refuse = [&] {
-        const std::string standard = f.structured ? "leave it out" : "leave it at " + text_of(f.standard);
+        const std::string standard = f.structured ? "remove it" : "leave it at " + text_of(f.standard);
         report(out, at, at.name, std::string{f.missing} + "; " + standard);
     };
     if (f.structured) {
@@ -108,8 +108,8 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
     }
     if (!value) {
         const std::string remedy = is_mem_discovery(row, node.scalar)
-                                       ? "; no other process can read that one: let the workers register in "
-                                         "etcd or files, or list them at bus.endpoints with engines"
+                                       ? "; mem is private to one process: use etcd or file, or use engines "
+                                         "and list the workers in bus.endpoints"
                                        : "";
         report(out, at, at.name, value.error().message + remedy);
         return;
@@ -120,7 +120,7 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
 void unknown(const std::string& name, const Origin& at, bool allow_unknown, Gathered& out) {
     // A file with more unknown names than this is something else, and comparing costs.
     constexpr int suggestions_max = 100;
-    std::string what = "no such field";
+    std::string what = "unknown field";
     if (out.suggestions++ < suggestions_max) {
         if (const auto near = nearest_row(name); !near.empty()) what += "; did you mean " + near + "?";
     }
@@ -159,7 +159,7 @@ private:
             if (value.kind == Kind::map) {
                 map(value, name + ".");
             } else if (!std::holds_alternative<std::monostate>(value.scalar) || value.kind == Kind::list) {
-                report(out_, at, name, "is a section: its fields go below it");
+                report(out_, at, name, "is a section and must be a map of fields");
             }
         } else {
             unknown(printable(name), at, allow_unknown_, out_);
@@ -249,7 +249,7 @@ void gather_overrides(const std::vector<Override>& overrides, Gathered& out) {
         const Row row = find_row(o.field);
         if (!row.found()) {
             if (is_section(o.field)) {
-                report(out, at, o.field, "is a section: name one of its fields");
+                report(out, at, o.field, "is a section; specify one of its fields");
             } else {
                 unknown(printable(o.field), at, false, out);
             }

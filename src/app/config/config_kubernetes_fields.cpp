@@ -35,41 +35,35 @@ std::vector<AppField> kubernetes_rows() {
             "Name of the deployment's DynamoGraphDeployment; null: DYN_PARENT_DGD_K8S_NAME, which the "
             "operator sets in the planner's pod."),
         row<&K::name_space>("namespace", {.environment = "DYN_PARENT_DGD_K8S_NAMESPACE"},
-                            "Kubernetes namespace of that graph; null: POD_NAMESPACE, else the one of the "
-                            "credentials, else default."),
+                            "Kubernetes namespace of the graph. null: POD_NAMESPACE, then the namespace of "
+                            "the credentials, then default."),
         row<&K::api_version>(
             "api_version", {},
-            "Version of the API group nvidia.com for the graph; auto: v1beta1 where the server has "
-            "it, else v1alpha1."),
-        row<&K::kubeconfig>(
-            "kubeconfig", {.environment = "KUBECONFIG"},
-            "File with the API server's address and our credentials; null: those of this pod, or "
-            "outside a cluster ~/.kube/config."),
-        row<&K::poll_interval>(
-            "poll_interval_s", {.unit = "s", .minimum = 0.1, .maximum = 3600},
-            "Time between two looks at the graph: replicas that are ready and wanted, rolling "
-            "updates."),
+            "API version of the graph in the nvidia.com group. auto: v1beta1 if served, otherwise v1alpha1."),
+        row<&K::kubeconfig>("kubeconfig", {.environment = "KUBECONFIG"},
+                            "Path to a kubeconfig file. null: the pod's service account, or ~/.kube/config "
+                            "outside a cluster."),
+        row<&K::poll_interval>("poll_interval_s", {.unit = "s", .minimum = 0.1, .maximum = 3600},
+                               "Polling interval for the graph's replica counts and rollout status."),
         row<&K::request_timeout>("request_timeout_s", {.unit = "s", .minimum = 0.1, .maximum = 3600},
-                                 "Time for one request; what may succeed later is tried again a few times."),
+                                 "Timeout for one API request. Transient failures are retried a few times."),
         row<&K::start_timeout>("start_timeout_s", {.unit = "s", .minimum = 0, .maximum = day_s},
-                               "How long a start waits for an API server that does not answer."),
-        row<&K::shrink_when_not_ready>("shrink_when_not_ready", {},
-                                       "While the graph is not ready, let decisions pass that only take "
-                                       "replicas back: else one that asked for "
-                                       "more GPUs than there are could never be taken back. null: on under "
-                                       "preset dynaplan, off under dynamo."),
-        row<&K::count_nodes>(
-            "count_nodes", {},
-            "GPUs of a replica are those of a pod times its nodes; off: those of a pod. null: on "
-            "under preset dynaplan, off under dynamo."),
+                               "How long to wait for the API server at startup."),
+        row<&K::shrink_when_not_ready>(
+            "shrink_when_not_ready", {},
+            "Allow scale-downs while the graph is not ready, so that an unschedulable scale-up can be "
+            "reverted. null: true under preset dynaplan, false under dynamo."),
+        row<&K::count_nodes>("count_nodes", {},
+                             "Multiply a pod's GPUs by the node count to get the GPUs per replica. null: "
+                             "true under preset dynaplan, false under dynamo."),
         row<&K::discovery_mode>(
             "discovery_mode", {.environment = "DYN_KUBE_DISCOVERY_MODE"},
-            "With discovery.backend kubernetes: whether a pod is a worker, or each of its "
-            "containers."),
+            "Whether discovery.backend kubernetes treats each pod or each container as a worker."),
         row<&K::leader_election>("leader_election", {},
-                                 "Elect one active planner with a Lease. null: do so if the planner has the "
-                                 "right to use Leases, otherwise run alone and warn."),
-        row<&K::lease_name>("lease_name", {}, "Name of that Lease; null: derived from the graph's name."),
+                                 "Elect a leader with a Lease. null: enabled if RBAC permits it, otherwise "
+                                 "disabled with a warning."),
+        row<&K::lease_name>("lease_name", {},
+                            "Name of the leader election Lease. null: derived from the graph's name."),
         row<&K::lease_duration>("lease_duration_s", {.unit = "s", .minimum = 1, .maximum = day_s},
                                 "A standby takes over when the Lease has not been renewed for this long."),
     };

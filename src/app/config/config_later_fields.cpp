@@ -37,7 +37,7 @@ LaterField positive(LaterField f) {
 }
 
 constexpr std::string_view no_estimator =
-    "NVIDIA's estimator is not supported; performance models are learnt from the fleet";
+    "NVIDIA's estimator is not supported; performance models are learned from the fleet";
 constexpr std::string_view no_plugins = "gRPC plug-ins are not supported";
 constexpr std::string_view no_batches = "batch scheduling is not supported";
 
@@ -48,7 +48,7 @@ std::vector<LaterField> top_level() {
     LaterField sweeping = later("", "pre_deployment_sweeping_mode", enumeration, std::string{"rapid"}, "");
     sweeping.info.values = {"none", "rapid", "thorough"};
     sweeping.info.nullable = true;
-    sweeping.info.help = "How the deployment was profiled before it started; changes nothing in the planner.";
+    sweeping.info.help = "Pre-deployment profiling mode. Has no effect on the planner.";
     sweeping.harmless = true;
     rows.push_back(sweeping);
     for (const char* name : {"aic_interpolation", "aic_perf_model", "ais_perf_model"})
@@ -60,7 +60,7 @@ std::vector<LaterField> top_level() {
     for (const char* name : {"gateway", "metrics", "redis", "pool"})
         rows.push_back(ignored(structure("batch_scheduling", name, no_batches)));
     LaterField interval = ignored(positive(later("scheduling", "scale_interval_seconds", number, {}, "")));
-    interval.info.help = "Must divide the adjustment intervals, which alone decide when scaling runs.";
+    interval.info.help = "Must divide the adjustment intervals. Does not change when scaling runs.";
     rows.push_back(interval);
     return rows;
 }

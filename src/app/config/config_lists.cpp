@@ -109,7 +109,7 @@ private:
             if (std::ranges::find(names, key) == names.end()) {
                 const auto near = nearest_name(key, names);
                 problem(item.items[i], name,
-                        "no such field" + (near.empty() ? "" : "; did you mean " + near + "?"));
+                        "unknown field" + (near.empty() ? "" : "; did you mean " + near + "?"));
                 good = false;
             } else if (!seen.insert(key).second) {
                 problem(item.items[i], name, "is given twice");
@@ -207,7 +207,7 @@ private:
                    pool.graph.find('/', slash + 1) == std::string::npos,
                "graph must be NAMESPACE/NAME");
         demand(pool.role.has_value(), "has no role");
-        demand(pool.gpus > 0, "gpus must be above 0: what one replica takes");
+        demand(pool.gpus > 0, "gpus must be above 0 (GPUs per replica)");
         demand(pool.replicas >= 0, "replicas must not be negative");
         return good ? std::optional{std::move(pool)} : std::nullopt;
     }
@@ -294,7 +294,7 @@ void take_list(const ListField& f, const Setting& s, AppConfig& config,
     const bool none =
         s.node.kind == Node::Kind::scalar && std::holds_alternative<std::monostate>(s.node.scalar);
     if (!none && s.node.kind != (wants_map ? Node::Kind::map : Node::Kind::list)) {
-        reader.problem(s.node, "", wants_map ? "must be a map of texts" : "must be a list");
+        reader.problem(s.node, "", wants_map ? "must be a map of strings" : "must be a list");
         return;
     }
     if (f.texts != nullptr) reader.texts(f.texts(config));

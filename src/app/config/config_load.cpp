@@ -78,8 +78,8 @@ private:
             for (const DeploymentEntry& e : split.entries) names += (names.empty() ? "" : ", ") + e.name;
             gathered_.problems.push_back(
                 {place_, 0,
-                 (request_.deployment ? "there is no deployment " + *request_.deployment
-                                      : std::string{"there are several deployments"}) +
+                 (request_.deployment ? "unknown deployment " + *request_.deployment
+                                      : std::string{"the configuration has multiple deployments"}) +
                      ": choose one with --deployment: " + names});
             return false;
         }
@@ -206,7 +206,7 @@ private:
         const bool agree = written ? written->port == number && number != 0 : listen == "off" && number == 0;
         if (!agree)
             problem("control_api_port",
-                    "says another port than http.listen (" + printable(listen) + "): give one of them");
+                    "conflicts with http.listen (" + printable(listen) + "); set only one of them");
     }
 
     // Has a list been written with something in it, be it sound or not?
@@ -219,16 +219,16 @@ private:
         const AppConfig& c = out_.config;
         if (c.deployment.environment == DeployedBy::global_planner &&
             !c.deployment.global_planner_namespace) {
-            problem("global_planner_namespace", "is needed by environment global-planner");
+            problem("global_planner_namespace", "is required by environment global-planner");
         }
         if (c.bus.transport == Transport::nats && c.bus.server.empty())
             problem("bus.server", "must not be empty");
         for (const Problem& p : login_problems(c)) problem(p.field, p.message);
         const bool listed = c.discovery.backend == DiscoveryBackend::static_list;
         if (listed && !names_any("bus.endpoints") && !names_any("discovery.workers"))
-            problem("discovery.workers", "is needed by discovery.backend static");
+            problem("discovery.workers", "is required by discovery.backend static");
         if (!listed && !c.discovery.workers.empty())
-            problem("discovery.workers", "is read by discovery.backend static only");
+            problem("discovery.workers", "requires discovery.backend static");
         if (c.decisions.store == StoreKind::file && c.decisions.path.empty()) {
             problem("decisions.path", "must not be empty");
         }
@@ -257,7 +257,7 @@ private:
             problem("http.listen", "must be host:port, such as 127.0.0.1:9086, or off; not \"" +
                                        printable(http.listen) + "\"");
         } else if (!is_loopback(address->host) && !http.token_file) {
-            problem("http.listen", "is open beyond this machine: that needs http.token_file");
+            problem("http.listen", "a non-loopback address requires http.token_file");
         }
     }
 
@@ -287,7 +287,7 @@ private:
             for (const auto* name : {"enable_throughput_scaling", "enable_load_scaling"}) {
                 const Setting* s = find(name);
                 if (s != nullptr && s->row.planner->get(p) != s->value) {
-                    say(name, "is overruled by optimization_target " +
+                    say(name, "is overridden by optimization_target " +
                                   std::string{to_string(p.optimization_target)});
                 }
             }
@@ -319,9 +319,8 @@ private:
             if (!has_role(p.mode, role) || p.gpus(role)) continue;
             out_.warnings.push_back(
                 line_of({place_, 0,
-                         std::string{to_string(role)} +
-                             "_engine_num_gpu: is not given; until the engines tell it, the GPU "
-                             "budget cannot be kept"}));
+                         std::string{to_string(role)} + "_engine_num_gpu: is not set; the GPU budget is not "
+                                                        "enforced until the engines provide it"}));
         }
     }
 

@@ -81,7 +81,7 @@ std::vector<Problem> login_problems(const AppConfig& c) {
     const auto no_login = [&](const std::string& path, const std::string& url, const std::string& instead) {
         if (url.find('@') != std::string::npos) {
             problems.push_back(
-                {path, "must not hold a user or a password, which would be shown; give " + instead});
+                {path, "must not contain credentials, because URLs are logged; use " + instead});
         }
     };
     no_login("bus.server", c.bus.server, "bus.username and bus.password, or bus.token");
@@ -96,7 +96,7 @@ std::vector<Problem> login_problems(const AppConfig& c) {
 
     const auto both = [&](const std::string& one, bool has_one, const std::string& other, bool has_other) {
         if (has_one != has_other)
-            problems.push_back({has_one ? one : other, "is of no use without " + (has_one ? other : one)});
+            problems.push_back({has_one ? one : other, "requires " + (has_one ? other : one)});
     };
     both("etcd.username", c.etcd.username.has_value(), "etcd.password", c.etcd.password.has_value());
     both("etcd.client_cert", c.etcd.client_cert.has_value(), "etcd.client_key",

@@ -48,7 +48,7 @@ std::string default_text(const FieldInfo& f, const FieldValue& v) {
 // The defaults that depend on more than the preset.
 std::string planner_default(const Field& f, Preset preset) {
     if (f.section.empty() && f.name == "enable_throughput_scaling" && preset == Preset::dynaplan) {
-        return "`true` with a traffic source, else `false`";
+        return "`true` with a traffic source, otherwise `false`";
     }
     if (f.section.empty() && f.name == "preset") return code("dynaplan");
     return default_text(f, f.get(config_of(preset)));
@@ -66,12 +66,13 @@ std::string names_text(const Row& row) {
 std::string help_text(const Row& row) {
     std::string out{row.list != nullptr ? row.list->help : row.info()->help};
     if (!row.environment().empty()) out += " Environment: " + code(std::string{row.environment()}) + ".";
-    if (row.planner != nullptr && row.planner->while_running) out += " May change while running.";
+    if (row.planner != nullptr && row.planner->while_running) out += " Can be changed at runtime.";
     return cell(out);
 }
 
 std::string planner_table(std::string_view section) {
-    std::string out = "| field | values | default | preset dynamo | what |\n|---|---|---|---|---|\n";
+    std::string out =
+        "| Field | Values | Default | With preset dynamo | Description |\n|---|---|---|---|---|\n";
     for (const Field& f : planner_fields()) {
         if (f.section != section) continue;
         const std::string ours = planner_default(f, Preset::dynaplan);
@@ -84,14 +85,14 @@ std::string planner_table(std::string_view section) {
 }
 
 std::string list_kind(const ListField& f) {
-    if (f.pairs != nullptr) return "map of texts";
+    if (f.pairs != nullptr) return "map of strings";
     if (f.workers != nullptr) return "list of {worker_id, role, ...}";
     if (f.pools != nullptr) return "list of {graph, role, replicas, gpus}";
-    return f.texts != nullptr ? "list of texts" : "list of {url, role}";
+    return f.texts != nullptr ? "list of strings" : "list of {url, role}";
 }
 
 std::string app_table(std::string_view section) {
-    std::string out = "| field | values | default | what |\n|---|---|---|---|\n";
+    std::string out = "| Field | Values | Default | Description |\n|---|---|---|---|\n";
     for (const AppField& f : app_fields()) {
         // "discovery" holds what stands in "discovery.components", too.
         const bool below = !section.empty() && f.section.starts_with(std::string{section} + ".");
@@ -111,10 +112,10 @@ std::string app_table(std::string_view section) {
 }
 
 std::string later_table() {
-    std::string out = "| field | accepted | what is missing |\n|---|---|---|\n";
+    std::string out = "| Field | Accepted values | Notes |\n|---|---|---|\n";
     for (const LaterField& f : later_fields()) {
         std::string accepted = default_text(f.info, f.standard);
-        if (f.structured) accepted = "left out, null or empty";
+        if (f.structured) accepted = "omitted, null or empty";
         if (f.harmless) accepted = f.structured ? "any map or list, or null" : values_text(f.info);
         if (f.harmless && !f.missing.empty()) accepted += "; ignored with a warning";
         out += "| " + code(f.path()) + " | " + accepted + " | " +
@@ -141,15 +142,17 @@ std::string config_reference() {
                                            "global_planner", "scale_requests", "http", "journal", "log"}) {
         chapter(std::string{section} + ":", app_table(section));
     }
-    chapter(
-        "deployments:",
-        "A list: several deployments in one process, under one `max_gpu_budget` and `min_gpu_budget` "
-        "(`docs/several-deployments.md`).\nEach overrides what stands at the top.\n\n"
-        "| field | values | default | what |\n|---|---|---|---|\n"
-        "| `name` | text | | Small letters, digits, `-` and `_`: stands in addresses, folders and labels. |\n"
-        "| `weight` | number, above 0 | `1` | What its requests count that miss their targets. |\n"
-        "| any other | | | As at the top, but no `http`, `log` or ports; `max_gpu_budget` is its own "
-        "maximum. |\n");
+    chapter("deployments:",
+            "A list of deployments that [share `max_gpu_budget` and "
+            "`min_gpu_budget`](../guides/shared-gpus.md) in one process.\n"
+            "Each entry overrides the top-level fields.\n\n"
+            "| Field | Values | Default | Description |\n"
+            "|---|---|---|---|\n"
+            "| `name` | text | | Lowercase letters, digits, `-` and `_`. Used in URLs, directory names and "
+            "labels. |\n"
+            "| `weight` | number, above 0 | `1` | Relative cost of a request that misses its targets. |\n"
+            "| any other | | | Any top-level field except `http`, `log` and ports. Here, `max_gpu_budget` "
+            "limits this deployment only. |\n");
     chapter("Unsupported Dynamo fields", later_table());
     out.pop_back();
     return out;

@@ -18,7 +18,7 @@ const LaterField& control_api_port() {
         f.info.minimum = 0;
         f.info.maximum = 65535;
         f.info.unit = "port";
-        f.info.help = "Dynamo's name for the port of http.listen, on loopback; 0 means no server.";
+        f.info.help = "Dynamo's name for the port of http.listen, on loopback. 0 disables the server.";
         f.standard = std::int64_t{9086};
         f.harmless = true;
         return f;

@@ -67,7 +67,7 @@ public:
     }
     void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
         const auto found = anchors_.find(anchor);
-        if (found == anchors_.end()) throw Refused{mark, "an alias inside its own value"};
+        if (found == anchors_.end()) throw Refused{mark, "recursive alias"};
         const Size size = size_of(found->second);
         count(mark, size);
         check_depth(mark, size.levels);
@@ -141,7 +141,7 @@ private:
         count(mark, {1, 0, 1});
         check_depth(mark, 1);
         if (!open_.empty() && open_.back().node.kind == Node::Kind::map && !open_.back().has_key) {
-            throw Refused{mark, "a key must be a plain word"};
+            throw Refused{mark, "a key must be a string"};
         }
         Open level;
         level.node.kind = kind;
@@ -177,7 +177,7 @@ private:
         } else {
             const auto* text = std::get_if<std::string>(&n.scalar);
             if (n.kind != Node::Kind::scalar || text == nullptr)
-                throw Refused{mark, "a key must be a plain word"};
+                throw Refused{mark, "a key must be a string"};
             parent.key = *text;
             parent.key_line = line_of(mark);
             parent.has_key = true;
@@ -199,11 +199,11 @@ Result<Node> parse_yaml(std::string_view text) {
         YAML::Parser parser{in};
         TreeBuilder builder;
         if (!parser.HandleNextDocument(builder))
-            return document_failure(1, "holds no value; write {} for all defaults");
+            return document_failure(1, "contains no value; write {} for all defaults");
         Node root = builder.take();
         TreeBuilder second;
         if (parser.HandleNextDocument(second))
-            return document_failure(1, "holds more than one YAML document");
+            return document_failure(1, "contains more than one YAML document");
         return root;
     } catch (const Refused& e) {
         return document_failure(e.line(), e.what());

@@ -63,7 +63,7 @@ public:
             const auto [owner, inserted] = ports.emplace(port, field);
             if (port > 0 && !inserted)
                 refuse(Scope::everywhere,
-                       field + ": port " + std::to_string(port) + " is also that of " + owner->second +
+                       field + ": port " + std::to_string(port) + " is already used by " + owner->second +
                            "; choose another",
                        cannot_open);
         };
@@ -121,7 +121,7 @@ private:
         if (connector != DeployedBy::global_planner) return;
         if (!config_.global_planner.url) {
             warn(
-                "environment global-planner: the global planner must be a Dynaplan too, with "
+                "environment global-planner: the global planner must be Dynaplan with "
                 "scale_requests.enabled; Dynamo's GlobalPlanner has no HTTP address");
         } else if (const auto url = net::parse_url(*config_.global_planner.url); !url) {
             refuse(Scope::everywhere, "global_planner.url: " + url.error().message, cannot_open);
@@ -134,8 +134,8 @@ private:
         if (scales_graph && !config_.kubernetes.graph && !config_.deployment.graph_name) {
             refuse(Scope::this_host,
                    "environment kubernetes needs the name of the DynamoGraphDeployment in "
-                   "DYN_PARENT_DGD_K8S_NAME or kubernetes.graph; with environment: virtual an external "
-                   "scheduler carries decisions out");
+                   "DYN_PARENT_DGD_K8S_NAME or kubernetes.graph; to use an external scheduler, set "
+                   "environment: virtual");
         }
         const int exit_code = scales_graph ? wrong_configuration : cannot_open;
         const auto access = kube_access(config_.kubernetes, environment);

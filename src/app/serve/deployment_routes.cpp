@@ -105,7 +105,7 @@ void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest 
     const std::string name{rest.substr(0, rest.find('/'))};
     const auto found = std::ranges::find_if(deployments_, [&](const auto& d) { return d->name() == name; });
     if (found == deployments_.end()) {
-        reply.answer(net::error_response(404, "there is no deployment of this name: see /v1/deployments"));
+        reply.answer(net::error_response(404, "unknown deployment; see /v1/deployments"));
         return;
     }
     if (name.size() == rest.size()) {  // the page's own links are relative to the folder
@@ -206,7 +206,7 @@ void DeploymentRoutes::index(net::Reply reply) const {
         page.append("<li><a href=\"").append(below.substr(1)).append(d->name()).append("/\">");
         page.append(d->name()).append("</a></li>");
     }
-    page += "</ul><p><a href=\"v1/deployments\">Who has which GPUs, and why</a></p></html>\n";
+    page += "</ul><p><a href=\"v1/deployments\">GPU allocation</a></p></html>\n";
     net::HttpResponse response = json(200, std::move(page));
     response.content_type = "text/html; charset=utf-8";
     reply.answer(std::move(response));

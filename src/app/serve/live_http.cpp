@@ -128,7 +128,7 @@ Result<void> LiveHttp::open_others(boost::asio::io_context& loop, const AppConfi
         options.setting = "metric_reporting_prometheus_port";
         if (auto started = listen(loop, metrics_, options, std::move(handles.health)); !started)
             return started;
-        spdlog::info("metrics and health also on all addresses, port {}", options.port);
+        spdlog::info("serving metrics and health checks on all addresses, port {}", options.port);
     }
     if (config.report.dashboard_port.value_or(0) > 0) {
         net::HttpServerOptions options;

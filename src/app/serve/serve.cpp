@@ -99,10 +99,10 @@ public:
         boost::asio::post(texts_, step_back);
         const PlannerConfig& planner = first().config.planner;
         if (budget_) {
-            spdlog::info("dynaplan {} plans {} deployments; who has which GPUs: http://{}/v1/deployments",
+            spdlog::info("dynaplan {} started (deployments: {}); GPU allocation: http://{}/v1/deployments",
                          program_version, deployments_.size(), http_->address());
         } else {
-            spdlog::info("dynaplan {} plans mode {} with preset {}; decisions, state and metrics: http://{}",
+            spdlog::info("dynaplan {} started in mode {} with preset {}; listening on http://{}",
                          program_version, to_string(planner.mode),
                          planner.preset == Preset::dynamo ? "dynamo" : "dynaplan", http_->address());
         }
@@ -184,9 +184,10 @@ private:
         bool same = loaded.list.size() == deployments_.size();
         for (std::size_t i = 0; same && i < deployments_.size(); ++i)
             same = (loaded.list[i].share ? loaded.list[i].share->name : "") == deployments_[i]->name();
-        if (loaded.ok() && !same) spdlog::error("configuration: other deployments need a restart");
+        if (loaded.ok() && !same)
+            spdlog::error("configuration: changing the list of deployments requires a restart");
         if (!loaded.ok() || !same) {
-            spdlog::error("the configuration stays as it was");
+            spdlog::error("reload failed; keeping previous config");
             return;
         }
         for (std::size_t i = 0; i < deployments_.size(); ++i) {
@@ -205,7 +206,7 @@ private:
 
     // Sources first, then the clients, then the stores, which finish what is under way.
     void stop(int signal) {
-        spdlog::info("signal {}: stopping", signal);
+        spdlog::info("received signal {}; shutting down", signal);
         stopping_ = true;
         end_by_ = std::chrono::steady_clock::now() + stop_bound;
         end_at_the_latest(end_by());

@@ -94,7 +94,7 @@ void ServeBudget::look(std::size_t deployment) {
 
 void ServeBudget::reconfigure(const DeploymentShare& share) {
     if (const auto changed = change({share.least_gpus, share.most_gpus}); !changed)
-        spdlog::error("{}; the budget stays as it was", changed.error().message);
+        spdlog::error("{}; keeping previous budget", changed.error().message);
 }
 
 runtime::GpuBudgets ServeBudget::budgets() const {
@@ -108,7 +108,7 @@ Result<void> ServeBudget::change(const runtime::GpuBudgets& wanted) {
     if (most == now.most && Gpus{wanted.min} == now.least) return {};
     auto changed = shared_->change(most, Gpus{wanted.min});
     if (changed)
-        spdlog::info("the deployments now share {} GPUs",
+        spdlog::info("shared GPU budget set to {}",
                      wanted.max < 0 ? "unlimited" : std::to_string(wanted.max));
     arm();
     return changed;
@@ -135,7 +135,7 @@ void ServeBudget::quiet() {
 
 void ServeBudget::finish() {
     if (folder_ && !folder_->flush_and_close(journal_stop_bound))
-        spdlog::warn("journal of the budget: not everything reached the disk: {}", folder_->state().reason);
+        spdlog::warn("budget journal: failed to flush all records: {}", folder_->state().reason);
 }
 
 }  // namespace dynaplan::app

@@ -29,8 +29,9 @@ bool must_drop(const LoadedConfig& loaded, const std::string& field, const std::
                std::string_view consequence) {
     const int error = loaded.origins.contains(field) ? 0 : write_error(folder);
     if (error == 0) return false;
-    spdlog::warn("{}: cannot write to {}: {}; {}. Mount a writable volume at the working folder, or set {}",
-                 field, folder, port::reason_of(error), consequence, field);
+    spdlog::warn(
+        "{}: cannot write to {}: {}; {}. Mount a writable volume at the working directory, or set {}", field,
+        folder, port::reason_of(error), consequence, field);
     return true;
 }
 

@@ -60,8 +60,8 @@ Result<void> play(const std::string& path, plan::LoadedState& state, TimePoint& 
             case wire::JournalItemKind::checkpoint:
             case wire::JournalItemKind::note: break;
             case wire::JournalItemKind::torn_tail:
-                return failure(path + ": torn at offset " + std::to_string(item->offset) +
-                               ": going on from what is before it");
+                return failure(path + ": truncated at offset " + std::to_string(item->offset) +
+                               "; using the records before it");
             case wire::JournalItemKind::end: return {};
         }
     }
@@ -128,7 +128,7 @@ RestoredPlanner restore_planner(const AppConfig& config) {
     if (!config.journal.dir) return fresh;
     auto newest = observe::newest_checkpoint(latest_folder(*config.journal.dir, replicas_max(config)));
     if (!newest) {
-        fresh.remarks.push_back(newest.error().message + ": starting afresh");
+        fresh.remarks.push_back(newest.error().message + "; starting with empty state");
         return fresh;
     }
     fresh.remarks = std::move(newest->remarks);
@@ -136,7 +136,7 @@ RestoredPlanner restore_planner(const AppConfig& config) {
     const std::string& path = newest->found->path;
     auto state = plan::StoredState::read(newest->found->planner_state);
     if (!state) {
-        fresh.remarks.push_back(path + ": " + state.error().message + ": starting afresh");
+        fresh.remarks.push_back(path + ": " + state.error().message + "; starting with empty state");
         return fresh;
     }
     std::vector<std::string> remarks = std::move(fresh.remarks);
@@ -145,7 +145,7 @@ RestoredPlanner restore_planner(const AppConfig& config) {
     std::string header;
     if (const auto played = play(path, *state, at, header); !played)
         remarks.push_back(played.error().message);
-    remarks.push_back("going on from " + path);
+    remarks.push_back("resuming from " + path);
     for (const auto& [name, value] :
          {std::pair{"profile_results_dir", config.metrics.profile_results_dir},
           std::pair{"load_predictor_warmup_trace", config.metrics.warmup_trace}}) {
@@ -174,7 +174,7 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal_folder(const AppCon
             spdlog::info("journal: {} is in use; writing to {}", root, options.folder);
         if (journal) return journal;
         if (!is_locked(options.folder))
-            return failure(journal.error().message + "; set journal.dir to a writable folder, or to null");
+            return failure(journal.error().message + "; set journal.dir to a writable directory, or to null");
         if (replica == replicas_max(config)) return journal;
     }
 }

@@ -24,7 +24,7 @@ std::string foreign_change(const decision::StoredState& known, const decision::S
         known.revision == seen.revision && known.prefill == seen.prefill && known.decode == seen.decode;
     if (same) return {};
     return "another process has written to the store: " + text(seen) + " (before: " + text(known) +
-           "); that holds now";
+           "); using the stored values";
 }
 
 std::optional<PredictedLoad> predicted_load(const runtime::TickValues& found) {

@@ -88,7 +88,7 @@ Result<void> ServedDeployment::open_api() {
         [this](std::function<void(RunWatch::Text)> done) { watch_->run_data(std::move(done)); },
         [] { return observe::dashboard_page(); },
         [this](const std::string& change) {
-            say(spdlog::level::info, "configuration, over HTTP: " + change);
+            say(spdlog::level::info, "configuration changed over HTTP: " + change);
         },
         scale_requests(), config_.deployment.dynamo_namespace});
     return {};
@@ -178,7 +178,7 @@ void ServedDeployment::metrics(std::function<void(RunWatch::Text)> done) {
 void ServedDeployment::lead(bool leads) {
     leads_ = leads;
     if (!running_) return;  // the service will be started so
-    say(spdlog::level::info, leads ? "the store is ours: planning" : "leadership is lost: standing by");
+    say(spdlog::level::info, leads ? "acquired leadership" : "lost leadership; now a standby");
     service_->lead(leads);
 }
 
@@ -231,7 +231,7 @@ void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
     auto changed = changed_fields(service_->planner().config(), wanted);
     const std::size_t n = changed.size();
     if (auto taken = service_->reconfigure(std::move(changed)); !taken) {
-        say(spdlog::level::err, taken.error().message + "; the configuration stays as it was");
+        say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
     } else {
         say(spdlog::level::info, "configuration: " + std::to_string(n) + " fields changed");
     }
@@ -251,7 +251,7 @@ void ServedDeployment::close_journal(std::chrono::steady_clock::time_point until
     constexpr milliseconds least{200};
     const auto left = std::chrono::duration_cast<milliseconds>(until - std::chrono::steady_clock::now());
     if (folder_ && !folder_->flush_and_close(std::max(left, least))) {
-        say(spdlog::level::warn, "journal: not everything reached the disk: " + folder_->state().reason);
+        say(spdlog::level::warn, "journal: failed to flush all records: " + folder_->state().reason);
     }
 }
 

@@ -69,11 +69,11 @@ void add_observed(Exposition& out, const runtime::Service& service) {
     if (const auto& last = service.traffic().last; last && last->answer.traffic.is_known())
         t = last->answer.traffic.value();
     const auto of = [&t](auto value) { return t ? std::optional<double>{value(*t)} : std::nullopt; };
-    gauge(out, "dynamo_planner_observed_ttft_ms", "Mean TTFT of the traffic.",
+    gauge(out, "dynamo_planner_observed_ttft_ms", "Mean TTFT in the last traffic window.",
           t ? number(t->ttft) : std::nullopt);
-    gauge(out, "dynamo_planner_observed_itl_ms", "Mean ITL of the traffic.",
+    gauge(out, "dynamo_planner_observed_itl_ms", "Mean ITL in the last traffic window.",
           t ? number(t->itl) : std::nullopt);
-    gauge(out, "dynamo_planner_observed_requests_per_second", "Requests that came, per second.",
+    gauge(out, "dynamo_planner_observed_requests_per_second", "Request rate in the last traffic window.",
           of([](const Traffic& x) { return x.num_req / x.duration.count(); }));
     gauge(out, "dynamo_planner_observed_request_duration_seconds",
           "Mean time from arrival to the last token.",
@@ -95,21 +95,22 @@ void add_found(Exposition& out, const runtime::TickValues& found, const PlannerC
           number(found.target.prefill));
     gauge(out, "dynamo_planner_predicted_num_decode_replicas", "Decode replicas of the last decision.",
           number(found.target.decode));
-    gauge(out, "dynamo_planner_gpu_hours", "GPU-hours of the ready replicas since the start.",
+    gauge(out, "dynamo_planner_gpu_hours", "GPU-hours used by ready replicas since the process started.",
           found.gpu_hours);
-    gauge(out, "dynamo_planner_estimated_ttft_ms", "Largest estimate of TTFT over the engines.",
+    gauge(out, "dynamo_planner_estimated_ttft_ms", "Highest estimated TTFT across engines.",
           number(found.estimated_ttft));
-    gauge(out, "dynamo_planner_estimated_itl_ms", "Largest estimate of ITL over the engines.",
+    gauge(out, "dynamo_planner_estimated_itl_ms", "Highest estimated ITL across engines.",
           number(found.estimated_itl));
     gauge(out, "dynamo_planner_engine_prefill_capacity_requests_per_second",
-          "Requests per second of one prefill engine within the target.", found.engine_rps.prefill);
+          "Request rate that one prefill engine can serve within the target.", found.engine_rps.prefill);
     gauge(out, "dynamo_planner_engine_decode_capacity_requests_per_second",
-          "Requests per second of one decode engine within the target.", found.engine_rps.decode);
+          "Request rate that one decode engine can serve within the target.", found.engine_rps.decode);
     // Of the classic planner; the one of April has neither profile nor factors.
-    gauge(out, "planner:p_correction_factor", "Observed TTFT over the profile's.", found.correction.prefill);
-    gauge(out, "planner:d_correction_factor", "Observed ITL over the profile's.", found.correction.decode);
-    gauge(out, "dynamo_planner_sla_target_ttft_ms", "Target for TTFT.", config.ttft.count());
-    gauge(out, "dynamo_planner_sla_target_itl_ms", "Target for ITL.", config.itl.count());
+    gauge(out, "planner:p_correction_factor", "Ratio of observed to profiled TTFT.",
+          found.correction.prefill);
+    gauge(out, "planner:d_correction_factor", "Ratio of observed to profiled ITL.", found.correction.decode);
+    gauge(out, "dynamo_planner_sla_target_ttft_ms", "Current TTFT target.", config.ttft.count());
+    gauge(out, "dynamo_planner_sla_target_itl_ms", "Current ITL target.", config.itl.count());
 }
 
 void add_power(Exposition& out, const plan::Planner& planner) {
@@ -127,10 +128,10 @@ void add_power(Exposition& out, const plan::Planner& planner) {
         projected = fleet.watts() ? std::optional{*projected + replicas * static_cast<double>(*fleet.watts())}
                                   : std::nullopt;
     }
-    gauge(out, "dynamo_planner_power_budget_total_watts", "The power budget.", limit);
+    gauge(out, "dynamo_planner_power_budget_total_watts", "Configured total_gpu_power_limit.", limit);
     gauge(out, "dynamo_planner_power_projected_watts", "Sum of the power caps of all desired replicas.",
           projected);
-    gauge(out, "dynamo_planner_power_budget_utilization", "Projected power over the budget.",
+    gauge(out, "dynamo_planner_power_budget_utilization", "Ratio of projected power to the power budget.",
           divided(projected, limit.value_or(1.0)));
 }
 
@@ -187,10 +188,11 @@ void add_dynamo_metrics(Exposition& out, const runtime::Service& service) {
     add_observed(out, service);
     add_power(out, planner);
     add_found(out, found, planner.config());
-    states(out, "dynamo_planner_load_scaling_decision", "What load scaling concluded last.", load_states,
+    states(out, "dynamo_planner_load_scaling_decision",
+           "1 for the result of the last load tick, 0 for other states.", load_states,
            found.load_reason ? nearest_load_state(*found.load_reason) : "unset");
-    states(out, "dynamo_planner_throughput_scaling_decision", "What throughput scaling concluded last.",
-           throughput_states,
+    states(out, "dynamo_planner_throughput_scaling_decision",
+           "1 for the result of the last throughput tick, 0 for other states.", throughput_states,
            found.throughput_reason ? nearest_throughput_state(*found.throughput_reason) : "unset");
 }
 

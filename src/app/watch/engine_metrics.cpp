@@ -44,22 +44,20 @@ void add_engine_metrics(observe::Exposition& out, const std::vector<EngineValues
     const auto count = [](auto member) {
         return [member](const EngineValues& e) { return std::optional{static_cast<double>(e.*member)}; };
     };
-    family("dynamo_planner_engine_queued_prefill_tokens", "Prompt tokens that wait, by prefill engine.",
+    family("dynamo_planner_engine_queued_prefill_tokens", "Queued prompt tokens per prefill engine.",
            Role::prefill, count(&EngineValues::queued_prefill_tokens));
-    family("dynamo_planner_engine_queued_decode_kv_tokens",
-           "KV tokens of requests that wait, by decode engine.", Role::decode,
-           count(&EngineValues::queued_kv_tokens));
+    family("dynamo_planner_engine_queued_decode_kv_tokens", "KV tokens of queued requests per decode engine.",
+           Role::decode, count(&EngineValues::queued_kv_tokens));
     family("dynamo_planner_engine_inflight_decode_kv_tokens",
-           "KV tokens of requests that run, by decode engine.", Role::decode,
+           "KV tokens of running requests per decode engine.", Role::decode,
            count(&EngineValues::running_kv_tokens));
-    family("dynaplan_engine_model_samples", "Passes that an engine's own model stands on.", std::nullopt,
+    family("dynaplan_engine_model_samples", "Samples in the engine's performance model.", std::nullopt,
            count(&EngineValues::samples));
     family("dynaplan_engine_pass_time_ratio",
-           "What an engine's passes took lately over what its own model expects.", std::nullopt,
+           "Ratio of the engine's recent pass times to its model's predictions.", std::nullopt,
            [](const EngineValues& e) { return e.pass_time_factor; });
-    family("dynaplan_engine_model_trusted",
-           "0 while an engine's estimates follow its passes, since its model is off.", std::nullopt,
-           [](const EngineValues& e) {
+    family("dynaplan_engine_model_trusted", "1 if the engine's model error is within policy.model_error_max.",
+           std::nullopt, [](const EngineValues& e) {
                return e.pass_time_factor ? std::optional{e.trusted ? 1.0 : 0.0} : std::nullopt;
            });
 }

@@ -112,8 +112,7 @@ void RunPictures::write_report() {
         spdlog::info("report: {}", *path);
     } else {
         ++failed_;
-        spdlog::error("report_output_dir: {}; the planner goes on, and tries again with the next report",
-                      path.error().message);
+        spdlog::error("report_output_dir: {}; retrying at the next report interval", path.error().message);
     }
     since_report_ = report::Collector::after(*since_report_, of_report);
 }
@@ -124,7 +123,7 @@ Result<std::string> RunPictures::try_report() {
     const fs::path folder{config_.output_dir};
     std::error_code error;
     fs::create_directories(folder, error);
-    if (error) return failure(folder.string() + ": cannot be made: " + error.message());
+    if (error) return failure(folder.string() + ": failed to create directory: " + error.message());
     const std::string name = config_.filename.value_or(
         fmt::format("planner_report_{}_{:03}.html", file_stamp(seconds_of(since_report_->last())),
                     written_ + failed_ + 1));

@@ -130,7 +130,7 @@ void RunWatch::begin_to_finish() {
 
 void RunWatch::finish(std::chrono::steady_clock::time_point until) {
     if (finished_.wait_until(until) == std::future_status::ready) return;
-    spdlog::warn("report_output_dir does not answer: the last report is left out");
+    spdlog::warn("report_output_dir: write timed out; skipping the final report");
     desk_->tasks.stop();
     thread_.detach();
 }

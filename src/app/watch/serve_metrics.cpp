@@ -16,44 +16,45 @@ using observe::Exposition;
 double number(auto value) { return static_cast<double>(value); }
 
 void add_bus(Exposition& out, const runtime::Service& service, const port::BusCounts& bus) {
-    out.counter("dynaplan_fpm_received_total", "Messages that came over the bus, of any kind.");
+    out.counter("dynaplan_fpm_received_total", "Messages of any type received from the bus.");
     out.sample(number(bus.received));
-    out.counter("dynaplan_fpm_decoded_total", "Reports that were read and admitted.");
+    out.counter("dynaplan_fpm_decoded_total", "FPMs decoded and accepted.");
     out.sample(number(bus.decoded));
-    out.counter("dynaplan_fpm_observed_total", "Reports that entered the models, by role.");
+    out.counter("dynaplan_fpm_observed_total", "FPMs used by the performance models, by role.");
     for (const Role role : all_roles) {
         if (has_role(service.planner().config().mode, role))
             out.sample(number(service.planner().observed(role)), {{"role", to_string(role)}});
     }
-    out.counter("dynaplan_fpm_refused_total", "Frames and payloads that were not used, by cause.");
+    out.counter("dynaplan_fpm_refused_total", "Rejected frames and payloads, by reason.");
     for (const auto& [cause, n] : bus.refused) out.sample(number(n), {{"reason", cause}});
-    out.counter("dynaplan_fpm_gap_total", "Reports that never came, by the engines' counters.");
+    out.counter("dynaplan_fpm_gap_total", "Lost FPMs, detected from gaps in each engine's counter_id.");
     out.sample(number(bus.gaps));
     out.histogram("dynaplan_fpm_lag_seconds",
-                  "From publication to arrival, by the wall clocks of both machines; event plane only.",
+                  "Delay from publishing to receiving an FPM, including clock skew. Event plane only.",
                   port::BusCounts::lag_bounds_s, bus.lag_counts, bus.lag_sum_s);
     out.counter("dynaplan_fpm_identity_mismatch_total",
-                "Messages taken although frames and envelope disagree on who sent them.");
+                "Accepted messages whose frames and envelope identify different senders.");
     out.sample(number(bus.identity_mismatch));
-    out.gauge("dynaplan_bus_connected", "1 while a report can arrive.");
+    out.gauge("dynaplan_bus_connected", "1 if the bus is connected.");
     out.sample(bus.connected ? 1 : 0);
-    out.counter("dynaplan_bus_links_up_total", "Connections of the bus that came about, also again.");
+    out.counter("dynaplan_bus_links_up_total", "Bus connections established, including reconnects.");
     out.sample(number(bus.links_up));
-    out.counter("dynaplan_bus_links_down_total", "Connections of the bus that were lost.");
+    out.counter("dynaplan_bus_links_down_total", "Bus connections lost.");
     out.sample(number(bus.links_down));
-    out.counter("dynaplan_bus_errors_total", "Attempts to connect that failed, by cause.");
+    out.counter("dynaplan_bus_errors_total", "Bus connection errors, by reason.");
     for (const auto& [cause, n] : bus.errors) out.sample(number(n), {{"reason", cause}});
 }
 
 void add_discovery(Exposition& out, const runtime::Service& service, const runtime::DiscoveryView& view) {
-    out.gauge("dynaplan_discovery_stale", "1 while discovery cannot read its store; what it knew stays.");
+    out.gauge("dynaplan_discovery_stale",
+              "1 if the discovery backend is unreadable and the last known workers are in use.");
     out.sample(view.stale ? 1 : 0, {{"backend", view.backend}});
-    out.gauge("dynaplan_discovery_workers", "Workers that discovery knows, by role.");
+    out.gauge("dynaplan_discovery_workers", "Discovered workers, by role.");
     for (const Role role : all_roles) {
         if (has_role(service.planner().config().mode, role))
             out.sample(number(view.workers[role]), {{"role", to_string(role)}});
     }
-    out.counter("dynaplan_discovery_refused_total", "Records that were not used, by cause.");
+    out.counter("dynaplan_discovery_refused_total", "Rejected discovery records, by reason.");
     for (const auto& [cause, n] : view.refused) out.sample(number(n), {{"reason", cause}});
 }
 
@@ -64,43 +65,42 @@ void add_traffic(Exposition& out, const runtime::Service& service) {
     const port::TrafficCounts& asked = source != nullptr ? source->counts() : none;
     const Knowledge now = readings.last ? readings.last->answer.traffic.knowledge() : Knowledge::unknown;
     constexpr std::array all{Knowledge::unknown, Knowledge::idle, Knowledge::known};
-    out.gauge("dynaplan_traffic_reading", "1 for what the last reading of the traffic was.");
+    out.gauge("dynaplan_traffic_reading", "1 for the state of the last traffic reading.");
     for (const Knowledge k : all) out.sample(k == now ? 1 : 0, {{"state", to_string(k)}});
-    out.counter("dynaplan_traffic_readings_total", "Readings of the traffic, by what they were.");
+    out.counter("dynaplan_traffic_readings_total", "Traffic readings, by state.");
     for (const Knowledge k : all)
         out.sample(number(readings.count[static_cast<std::size_t>(k)]), {{"state", to_string(k)}});
-    out.gauge("dynaplan_traffic_age_seconds", "Time since the last reading that was not unknown.");
+    out.gauge("dynaplan_traffic_age_seconds", "Time since the last successful traffic reading.");
     if (readings.read_at) out.sample((service.now() - *readings.read_at).count());
-    out.counter("dynaplan_traffic_requests_total", "Queries and pages asked for, by result.");
+    out.counter("dynaplan_traffic_requests_total", "Traffic queries and scrapes, by result.");
     for (const auto& [result, n] : asked.requests) out.sample(number(n), {{"result", result}});
-    out.histogram("dynaplan_traffic_reading_seconds", "Time that a reading took.",
+    out.histogram("dynaplan_traffic_reading_seconds", "Duration of traffic readings.",
                   port::TrafficCounts::time_bounds_s, asked.time_counts, asked.time_sum_s);
     out.gauge("dynaplan_traffic_never_matched",
-              "1 for a field of the configuration that was to select series and has matched none.");
+              "1 if the selector in this configuration field has never matched a series.");
     for (const std::string& field : asked.never_matched) out.sample(1, {{"field", field}});
 }
 
 void add_decisions(Exposition& out, const runtime::Service& service, std::size_t waiting) {
-    out.counter("dynaplan_decisions_total", "Decisions by the state that they reached.");
+    out.counter("dynaplan_decisions_total", "Decision state transitions, by new state.");
     for (const auto& [state, n] : service.counts().decisions) out.sample(number(n), {{"state", state}});
-    out.counter("dynaplan_proposals_total", "Proposals of the core.");
+    out.counter("dynaplan_proposals_total", "Scaling proposals made by the policy.");
     out.sample(number(service.counts().proposals));
-    out.counter("dynaplan_proposals_refused_total", "Proposals that became no decision, by cause.");
+    out.counter("dynaplan_proposals_refused_total", "Proposals that were not published, by reason.");
     for (const auto& [reason, n] : service.counts().refused) out.sample(number(n), {{"reason", reason}});
-    out.counter("dynaplan_load_ticks_total", "Load ticks that ran.");
+    out.counter("dynaplan_load_ticks_total", "Load scaling ticks.");
     out.sample(number(service.counts().load_ticks));
-    out.counter("dynaplan_throughput_ticks_total", "Throughput ticks that ran.");
+    out.counter("dynaplan_throughput_ticks_total", "Throughput scaling ticks.");
     out.sample(number(service.counts().throughput_ticks));
-    out.gauge("dynaplan_waiters", "Clients that wait for the next decision.");
+    out.gauge("dynaplan_waiters", "Clients long-polling for the next decision.");
     out.sample(number(waiting));
 }
 
 // Between planners that share GPUs.
 void add_scale_requests(Exposition& out, const MetricSources& from) {
-    out.counter("dynaplan_global_planner_answers_total",
-                "Answers of the global planner, by what they meant.");
+    out.counter("dynaplan_global_planner_answers_total", "Responses from the global planner, by verdict.");
     for (const auto& [verdict, n] : from.consents) out.sample(number(n), {{"verdict", verdict}});
-    out.counter("dynaplan_scale_requests_total", "Scale requests of other planners, by what became of them.");
+    out.counter("dynaplan_scale_requests_total", "Scale requests from other planners, by result.");
     if (from.scale_requests == nullptr) return;
     for (const auto& [result, n] : from.scale_requests->counts()) out.sample(number(n), {{"result", result}});
 }
@@ -117,7 +117,7 @@ void add_ticks(Exposition& out, const runtime::Service& service) {
             }
         }
     };
-    out.counter("dynaplan_ticks_total", "Ticks by kind, role and the reason that they gave.");
+    out.counter("dynaplan_ticks_total", "Ticks by kind, role and reason.");
     by_reason(found.load_ticks, "load");
     by_reason(found.throughput_ticks, "throughput");
     const auto by_role = [&out](const auto& values, auto as_number) {
@@ -125,12 +125,11 @@ void add_ticks(Exposition& out, const runtime::Service& service) {
             if (values[role]) out.sample(as_number(*values[role]), {{"role", to_string(role)}});
         }
     };
-    out.gauge("dynaplan_floor_replicas", "Replicas that throughput scaling keeps at least.");
+    out.gauge("dynaplan_floor_replicas", "Minimum replicas set by throughput scaling.");
     by_role(found.floor, [](Replicas n) { return number(n.count()); });
-    out.gauge("dynaplan_profile_correction", "Factor between a profile's latencies and the fleet's.");
+    out.gauge("dynaplan_profile_correction", "Ratio of observed to profiled latency.");
     by_role(found.correction, [](double factor) { return factor; });
-    out.gauge("dynaplan_shrink_after_seconds",
-              "For how long everything has to speak for less before the fleet shrinks.");
+    out.gauge("dynaplan_shrink_after_seconds", "Scale-down stabilization window.");
     if (found.shrink_after) out.sample(found.shrink_after->count());
 }
 
@@ -139,7 +138,7 @@ void add_knowledge(Exposition& out, const runtime::Service& service) {
     const runtime::TickValues& found = service.found();
     const double window = service.planner().config().throughput_adjustment_interval.count();
     out.gauge("dynaplan_forecast_requests_per_second",
-              "Last forecast, and between what eight of ten windows lie.");
+              "Latest request rate forecast and its 80% prediction interval.");
     const auto bound = [&](std::string_view name, const std::optional<double>& requests) {
         if (requests) out.sample(*requests / window, {{"bound", name}});
     };
@@ -147,7 +146,7 @@ void add_knowledge(Exposition& out, const runtime::Service& service) {
     bound("expected", found.predicted_num_req);
     bound("high", found.num_req_high);
     out.gauge("dynaplan_latency_over_estimate",
-              "What the frontends measured over what was estimated in the same window.");
+              "Ratio of frontend-measured to estimated latency in the same window.");
     if (found.ttft_over_estimate) out.sample(*found.ttft_over_estimate, {{"latency", "ttft"}});
     if (found.itl_over_estimate) out.sample(*found.itl_over_estimate, {{"latency", "itl"}});
     const auto by_role = [&](std::string_view name, std::string_view help, auto value) {
@@ -158,41 +157,41 @@ void add_knowledge(Exposition& out, const runtime::Service& service) {
             if (known) out.sample(*known, {{"role", to_string(role)}});
         }
     };
-    by_role("dynaplan_model_samples", "Passes that the fleet's model of a role stands on.",
+    by_role("dynaplan_model_samples", "Samples in the role's performance model.",
             [](const plan::ModelSummary& m) { return std::optional{number(m.samples)}; });
-    by_role("dynaplan_model_ready", "1 while the fleet's model of a role answers.",
+    by_role("dynaplan_model_ready", "1 if the role's performance model is ready.",
             [](const plan::ModelSummary& m) { return std::optional{m.ready ? 1.0 : 0.0}; });
     by_role("dynaplan_model_residual_ratio",
-            "Mean difference between the samples of a role's model and its line, as a share of the samples.",
+            "Mean residual of the role's performance model, relative to its samples.",
             [](const plan::ModelSummary& m) { return m.residual; });
-    by_role("dynaplan_model_untrusted_engines",
-            "Engines whose own model is off by more than model_error_max.",
+    by_role("dynaplan_model_untrusted_engines", "Engines whose model error exceeds policy.model_error_max.",
             [](const plan::ModelSummary& m) { return std::optional{number(m.engines_untrusted)}; });
 }
 
 void add_watch(Exposition& out, const MetricSources& from) {
     const runtime::ServiceCounts& counts = from.service.counts();
-    out.histogram("dynaplan_step_seconds", "Time that the core took for an event, ticks left out.",
+    out.histogram("dynaplan_step_seconds", "Processing time of events that run no tick.",
                   runtime::StepTimes::bounds_s, counts.steps.counts, counts.steps.sum_s);
-    out.histogram("dynaplan_tick_seconds", "Time that the core took for an event with a tick.",
+    out.histogram("dynaplan_tick_seconds", "Processing time of events that run a tick.",
                   runtime::StepTimes::bounds_s, counts.ticks.counts, counts.ticks.sum_s);
     out.histogram("dynaplan_scrape_loop_seconds",
-                  "What scrapes take from the loop: once for the values, once for the answer.",
+                  "Event loop time spent on scrapes. Observed twice per scrape: collection and response.",
                   runtime::StepTimes::bounds_s, from.scrapes.counts, from.scrapes.sum_s);
-    out.counter("dynaplan_reports_total", "Report files, by whether they could be written.");
+    out.counter("dynaplan_reports_total", "Periodic HTML reports, by result.");
     out.sample(number(from.watch.reports_written()), {{"result", "written"}});
     out.sample(number(from.watch.reports_failed()), {{"result", "failed"}});
-    out.counter("dynaplan_dashboard_ticks_left_out_total", "Ticks that dashboard and reports do not show.");
+    out.counter("dynaplan_dashboard_ticks_left_out_total",
+                "Ticks dropped because the dashboard and reports fell behind.");
     out.sample(number(from.watch.ticks_left_out()));
-    out.gauge("dynaplan_listeners", "Clients that listen to /v1/events.");
+    out.gauge("dynaplan_listeners", "Subscribers to /v1/events.");
     out.sample(number(from.listening));
-    out.counter("dynaplan_listeners_too_slow_total", "Clients that did not read what they listened to.");
+    out.counter("dynaplan_listeners_too_slow_total", "Subscribers disconnected for reading too slowly.");
     out.sample(number(from.too_slow));
 }
 
 void add_roles(Exposition& out, const runtime::Service& service) {
     const plan::Planner& planner = service.planner();
-    out.gauge("dynaplan_replicas", "Replicas of a role: ready, and expected once what is under way is done.");
+    out.gauge("dynaplan_replicas", "Replicas that are ready, or expected after scaling completes.");
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
         out.sample(number(planner.ready_at(role, service.now()).count()),
@@ -209,29 +208,28 @@ void add_roles(Exposition& out, const runtime::Service& service) {
                                        {"lost", fleet.lost()}})
             out.sample(number(n.count()), {{"role", to_string(role)}, {"state", state}});
     }
-    out.gauge("dynaplan_engines", "Engines that report, by role.");
+    out.gauge("dynaplan_engines", "Engines that send FPMs, by role.");
     for (const Role role : all_roles) {
         if (has_role(planner.config().mode, role))
             out.sample(number(planner.engines().reported(role).size()), {{"role", to_string(role)}});
     }
     out.gauge("dynaplan_startup_seconds",
-              "Measured time from a published decision to the engine's first report.");
+              "Measured time from publishing a decision to the new engine's first FPM.");
     for (const Role role : all_roles) {
         if (const auto startup = planner.startup(role))
             out.sample(startup->count(), {{"role", to_string(role)}});
     }
-    out.gauge("dynaplan_forecast_span_seconds",
-              "For how long throughput scaling sizes the fleet, by the measured start-up time.");
+    out.gauge("dynaplan_forecast_span_seconds", "Forecast horizon of throughput scaling.");
     if (planner.config().enable_throughput_scaling) {
         const auto startup = std::max(planner.startup(Role::prefill), planner.startup(Role::decode));
         out.sample(plan::forecast_span(planner.config(), startup).count());
     }
     const std::vector<Hold> holds = service.holds();
-    out.gauge("dynaplan_hold", "1 for what keeps a role from acting, by reason.");
+    out.gauge("dynaplan_hold", "1 for each hold that blocks scaling, by role and reason.");
     for (const Hold& hold : holds)
         out.sample(1, {{"role", to_string(hold.role)}, {"reason", to_string(hold.reason)}});
     out.gauge("dynaplan_hold_deadline_timestamp_seconds",
-              "When a hold ends at the latest, where that is a time.");
+              "Unix time at which a hold expires, if it has a deadline.");
     for (const Hold& hold : holds) {
         if (hold.deadline)
             out.sample(seconds_of(*hold.deadline),
@@ -242,7 +240,7 @@ void add_roles(Exposition& out, const runtime::Service& service) {
 // Without Kubernetes the families have no samples.
 void add_kubernetes(Exposition& out, const LiveKubernetes* kubernetes) {
     out.counter("dynaplan_kubernetes_decisions_total",
-                "Decisions carried out on Kubernetes, by how that ended.");
+                "Attempts to apply a decision on Kubernetes, by result.");
     if (kubernetes != nullptr) {
         for (const auto& [result, n] : kubernetes->fleet().outcomes())
             out.sample(number(n), {{"result", result}});
@@ -266,7 +264,7 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     const runtime::Service& service = from.service;
     const port::Journal& journal = from.journal;
     Exposition& out = out_;
-    out.gauge("dynaplan_build_info", "The program's version.");
+    out.gauge("dynaplan_build_info", "Always 1, labeled with the Dynaplan version.");
     out.sample(1, {{"version", program_version}});
     add_bus(out, service, from.bus);
     add_discovery(out, service, from.discovery);
@@ -281,27 +279,25 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     add_ticks(out, service);
     add_knowledge(out, service);
     add_dynamo_metrics(out, service);
-    out.gauge("dynaplan_leader", "1 while this planner is the one that decides.");
+    out.gauge("dynaplan_leader", "1 if this planner is the leader.");
     out.sample(service.leading() ? 1 : 0);
-    out.gauge("dynaplan_ready", "1 while nothing is missing (readyz).");
+    out.gauge("dynaplan_ready", "1 if the planner is ready (/readyz).");
     out.sample(service.missing().empty() ? 1 : 0);
-    out.gauge("dynaplan_store_available", "1 while the store has been read and can be written.");
+    out.gauge("dynaplan_store_available", "1 if the decision store is loaded and writable.");
     out.sample(service.coordinator().restored() ? 1 : 0);
-    out.gauge("dynaplan_journal_degraded", "1 while the journal cannot keep everything.");
+    out.gauge("dynaplan_journal_degraded", "1 if the journal is unable to write all records.");
     out.sample(journal.state().degraded ? 1 : 0);
-    out.counter("dynaplan_journal_dropped_total", "Records that the journal could not keep.");
+    out.counter("dynaplan_journal_dropped_total", "Dropped journal records.");
     out.sample(number(journal.dropped()));
-    out.counter(
-        "dynaplan_stalls_total",
-        "Times that the process stood still for longer than half of engine_silent_s, or five seconds.");
+    out.counter("dynaplan_stalls_total",
+                "Process stalls longer than half of policy.engine_silent_s or 5 s, whichever is less.");
     out.sample(number(service.counts().stalls));
     add_watch(out, from);
 }
 
 void Metrics::add_budget(const std::string& deployment, const BudgetPart& part) {
     out_.label_all("deployment", deployment);
-    out_.gauge("dynaplan_deployment_gpus",
-               "GPUs of a deployment: its limit, what it holds, and what it would have without a budget.");
+    out_.gauge("dynaplan_deployment_gpus", "GPUs per deployment: limit, held, and wanted without a budget.");
     if (part.limit) out_.sample(number(part.limit->count()), {{"what", "limit"}});
     out_.sample(number(part.held.count()), {{"what", "held"}});
     if (part.wanted) out_.sample(number(part.wanted->count()), {{"what", "wanted"}});
@@ -310,9 +306,9 @@ void Metrics::add_budget(const std::string& deployment, const BudgetPart& part) 
 void Metrics::add_arbiter(const runtime::SharedBudget& budget) {
     out_.label_all("deployment", "");
     out_.counter("dynaplan_shared_budget_refused_total",
-                 "Proposals that the shared budget refused, by cause.");
+                 "Proposals rejected by the shared budget, by reason.");
     for (const auto& [reason, n] : budget.refused()) out_.sample(number(n), {{"reason", reason}});
-    out_.histogram("dynaplan_shared_budget_seconds", "Time that the arbiter took for a call.",
+    out_.histogram("dynaplan_shared_budget_seconds", "Duration of shared budget arbiter calls.",
                    runtime::StepTimes::bounds_s, budget.calls().counts, budget.calls().sum_s);
 }
 

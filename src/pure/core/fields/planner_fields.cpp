@@ -39,31 +39,29 @@ constexpr double noise_max = 1e12;
 
 std::vector<Field> scaling_rows() {
     return {
-        row<&C::preset>(
-            "", "preset", {},
-            "Where the policy and a few defaults come from: dynamo behaves as Dynamo's planner of "
-            "April 2026, dynaplan corrects its known weaknesses."),
+        row<&C::preset>("", "preset", {},
+                        "Selects the policy and some defaults. dynamo reproduces Dynamo's April 2026 "
+                        "planner; dynaplan corrects its known weaknesses."),
         row<&C::mode>("", "mode", {},
-                      "Which engines the deployment has: separate prefill and decode (disagg), one of them "
-                      "only, or engines that do both (agg)."),
+                      "Roles to scale: separate prefill and decode engines (disagg), only one of the two, or "
+                      "aggregated engines (agg)."),
         row<&C::optimization_target>(
             "", "optimization_target", {},
-            "sla meets ttft and itl on the fewest GPUs. The others are easy targets that decide from queues "
-            "and KV use alone; they switch load scaling on and throughput scaling off."),
+            "sla meets ttft and itl on the fewest GPUs. The other targets use only queue length and KV cache "
+            "utilization; they enable load scaling and disable throughput scaling."),
         row<&C::enable_throughput_scaling>("", "enable_throughput_scaling", {},
-                                           "Size the fleet for the forecast of the traffic. Under preset "
-                                           "dynaplan the default is true when a "
-                                           "traffic source is given, else false."),
+                                           "Size the fleet for forecast traffic. Under preset dynaplan, "
+                                           "enabled by default if a traffic source is configured."),
         row<&C::enable_load_scaling>("", "enable_load_scaling", {},
-                                     "React to what the engines report, between two forecasts."),
-        row<&C::throughput_adjustment_interval>("", "throughput_adjustment_interval",
-                                                {.aliases = {"throughput_adjustment_interval_seconds"},
-                                                 .unit = "s",
-                                                 .minimum = 1,
-                                                 .maximum = year_s,
-                                                 .whole = true},
-                                                "Time between two forecasts, and the window of traffic that "
-                                                "each looks at."),
+                                     "Scale on forward pass metrics (FPMs) between traffic forecasts."),
+        row<&C::throughput_adjustment_interval>(
+            "", "throughput_adjustment_interval",
+            {.aliases = {"throughput_adjustment_interval_seconds"},
+             .unit = "s",
+             .minimum = 1,
+             .maximum = year_s,
+             .whole = true},
+            "Interval between traffic forecasts, and the length of a traffic window."),
         row<&C::load_adjustment_interval>(
             "", "load_adjustment_interval",
             {.aliases = {"load_adjustment_interval_seconds"},
@@ -71,7 +69,8 @@ std::vector<Field> scaling_rows() {
              .minimum = 1,
              .maximum = year_s,
              .whole = true},
-            "Time between two looks at the engines; below the throughput interval when both are on."),
+            "Interval between load scaling ticks. Must be less than throughput_adjustment_interval if both "
+            "kinds of scaling are enabled."),
         row<&C::ttft>("", "ttft",
                       {.aliases = {"ttft_ms"},
                        .unit = "ms",
@@ -79,7 +78,7 @@ std::vector<Field> scaling_rows() {
                        .above_minimum = true,
                        .maximum = year_ms,
                        .while_running = true},
-                      "Target for the time to the first token."),
+                      "Time to first token (TTFT) target."),
         row<&C::itl>("", "itl",
                      {.aliases = {"itl_ms"},
                       .unit = "ms",
@@ -87,14 +86,15 @@ std::vector<Field> scaling_rows() {
                       .above_minimum = true,
                       .maximum = year_ms,
                       .while_running = true},
-                     "Target for the time between two tokens."),
+                     "Inter-token latency (ITL) target."),
         row<&C::ttft_percentile>("", "ttft_percentile",
                                  {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
                                  "The percentile of TTFT that must meet ttft; null: slo_attainment, or the "
                                  "mean under the classic policy."),
         row<&C::itl_percentile>("", "itl_percentile",
                                 {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
-                                "The same for ITL and itl."),
+                                "The percentile of ITL that must meet itl; null: slo_attainment, or the mean "
+                                "under the classic policy."),
         row<&C::load_scaling_down_sensitivity>(
             "", "load_scaling_down_sensitivity",
             {.unit = "percent", .minimum = 0, .maximum = 100, .while_running = true},
@@ -118,15 +118,15 @@ std::vector<Field> pipeline_rows() {
         row<&C::scale_down_window>(
             "", "scale_down_window_s",
             {.unit = "s", .minimum = 0, .maximum = day_s, .zero_word = "auto", .while_running = true},
-            "How long a lower replica count must have been enough before a role scales down. auto: derived "
-            "from the start-up time, and longer after a scale-down had to be reversed."),
+            "How long a lower replica count must have been sufficient before a role scales down. auto: "
+            "derived from the startup time, and extended after a scale-down is reversed."),
         row<&C::scale_down_rate>("", "scale_down_rate",
                                  {.unit = "percent", .minimum = 1, .maximum = 100, .while_running = true},
                                  "Largest share of a role's replicas to remove per minute. One replica per "
                                  "minute is always allowed."),
         row<&C::startup_time>(
             "", "startup_time_s", {.unit = "s", .minimum = 0, .maximum = day_s, .while_running = true},
-            "Expected time from a decision to a ready replica. Used until a start-up has been measured."),
+            "Expected time from a decision to a ready replica. Used until a startup has been measured."),
     };
 }
 
@@ -135,11 +135,11 @@ std::vector<Field> limit_rows() {
         row<&C::max_gpu_budget>(
             "", "max_gpu_budget",
             {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
-            "Most GPUs that all replicas together may hold; negative means unlimited."),
+            "Maximum total GPUs across all replicas. Negative: unlimited."),
         row<&C::min_gpu_budget>(
             "", "min_gpu_budget",
             {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
-            "Fewest GPUs that all replicas together keep; negative means no lower bound."),
+            "Minimum total GPUs across all replicas. Negative: no minimum."),
         row<&C::enable_power_awareness>("", "enable_power_awareness", {},
                                         "Keep the fleet within total_gpu_power_limit."),
         row<&C::total_gpu_power_limit>(
@@ -149,71 +149,68 @@ std::vector<Field> limit_rows() {
         row<&C::max_throughput_scaling_replicas>(
             "", "max_throughput_scaling_replicas",
             {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
-            "Most replicas by which one traffic forecast moves a role, up or down; null: only "
-            "policy.decision_step_max applies."),
+            "Maximum change in a role's replicas per traffic forecast. null: only policy.decision_step_max "
+            "applies."),
         row<&C::min_endpoint>("", "min_endpoint",
                               {.unit = "replicas", .minimum = 0, .maximum = count_max, .while_running = true},
-                              "Fewest replicas of each role; 0 allows a fleet to go to sleep."),
+                              "Minimum replicas per role. 0 allows scaling to zero."),
         row<&C::prefill_min_endpoint>(
             "", "prefill_min_endpoint",
             {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
-            "Fewest prefill replicas, in place of min_endpoint; not in modes decode and agg."),
+            "Minimum prefill replicas; overrides min_endpoint. Not allowed in modes decode and agg."),
         row<&C::decode_min_endpoint>(
             "", "decode_min_endpoint",
             {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
-            "Fewest decode replicas, in place of min_endpoint; not in modes prefill and agg."),
+            "Minimum decode replicas; overrides min_endpoint. Not allowed in modes prefill and agg."),
         row<&C::prefill_engine_num_gpu>(
             "", "prefill_engine_num_gpu",
             {.aliases = {"capabilities.prefill.num_gpu"}, .unit = "GPUs", .minimum = 1, .maximum = count_max},
-            "GPUs of one prefill replica, where the deployment does not tell."),
+            "GPUs per prefill replica, if the deployment does not specify them."),
         row<&C::decode_engine_num_gpu>(
             "", "decode_engine_num_gpu",
             {.aliases = {"capabilities.decode.num_gpu", "capabilities.agg.num_gpu"},
              .unit = "GPUs",
              .minimum = 1,
              .maximum = count_max},
-            "GPUs of one decode (or agg) replica, where the deployment does not tell."),
+            "GPUs per decode or aggregated replica, if the deployment does not specify them."),
     };
 }
 
 std::vector<Field> forecast_rows() {
     return {
-        row<&C::load_predictor>(
-            "", "load_predictor", {.while_running = true},
-            "How the traffic of the next windows is forecast. auto mixes the others by what "
-            "they would have missed on the traffic seen so far, and says how."),
-        row<&C::throughput_method>(
-            "", "throughput_method", {},
-            "What one engine carries: by what the fleet's own passes teach, or by the "
-            "profile in profile_results_dir; null: by the profile where there is one."),
+        row<&C::load_predictor>("", "load_predictor", {.while_running = true},
+                                "Traffic predictor. auto combines the others, weighted by their past "
+                                "forecast errors, and exposes the weights."),
+        row<&C::throughput_method>("", "throughput_method", {},
+                                   "How engine capacity is estimated. regression: from FPMs. interpolation: "
+                                   "from profile_results_dir. null: interpolation if there is a profile."),
         row<&C::no_correction>("", "no_correction", {},
-                               "Take a profile's latencies as they are, whatever the fleet's are."),
-        row<&C::load_predictor_log1p>("", "load_predictor_log1p", {.while_running = true},
-                                      "Forecast the logarithm of 1 + value: for traffic that grows in "
-                                      "proportion, and never below 0."),
+                               "Do not correct profiled latencies with observed latencies."),
+        row<&C::load_predictor_log1p>(
+            "", "load_predictor_log1p", {.while_running = true},
+            "Forecast log(1 + value). Suits multiplicative growth and keeps forecasts non-negative."),
         row<&C::kalman_q_level>("", "kalman_q_level",
                                 {.minimum = 0, .maximum = noise_max, .while_running = true},
-                                "Kalman: how much the level may wander from window to window (variance)."),
+                                "Kalman process noise variance of the level, per window."),
         row<&C::kalman_q_trend>("", "kalman_q_trend",
                                 {.minimum = 0, .maximum = noise_max, .while_running = true},
-                                "Kalman: how much the trend may wander (variance)."),
+                                "Kalman process noise variance of the trend, per window."),
         row<&C::kalman_r>("", "kalman_r",
                           {.minimum = 0, .above_minimum = true, .maximum = noise_max, .while_running = true},
-                          "Kalman: noise of one window's count (variance)."),
+                          "Kalman measurement noise variance."),
         row<&C::kalman_min_points>(
             "", "kalman_min_points",
             {.unit = "windows", .minimum = 1, .maximum = count_max, .while_running = true},
-            "Windows before the filter is trusted; until then policy.kalman_warmup says what is used."),
+            "Windows needed to warm up the Kalman filter. See policy.kalman_warmup."),
         row<&C::prophet_window_size>(
             "", "prophet_window_size",
             {.unit = "windows", .minimum = 5, .maximum = 100'000, .while_running = true},
-            "Prophet: how many windows of traffic it looks at. Daily waves need more than two days of them, "
-            "weekly ones more than two weeks."),
+            "History length for Prophet. Daily seasonality needs more than 2 days of windows, and weekly "
+            "seasonality more than 2 weeks."),
         row<&C::forecast_quantile>(
             "", "forecast_quantile", {.minimum = 0, .above_minimum = true, .maximum = 0.999},
-            "Size for the demand that is not exceeded with this probability, judged by past forecast errors; "
-            "null: set by slo_attainment for the measured load, and the most likely value of "
-            "load_predictor."),
+            "Forecast quantile to provision for, based on past forecast errors. null: derived from "
+            "slo_attainment for measured load, and the point forecast for load_predictor."),
     };
 }
 
@@ -221,44 +218,44 @@ std::vector<Field> model_rows() {
     return {
         row<&C::speculative_nextn>(
             "", "speculative_nextn", {.unit = "tokens", .minimum = 0, .maximum = 1000},
-            "Tokens that the engines draft beside each one, where no model card tells: the accept length "
-            "that traffic.accept_length reads counts up to one more. 0: there is no speculation; null: as "
-            "measured."),
-        row<&C::max_num_fpm_samples>("", "max_num_fpm_samples",
-                                     {.unit = "samples", .minimum = 1, .maximum = 1e6},
-                                     "Samples that a model keeps; also the window of counted averages."),
+            "Draft tokens per speculative decoding step, if no model card specifies them. Caps the measured "
+            "accept length at this value plus 1. 0: no speculation. null: no cap."),
+        row<&C::max_num_fpm_samples>(
+            "", "max_num_fpm_samples", {.unit = "samples", .minimum = 1, .maximum = 1e6},
+            "Maximum samples per model. Also the window size for policy.averages: counted."),
         row<&C::fpm_sample_bucket_size>(
             "", "fpm_sample_bucket_size", {.unit = "buckets", .minimum = 1, .maximum = 1e6},
-            "Buckets that keep the samples spread over the load; a perfect square."),
+            "Number of buckets that spread samples across load levels. Must be a perfect square."),
         row<&C::load_min_observations>("", "load_min_observations",
                                        {.unit = "samples", .minimum = 1, .maximum = 1e6},
-                                       "Samples before a model answers."),
+                                       "Minimum samples before a model is ready."),
         row<&C::prefill_scale_up_queue_tokens>(
             "", "prefill_scale_up_queue_tokens",
             {.unit = "tokens", .minimum = 0, .maximum = tokens_max, .while_running = true},
-            "optimization_target load: queued prefill tokens per engine above which prefill grows."),
+            "With optimization_target load, prefill scales up above this many queued tokens per engine."),
         row<&C::prefill_scale_down_queue_tokens>(
             "", "prefill_scale_down_queue_tokens",
             {.unit = "tokens", .minimum = 0, .maximum = tokens_max, .while_running = true},
-            "optimization_target load: queued prefill tokens per engine below which prefill shrinks."),
+            "With optimization_target load, prefill scales down below this many queued tokens per engine."),
         row<&C::decode_scale_up_kv_rate>(
             "", "decode_scale_up_kv_rate",
             {.unit = "percent", .minimum = 0, .maximum = 100, .while_running = true},
-            "optimization_target load: KV use above which decode grows."),
+            "With optimization_target load, decode scales up above this KV cache utilization."),
         row<&C::decode_scale_down_kv_rate>(
             "", "decode_scale_down_kv_rate",
             {.unit = "percent", .minimum = 0, .maximum = 100, .while_running = true},
-            "optimization_target load: KV use below which decode shrinks."),
-        row<&C::traffic_wait>("", "traffic_wait_s",
-                              {.unit = "s", .minimum = 0, .above_minimum = true, .maximum = year_s},
-                              "How long a throughput tick waits for its traffic before it goes on without."),
+            "With optimization_target load, decode scales down below this KV cache utilization."),
+        row<&C::traffic_wait>(
+            "", "traffic_wait_s", {.unit = "s", .minimum = 0, .above_minimum = true, .maximum = year_s},
+            "How long a throughput tick waits for traffic metrics before it runs without them."),
         row<&C::advisory>("", "advisory", {.while_running = true},
-                          "Observe, decide and report everything, but hand no decision out."),
+                          "Dry run: compute and show decisions without publishing them."),
         row<&C::paused, &PerRole<bool>::prefill>(
             "", "pause_prefill", {.while_running = true},
-            "Leave prefill replicas as they are, whatever happens; the planner goes on observing."),
-        row<&C::paused, &PerRole<bool>::decode>("", "pause_decode", {.while_running = true},
-                                                "The same for decode replicas, and for agg ones."),
+            "Pause all scaling of prefill replicas. Metrics are still collected."),
+        row<&C::paused, &PerRole<bool>::decode>(
+            "", "pause_decode", {.while_running = true},
+            "Pause all scaling of decode or aggregated replicas. Metrics are still collected."),
     };
 }
 
@@ -273,28 +270,28 @@ void add_capabilities(std::vector<Field>& rows, std::string_view section, bool a
          .unit = "tokens",
          .minimum = 1,
          .maximum = tokens_max},
-        "Tokens that one forward pass can take."));
+        "Maximum tokens per forward pass."));
     rows.push_back(row<&C::capabilities, role, &Capabilities::max_num_seqs>(
         section, "max_num_seqs",
         {.aliases = named("capabilities.agg.max_num_seqs"),
          .unit = "requests",
          .minimum = 1,
          .maximum = count_max},
-        "Requests that one forward pass can take."));
+        "Maximum requests per forward pass."));
     rows.push_back(row<&C::capabilities, role, &Capabilities::context_length>(
         section, "context_length",
         {.aliases = named("capabilities.agg.context_length"),
          .unit = "tokens",
          .minimum = 1,
          .maximum = tokens_max},
-        "Longest request, input and output together."));
+        "Maximum input plus output length of a request."));
     rows.push_back(row<&C::capabilities, role, &Capabilities::max_kv_tokens>(
         section, "max_kv_tokens",
         {.aliases = named("capabilities.agg.max_kv_tokens"),
          .unit = "tokens",
          .minimum = 1,
          .maximum = tokens_max},
-        "Tokens that fit into an engine's KV cache."));
+        "KV cache capacity of one engine."));
 }
 
 }  // namespace

@@ -65,146 +65,139 @@ std::vector<Field> model_rules() {
             "is not sla, or a rule switch of the classic policy is changed."),
         rule<&P::fpm_sampling>(
             "fpm_sampling",
-            "Which passes teach the model: the newest of each engine at a tick, or every one."),
-        rule<&P::regression_scope>(
-            "regression_scope", "One model for the fleet, or one per engine, so that a slow engine is seen."),
-        rule<&P::averages>("averages",
-                           "Averages over a count of passes, or over time, so that silence ages them."),
+            "FPMs used to fit the model: the latest from each engine at each tick, or all of them."),
+        rule<&P::regression_scope>("regression_scope",
+                                   "Fit one model for the fleet, or one per engine to detect slow engines."),
+        rule<&P::averages>(
+            "averages",
+            "Average over a fixed number of passes, or over a time window so that old values expire."),
         rule<&P::averages_window>("averages_window_s", "Window of timed averages.",
                                   seconds(0, true, 24 * hour_s)),
-        rule<&P::regression_fit>(
-            "regression_fit",
-            "Plain least squares that rejects a negative slope, or one that keeps slopes at or "
-            "above 0."),
-        rule<&P::retirement>("retirement",
-                             "Which sample of a full bucket goes: the reference's order, or the oldest."),
-        rule<&P::warmup_outlier>(
-            "warmup_outlier",
-            "A pass this many times longer than the trusted prediction, within an engine's first "
-            "30 passes, is set aside and counted.",
-            {.unit = "times", .minimum = 0, .maximum = 1e6, .zero_word = "off"}),
-        rule<&P::model_error_max>(
-            "model_error_max",
-            "By what share an engine's recent passes may differ from what its own model expects; beyond it "
-            "estimates follow the passes until the model is right again.",
-            {.unit = "share", .minimum = 0, .maximum = 1e6, .zero_word = "off"}),
+        rule<&P::regression_fit>("regression_fit",
+                                 "ols: ordinary least squares; a fit with a negative slope is rejected. "
+                                 "nonnegative: slopes are constrained to at least 0."),
+        rule<&P::retirement>(
+            "retirement",
+            "Sample to evict from a full bucket: the one that Dynamo evicts (reference), or the oldest."),
+        rule<&P::warmup_outlier>("warmup_outlier",
+                                 "In an engine's first 30 passes, discard and count any pass that exceeds "
+                                 "the predicted time by this factor.",
+                                 {.unit = "times", .minimum = 0, .maximum = 1e6, .zero_word = "off"}),
+        rule<&P::model_error_max>("model_error_max",
+                                  "Maximum relative error of an engine's model. Above it, estimates use "
+                                  "recent pass times until the model recovers.",
+                                  {.unit = "share", .minimum = 0, .maximum = 1e6, .zero_word = "off"}),
         rule<&P::axis_bounds>(
-            "axis_bounds",
-            "Bounds of the sample buckets: all samples, or without the outliers that would squeeze "
-            "the rest into one bucket."),
+            "axis_bounds", "Range of the sample buckets. reference: all samples. robust: excludes outliers."),
     };
 }
 
 std::vector<Field> knowledge_rules() {
     return {
-        rule<&P::reconcile>(
-            "reconcile",
-            "When fewer engines report than are ready: hold everything, or let the others grow while "
-            "shrinking waits."),
-        rule<&P::engine_silent>("engine_silent_s",
-                                "A silent engine blocks shrinking until it is this old; then it is left out.",
-                                seconds(0, true, 24 * hour_s)),
-        rule<&P::engine_stuck>(
-            "engine_stuck_s",
-            "An engine with work queued and no pass for this long is left out and reported.",
+        rule<&P::reconcile>("reconcile",
+                            "Action when some ready engines send no FPMs. strict: block all scaling. "
+                            "tolerant: block only scale-downs."),
+        rule<&P::engine_silent>(
+            "engine_silent_s",
+            "How long an engine that sends no FPMs blocks scale-downs before it is excluded.",
             seconds(0, true, 24 * hour_s)),
-        rule<&P::partial_knowledge>("partial_knowledge",
-                                    "Whether one role's missing model silences the other, too."),
+        rule<&P::engine_stuck>("engine_stuck_s",
+                               "How long an engine can have queued work without running a pass before it is "
+                               "marked stuck and excluded.",
+                               seconds(0, true, 24 * hour_s)),
+        rule<&P::partial_knowledge>(
+            "partial_knowledge",
+            "Whether a missing model blocks both roles (reference) or only its own (per_role)."),
         rule<&P::scaling_guard>(
             "scaling_guard",
-            "When a decision that is still being carried out holds the next one: in the modes of "
-            "the reference, or always. Always also shrinks to what every forecast of ten minutes "
-            "needed, with a tenth more, and waits after growth; where capacity takes longer to start, that "
-            "long instead, up to an hour."),
-        rule<&P::guard_deadline>(
-            "guard_deadline_s",
-            "How long the guard may hold. auto: three times the measured start-up, at least 600 "
-            "s, and 1800 s while nothing has been measured.",
-            {.unit = "s", .minimum = 0, .maximum = 24 * hour_s, .zero_word = "auto"}),
+            "When a decision in progress blocks the next: in the same modes as Dynamo (reference), or "
+            "always. always also delays scale-downs after a scale-up and keeps 10% headroom over the highest "
+            "recent forecast. The window is the startup time, clamped to between 10 and 60 minutes."),
+        rule<&P::guard_deadline>("guard_deadline_s",
+                                 "Timeout of the scaling guard. auto: 3 times the measured startup time and "
+                                 "at least 600 s, or 1800 s before the first measurement.",
+                                 {.unit = "s", .minimum = 0, .maximum = 24 * hour_s, .zero_word = "auto"}),
         rule<&P::scale_down_check>(
             "scale_down_check",
-            "Shrink below a threshold, or only if the engines that stay can carry the load, and "
-            "could at every load tick of ten minutes, or a quarter more for averages_window_s."),
-        rule<&P::unreachable_sla>("unreachable_sla",
-                                  "Whether a target that even an empty engine misses makes the fleet grow."),
+            "threshold: scale down below a threshold. consolidation: only if the remaining engines could "
+            "have served the load for the last 10 minutes, or 25% more load for averages_window_s."),
+        rule<&P::unreachable_sla>(
+            "unreachable_sla",
+            "Whether to scale up when even an idle engine misses the target (reference) or not (ignore)."),
         rule<&P::trigger>("trigger",
-                          "Decide on the grid of ticks, or let a breach pull the next tick nearer."),
+                          "tick: evaluate at fixed intervals. event: also run a load tick early when a "
+                          "target is breached."),
         rule<&P::reaction_min_interval>("reaction_min_interval_s",
-                                        "Least time between two load ticks so pulled.",
+                                        "Minimum interval between event-triggered load ticks.",
                                         seconds(0, true, hour_s)),
-        rule<&P::load_step>("load_step", "Grow by one replica, or by what the queue asks for."),
-        rule<&P::decision_step_max>(
-            "decision_step_max",
-            "Most replicas that one decision may change per role; the minimum and the budget "
-            "come first.",
-            {.unit = "replicas", .minimum = 0, .maximum = 1e9, .zero_word = "none"}),
+        rule<&P::load_step>("load_step", "Scale up by one replica, or by as many as the queue requires."),
+        rule<&P::decision_step_max>("decision_step_max",
+                                    "Maximum change in a role's replicas per decision. Minimum replicas and "
+                                    "the GPU budget take precedence.",
+                                    {.unit = "replicas", .minimum = 0, .maximum = 1e9, .zero_word = "none"}),
     };
 }
 
 std::vector<Field> traffic_rules() {
     return {
-        rule<&P::traffic_unknown>(
-            "traffic_unknown",
-            "A failed traffic query: fed as the reference does, or nothing fed and nothing "
-            "changed."),
-        rule<&P::traffic_idle>(
-            "traffic_idle",
-            "A window without requests: as the reference does, or counted as 0 with the lengths "
-            "of the last busy window."),
-        rule<&P::idle_windows>("idle_windows", "Idle throughput windows until demand counts as 0.",
+        rule<&P::traffic_unknown>("traffic_unknown",
+                                  "Handling of a failed traffic query. reference: as in Dynamo. hold: leave "
+                                  "predictors and replicas unchanged."),
+        rule<&P::traffic_idle>("traffic_idle",
+                               "Handling of a window without requests. reference: as in Dynamo. "
+                               "carry_lengths: record 0 requests with the last known ISL and OSL."),
+        rule<&P::idle_windows>("idle_windows",
+                               "Number of idle traffic windows after which demand is treated as 0.",
                                {.unit = "windows", .minimum = 1, .maximum = 1e6}),
-        rule<&P::profile_use>("profile_use",
-                              "How a profile is used: as the reference does (the last window's correction as "
-                              "it is, the fullest KV "
-                              "cache within the target, decode passes alone for aggregated engines), or with "
-                              "corrections within "
-                              "bounds, the best load that was measured, and both kinds of passes."),
-        rule<&P::forecast_bound>("forecast_bound", "Lower bound of a forecast, and of the filter's state."),
-        rule<&P::demand>(
-            "demand",
-            "What says how many replicas are needed: the forecast of traffic windows alone, or between "
-            "them also what engines report of the requests that arrive."),
-        rule<&P::forecast_horizon>("forecast_horizon",
-                                   "Size for the next window, or for the busiest one until capacity that is "
-                                   "ordered now has started, by the measured start-up time."),
-        rule<&P::forecast_study>(
-            "forecast_study",
-            "When predictors do their long work, as ARIMA's search of orders: within the "
-            "tick that asks, or beside the loop, for the ticks after."),
+        rule<&P::profile_use>(
+            "profile_use",
+            "reference: as in Dynamo, use the last window's unbounded correction, the highest KV cache "
+            "utilization within the target, and only decode passes for aggregated engines. measured: use "
+            "bounded corrections, the best measured load, and both prefill and decode passes."),
+        rule<&P::forecast_bound>("forecast_bound", "Lower bound for forecasts and the Kalman filter state."),
+        rule<&P::demand>("demand",
+                         "Demand signal. windows: traffic forecasts only. reports: also request arrivals "
+                         "counted from FPMs between forecasts."),
+        rule<&P::forecast_horizon>(
+            "forecast_horizon",
+            "Provision for the next window, or for the busiest window within the measured startup time."),
+        rule<&P::forecast_study>("forecast_study",
+                                 "When expensive predictor fitting, such as the ARIMA order search, runs. "
+                                 "when_asked: during the tick. apart: in the background, for later ticks."),
         rule<&P::kalman_warmup>("kalman_warmup",
-                                "Before kalman_min_points windows: the filter anyway, or the last value."),
+                                "Forecast during the first kalman_min_points windows: the filter's output "
+                                "(ignored) or the last value."),
         rule<&P::warmup_trace>(
             "warmup_trace",
-            "load_predictor_warmup_trace: as the reference reads it (windows without a request are left out; "
-            "a trace that cannot be read is only a warning), or every window from the first request to the "
-            "last, and no start without the trace."),
+            "Handling of load_predictor_warmup_trace. reference: as in Dynamo, skip empty windows and only "
+            "warn about an unreadable trace. whole: use every window from the first request to the last, and "
+            "fail to start if the trace is unreadable."),
         rule<&P::hit_rate>("hit_rate", "KV hit rate for the next window: forecast, or the last value."),
-        rule<&P::arima_search>(
-            "arima_search",
-            "How ARIMA is used: as the reference does, with its library's search of orders, once; or "
-            "searched again as the history grows, by AICc, the best of a round's neighbours, and a bound "
-            "on both orders together, and around the waves of days and weeks once it has seen two of "
-            "them."),
+        rule<&P::arima_search>("arima_search",
+                               "ARIMA order search. upstream: once, as in Dynamo. strict: repeated as "
+                               "history grows, taking the best neighbor by AICc with a bound on the total "
+                               "order; accounts for daily and weekly seasonality after 2 periods."),
     };
 }
 
 std::vector<Field> clamp_rules() {
     return {
-        rule<&P::last_clamp>(
-            "last_clamp",
-            "Clamp where the reference does, or once after all proposals: step, guard, minimum, "
-            "floor, budget."),
+        rule<&P::last_clamp>("last_clamp",
+                             "When limits are applied. reference: as in Dynamo. always: once after all "
+                             "proposals, in the order step, guard, minimum, floor, budget."),
         rule<&P::budget_clamp>("budget_clamp",
-                               "Whether one role may grow because the budget cuts the other."),
-        rule<&P::infeasible_budget>(
-            "infeasible_budget",
-            "A budget below the minimum: go to zero as the reference does, or refuse to start."),
-        rule<&P::scale_to_zero>("scale_to_zero", "Whether a minimum of 0 lets an idle fleet go to sleep."),
-        rule<&P::equal_decision>("equal_decision", "A decision that changes nothing: emitted or left out."),
-        rule<&P::estimate_floor>(
-            "estimate_floor",
-            "How far an estimate may leave what was seen: the reference lets it reach 0, "
-            "fit_range does not."),
+                               "Whether one role can scale up when the GPU budget reduces the other "
+                               "(reference) or not (shrink_only)."),
+        rule<&P::infeasible_budget>("infeasible_budget",
+                                    "Action when the minimum replicas exceed the GPU budget: scale to zero "
+                                    "as Dynamo does, or refuse to start."),
+        rule<&P::scale_to_zero>("scale_to_zero", "Whether an idle fleet with a minimum of 0 scales to zero."),
+        rule<&P::equal_decision>(
+            "equal_decision",
+            "Whether a decision that changes nothing is emitted (reference) or suppressed."),
+        rule<&P::estimate_floor>("estimate_floor",
+                                 "Lower bound for extrapolated estimates. reference: can reach 0. fit_range: "
+                                 "bounded by the observed samples."),
     };
 }
 
