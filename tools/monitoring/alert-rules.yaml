@@ -7,50 +7,50 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "No planner is scraped."
-          description: "Nobody scales the fleet. Is `dynaplan serve` running, and is it a target of this Prometheus?"
+          summary: "Dynaplan is down or is not being scraped."
+          description: "The fleet may not be autoscaled. Check that `dynaplan serve` is running and is a target of this Prometheus."
       - alert: DynaplanNoLeader
         expr: "sum(dynaplan_leader) == 0"
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No planner leads."
-          description: "Every planner stands by: look at the store that they share (`/v1/state`, store)."
+          summary: "Dynaplan has no leader."
+          description: "All planners are standbys. Check `store` in `/v1/state`."
       - alert: DynaplanBusDown
         expr: "dynaplan_bus_connected == 0"
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "No report of an engine can arrive."
-          description: "The planner holds everything. `/v1/state` has the reason under bus."
+          summary: "The FPM bus is disconnected."
+          description: "Scaling is blocked. Check `bus` in `/v1/state`."
       - alert: DynaplanStoreUnavailable
         expr: "dynaplan_store_available == 0 and on(instance) dynaplan_leader == 1"
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Decisions cannot be written."
-          description: "`/v1/state` has the reason under store."
+          summary: "The decision store is unavailable."
+          description: "Decisions cannot be published. Check `store` in `/v1/state`."
       - alert: DynaplanNotReady
         expr: "dynaplan_ready == 0 and on(instance) dynaplan_leader == 1"
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The planner is not ready."
-          description: "`/readyz` names what is missing."
+          description: "`/readyz` lists the failing checks."
       - alert: DynaplanHeldLong
         expr: "dynaplan_hold{reason!~\"paused|standby|gpu_budget_guard_hold\"} == 1"
         for: 45m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.role }} has been held for long: {{ $labels.reason }}."
-          description: "docs/troubleshooting.md says what each reason waits for."
+          summary: "Scaling of {{ $labels.role }} has been blocked for 45 minutes: {{ $labels.reason }}."
+          description: "Run `dynaplan control --explain`. docs/reference/reasons.md describes each reason."
       - alert: DynaplanScalingRefused
         expr: "dynaplan_hold{reason=~\"fleet_not_ready|decision_refused|store_unavailable|growth_ineffective\"} == 1"
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "The planner cannot scale {{ $labels.role }}: {{ $labels.reason }}."
-          description: "`/v1/state` shows the cause under fleet and store. docs/troubleshooting.md lists the remedies."
+          description: "Check `fleet` and `store` in `/v1/state`. docs/reference/reasons.md lists the remedies."
       - alert: DynaplanPowerBudgetReached
         expr: "dynaplan_hold{reason=~\"power_budget_clamped|power_budget_scale_up_suppressed|power_rebalance_staged\"} == 1"
         for: 10m
@@ -70,61 +70,61 @@ groups:
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "A decision was {{ $labels.state }}."
-          description: "The scheduler did not bring the fleet to the target: look at its log and at `/v1/decisions`."
+          summary: "A decision was not applied: {{ $labels.state }}."
+          description: "Check the scheduler's log and `/v1/decisions`."
       - alert: DynaplanTrafficUnknown
         expr: "dynaplan_traffic_reading{state=\"unknown\"} == 1 and on(instance) increase(dynaplan_traffic_readings_total{state=\"unknown\"}[15m]) > 2"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Traffic cannot be read."
-          description: "Throughput scaling holds. `/v1/state` has the reason under traffic."
+          summary: "Traffic metrics are unavailable."
+          description: "Throughput scaling is blocked. Check `traffic` in `/v1/state`."
       - alert: DynaplanSelectorMatchesNothing
         expr: "dynaplan_traffic_never_matched == 1"
         for: 0m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.field }} has never matched a series."
-          description: "Compare it with the labels that Prometheus has; the planner's log lists them."
+          description: "Compare the setting with the label values in Prometheus. The planner's log lists them."
       - alert: DynaplanTargetUnreachable
         expr: "increase(dynaplan_ticks_total{reason=\"sla_unreachable\"}[15m]) > 10"
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "More replicas cannot meet the target of {{ $labels.role }}."
-          description: "Even an empty engine misses it: change the target, or the engine."
+          summary: "The {{ $labels.role }} latency target is unreachable."
+          description: "Even an idle engine misses it. Raise the target or use a faster engine."
       - alert: DynaplanBudgetTooSmall
         expr: "increase(dynaplan_ticks_total{reason=\"budget_capped\"}[15m]) > 10"
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "The GPU budget keeps {{ $labels.role }} from growing."
-          description: "max_gpu_budget can be raised while the planner runs: `dynaplan control max_gpu_budget=N`."
+          summary: "The GPU budget prevents a scale-up of {{ $labels.role }}."
+          description: "Raise it at runtime with `dynaplan control max_gpu_budget=N`."
       - alert: DynaplanReportsLost
         expr: "rate(dynaplan_fpm_gap_total[5m]) > 1"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Reports of engines get lost."
-          description: "The bus drops them: look at the publishers' high-water mark, and at this machine's load."
+          summary: "FPMs are being dropped."
+          description: "Check the publishers' high-water mark and the load on the planner's host."
       - alert: DynaplanJournalDegraded
         expr: "dynaplan_journal_degraded == 1"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The journal does not keep everything."
-          description: "Decisions go on, and cannot be replayed. `/v1/state` has the reason under journal."
+          summary: "The journal is dropping records."
+          description: "Scaling continues, but this period cannot be replayed. Check `journal` in `/v1/state`."
       - alert: DynaplanModelsOff
         expr: "dynaplan_model_untrusted_engines > 0"
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "Passes of {{ $value }} {{ $labels.role }} engines are not what their models expect."
-          description: "Their estimates follow the passes. `dynaplan_engine_pass_time_ratio` names the engines: are they throttled, or is something else on their GPUs?"
+          summary: "Pass times deviate from the {{ $labels.role }} models (engines affected: {{ $value }})."
+          description: "Estimates use recent pass times instead. Find the engines with `dynaplan_engine_pass_time_ratio`, and check for throttling or other workloads on their GPUs."
       - alert: DynaplanReportNotWritten
         expr: "increase(dynaplan_reports_total{result=\"failed\"}[1d]) > 0"
         for: 0m
         labels: {severity: info}
         annotations:
-          summary: "A report could not be written."
-          description: "The log says why: report_output_dir. The next one is tried."
+          summary: "Failed to write an HTML report."
+          description: "Search the log for report_output_dir. The planner retries at the next report interval."

@@ -1,5 +1,6 @@
 // The tables, told to people and programs: the effective configuration with the origin of each value, the
-// JSON schema, and the reference part of docs/configuration.md. All three are made from the rows alone.
+// JSON schema, and the reference part of docs/reference/configuration.md. All three are made from the rows
+// alone.
 #pragma once
 
 #include <string>

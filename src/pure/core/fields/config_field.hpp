@@ -1,7 +1,7 @@
 // One table of configuration fields. Each row carries all that is to be known about a field: where it stands,
 // its type, unit, bounds and values, whether it may change while the planner runs, and why it is there. The
 // file parser, the step protocol's `config` event, the journal's header, the JSON schema and
-// docs/configuration.md are all made from these rows; nothing else lists the fields.
+// docs/reference/configuration.md are all made from these rows; nothing else lists the fields.
 //
 // Field names follow Dynamo's PlannerConfig of April 2026; the names of August 2026 are aliases, and where
 // both are given the August one wins, as it does there. Problems are returned as text, all at once; nothing

@@ -80,11 +80,22 @@ TEST_CASE("pages: the committed schema is what the table says") {
     check_page("proto/config.schema.json", config_schema());
 }
 
-TEST_CASE("pages: the reference part of docs/configuration.md is what the table says") {
-    const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/docs/configuration.md");
+TEST_CASE("pages: the reference part of docs/reference/configuration.md is what the table says") {
+    const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/docs/reference/configuration.md");
     const auto at = page.find(marker);
     REQUIRE(at != std::string::npos);
-    check_page("docs/configuration.md", page.substr(0, at + marker.size()) + "\n" + config_reference());
+    check_page("docs/reference/configuration.md",
+               page.substr(0, at + marker.size()) + "\n" + config_reference());
+}
+
+TEST_CASE("pages: the table of environment variables is complete") {
+    const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/docs/reference/configuration.md");
+    for (const Row& row : all_rows()) {
+        if (row.environment().empty()) continue;
+        CAPTURE(row.path());
+        CHECK(page.find("| `" + std::string{row.environment()} + "` | `" + row.path() + "` |") !=
+              std::string::npos);
+    }
 }
 
 TEST_CASE("pages: every field has its place in the reference") {
