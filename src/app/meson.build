@@ -8,7 +8,7 @@ app_config_src = files(
   'config/config_gather.cpp', 'config/config_json.cpp', 'config/config_kubernetes_fields.cpp', 'config/config_later_fields.cpp',
   'config/config_lists.cpp', 'config/config_load.cpp', 'config/config_login.cpp', 'config/config_reference.cpp',
   'config/config_schema.cpp', 'config/config_show.cpp', 'config/config_table.cpp', 'config/config_words.cpp',
-  'config/config_yaml.cpp',
+  'config/config_value.cpp', 'config/config_yaml.cpp',
 )
 app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
   input: app_config_src)
@@ -24,8 +24,8 @@ app_serve_src = files(
   'adapters/live_global_store.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
   'adapters/source_parts.cpp',
-  'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp', 'watch/run_watch.cpp',
-  'watch/serve_metrics.cpp',
+  'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
+  'watch/run_watch.cpp', 'watch/serve_metrics.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/serve_parts.cpp', 'serve/served_deployment.cpp',
 )

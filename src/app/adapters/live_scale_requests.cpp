@@ -51,6 +51,11 @@ Result<Graphs> listed_graphs(const AppConfig& config) {
 Result<Graphs> kubernetes_graphs(boost::asio::io_context& io, const AppConfig& config) {
     const auto access = kube_access(config.kubernetes, process_environment());
     if (!access) return tl::unexpected{access.error()};
+    // Otherwise the preflight check has logged these.
+    if (config.deployment.environment != DeployedBy::kubernetes &&
+        config.discovery.backend != DiscoveryBackend::kubernetes) {
+        for (const std::string& warning : access->warnings) spdlog::warn("{}", warning);
+    }
     auto client = net::KubeClient::create(io, *access, kube_client_options(config.kubernetes));
     if (!client) return failure("kubernetes: " + client.error().message);
     connector::KubeGraphsOptions options;

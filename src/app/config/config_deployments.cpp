@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "app/config/config_value.hpp"
 #include "core/fields/config_field.hpp"
 
 namespace dynaplan::app {
@@ -27,14 +28,14 @@ bool is_name(std::string_view name) {
 std::optional<double> number_of(const FieldValue& v) {
     static const FieldInfo info{
         .name = "weight", .type = FieldType::number, .minimum = 0.0, .above_minimum = true};
-    const auto value = coerce(info, v);
+    const auto value = parse_setting(info, v);
     if (!value) return std::nullopt;
     return std::get<double>(*value);
 }
 
 std::optional<std::int64_t> whole_of(const FieldValue& v) {
     static const FieldInfo info{.name = "min_gpu_budget", .type = FieldType::integer};
-    const auto value = coerce(info, v);
+    const auto value = parse_setting(info, v);
     if (!value) return std::nullopt;
     return std::get<std::int64_t>(*value);
 }

@@ -1,5 +1,6 @@
 // From the value of --config to a document.
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -45,7 +46,7 @@ Result<Node> parse(const std::string& extension, std::string_view text) {
     return parse_yaml(text);
 }
 
-bool looks_like_json(const std::string& value) {
+bool looks_like_json(std::string_view value) {
     const auto first = value.find_first_not_of(" \t\r\n");
     return first != std::string::npos && (value[first] == '{' || value[first] == '[');
 }
@@ -56,12 +57,39 @@ Error not_a_source(const std::string& value) {
                  "\" is neither an existing file nor inline JSON ({...})"};
 }
 
-Result<Document> checked(std::string place, Result<Node> node) {
-    if (!node) return failure(place + ":" + node.error().message);
-    if (node->kind != Node::Kind::map) {
-        return failure(place + ":" + std::to_string(std::max(1, node->line)) +
-                       ": expected a map of fields, such as \"ttft: 500\"");
+// Detects UTF-16 and UTF-32 from a byte order mark, or UTF-16 from the zero bytes of 2 ASCII characters.
+std::string_view wide_encoding(std::string_view text) {
+    using namespace std::string_view_literals;
+    if (text.starts_with("\xFF\xFE\0\0"sv) || text.starts_with("\0\0\xFE\xFF"sv)) return "UTF-32";
+    if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) return "UTF-16";
+    const auto zero = [text](std::size_t i) { return text[i] == '\0'; };
+    return text.size() >= 4 && zero(0) != zero(1) && zero(0) == zero(2) && zero(1) == zero(3) ? "UTF-16" : "";
+}
+
+// Names the first invisible character that may have caused `error`. Parsers often fail some lines after it.
+std::string whitespace_hint(std::string_view text, std::string_view error) {
+    int error_line = 0;
+    std::from_chars(error.data(), error.data() + error.size(), error_line);
+    const bool tabs_allowed = looks_like_json(text);
+    for (int number = 1; number <= error_line && !text.empty(); ++number) {
+        std::string_view line = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        line = line.substr(0, line.find('#'));
+        const auto indent = line.find_first_not_of(" \t\r");
+        if (indent == std::string_view::npos) continue;
+        const std::string place = "; line " + std::to_string(number);
+        if (!tabs_allowed && line.find('\t') < indent) return place + " is indented with a tab: use spaces";
+        if (const auto name = find_unicode_space(line); !name.empty())
+            return place + " contains <" + std::string{name} + ">: use a regular space";
     }
+    return {};
+}
+
+Result<Document> checked(std::string place, std::string_view text, Result<Node> node) {
+    if (node && node->kind != Node::Kind::map)
+        node = document_failure(std::max(1, node->line), "expected a map of fields, such as \"ttft: 500\"");
+    if (!node)
+        return failure(place + ":" + node.error().message + whitespace_hint(text, node.error().message));
     return Document{std::move(place), std::move(*node)};
 }
 
@@ -84,16 +112,18 @@ Result<Document> read_document(const std::string& value) {
     if (error || !fs::is_regular_file(status)) {
         if (!looks_like_json(value)) return tl::unexpected<Error>{not_a_source(value)};
         if (value.size() > config_bytes_max) return failure("--config: inline JSON is too large");
-        return checked("--config", parse_json(value));
+        return checked("--config", value, parse_json(value));
     }
     const auto text = read_file(value);
     if (!text) return failure(text.error().message);
+    if (const auto encoding = wide_encoding(*text); !encoding.empty())
+        return failure(value + ": is encoded as " + std::string{encoding} + "; save it as UTF-8");
     const std::string_view body = without_bom(*text);
     if (body.find('\0') != std::string_view::npos) return failure(value + ": is not a text file");
     if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) {
         return failure(value + ": is empty; write {} for all defaults");
     }
-    return checked(value, parse(lower_extension(value), body));
+    return checked(value, body, parse(lower_extension(value), body));
 }
 
 }  // namespace dynaplan::app

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 
 namespace dynaplan::app {
@@ -41,7 +42,7 @@ void check_later(const LaterField& f, const Node& node, const Origin& at, Gather
         report(out, at, at.name, "must be a single value");
         return;
     }
-    const auto value = coerce(f.info, node.scalar);
+    const auto value = parse_setting(f.info, node.scalar);
     if (!value) {
         report(out, at, at.name, value.error().message);
         return;
@@ -69,13 +70,6 @@ void keep(Setting setting, Gathered& out) {
     out.settings[path] = std::move(setting);
 }
 
-// Dynamo's arima is its default; app/config/config_load decides whether it would be used.
-bool is_arima(const Row& row, const FieldValue& v) {
-    const auto* text = std::get_if<std::string>(&v);
-    return row.planner != nullptr && row.planner->name == "load_predictor" && text != nullptr &&
-           *text == "arima";
-}
-
 // Dynamo's word for a discovery that only its own process can read.
 bool is_mem_discovery(const Row& row, const FieldValue& v) {
     const auto* text = std::get_if<std::string>(&v);
@@ -97,11 +91,7 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
                                        : "must be a single value, not a map");
         return;
     }
-    if (is_arima(row, node.scalar)) {
-        keep(Setting{row, at, node.scalar, {}}, out);
-        return;
-    }
-    auto value = coerce(*row.info(), node.scalar);
+    auto value = parse_setting(*row.info(), node.scalar);
     if (!value && row.info()->secret) {  // the usual message quotes the value
         report(out, at, at.name, "must be text; put it in quotes");
         return;

@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 
 namespace dynaplan::app {
@@ -241,7 +242,7 @@ private:
             problem(item, where, "must be a single value");
             return false;
         }
-        const auto value = coerce(info, item.scalar);
+        const auto value = parse_setting(info, item.scalar);
         if (!value) {
             problem(item, where, value.error().message);
             return false;

@@ -10,6 +10,7 @@
 #include "app/config/config_gather.hpp"
 #include "app/config/config_lists.hpp"
 #include "app/config/config_login.hpp"
+#include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "core/algorithm_choice.hpp"
 
@@ -269,15 +270,11 @@ private:
             out_.warnings.push_back(
                 line_of({s->origin.place, s->origin.line, s->origin.name + ": " + message}));
         };
-        // Manifests of October 2025 gave both in seconds.
-        constexpr double seconds_below = 10.0;
-        if (p.ttft.count() < seconds_below)
-            say("ttft", "milliseconds are meant here; this looks like seconds");
-        // An ITL of a few milliseconds is a fair target in a file of today; the flags are the ones of 2025.
-        const Setting* itl = find("itl");
-        const bool by_flag = itl != nullptr && itl->origin.kind == Kind::flag;
-        if (p.itl.count() < (by_flag ? seconds_below : 1.0)) {
-            say("itl", "milliseconds are meant here; this looks like seconds");
+        for (const Field& field : planner_fields()) {
+            const Setting* s = find(field.path());
+            if (s == nullptr) continue;
+            const std::string warning = unit_warning(field, s->value, s->origin.kind == Kind::flag);
+            if (!warning.empty()) say(field.path(), warning);
         }
         if (p.easy()) {
             const std::string unused =

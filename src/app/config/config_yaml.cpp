@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <span>
 #include <sstream>
 #include <stdexcept>
 
@@ -20,8 +22,8 @@ int line_of(const YAML::Mark& mark) { return std::max(mark.line, 0) + 1; }
 
 class Refused : public std::runtime_error {
 public:
-    Refused(const YAML::Mark& mark, const std::string& what)
-        : std::runtime_error{what}, line_{line_of(mark)} {}
+    Refused(int line, const std::string& what) : std::runtime_error{what}, line_{line} {}
+    Refused(const YAML::Mark& mark, const std::string& what) : Refused{line_of(mark), what} {}
     [[nodiscard]] int line() const { return line_; }
 
 private:
@@ -47,6 +49,30 @@ Size size_of(const Node& n) {
     }
     if (n.kind != Node::Kind::scalar) ++total.levels;
     return total;
+}
+
+// Expands `<<` keys with PyYAML's precedence: explicit keys, then later `<<` keys, and within a list the
+// earlier maps.
+void expand_merge_keys(Node& map) {
+    std::set<std::string> present{map.keys.begin(), map.keys.end()};
+    for (std::size_t i = map.keys.size(); i-- > 0;) {
+        if (map.keys[i] != "<<") continue;
+        Node merged = std::move(map.items[i]);
+        map.keys.erase(map.keys.begin() + static_cast<std::ptrdiff_t>(i));
+        map.items.erase(map.items.begin() + static_cast<std::ptrdiff_t>(i));
+        const auto sources =
+            merged.kind == Node::Kind::list ? std::span<Node>{merged.items} : std::span<Node>{&merged, 1};
+        for (Node& source : sources) {
+            if (source.kind != Node::Kind::map)
+                throw Refused{source.line, "the merge key << requires a map or a list of maps"};
+            for (std::size_t k = 0; k < source.keys.size(); ++k) {
+                if (present.contains(source.keys[k])) continue;
+                map.keys.push_back(source.keys[k]);
+                map.items.push_back(std::move(source.items[k]));
+            }
+            present.insert(source.keys.begin(), source.keys.end());
+        }
+    }
 }
 
 // Builds the tree; a map's events come as key, value, key, value. Lives for one document.
@@ -154,6 +180,7 @@ private:
     void close() {
         Open done = std::move(open_.back());
         open_.pop_back();
+        expand_merge_keys(done.node);
         if (done.anchor != 0) {
             count(done.mark, size_of(done.node));
             anchors_[done.anchor] = done.node;

@@ -143,6 +143,7 @@ private:
             refuse(Scope::this_host, access.error().message, exit_code);
             return;
         }
+        for (const std::string& warning : access->warnings) warn(warning);
         boost::asio::io_context never_run;
         const auto client =
             net::KubeClient::create(never_run, *access, kube_client_options(config_.kubernetes));

@@ -2,8 +2,6 @@
 
 #include <optional>
 
-#include "core/fields/config_field.hpp"
-
 namespace dynaplan::app {
 
 decision::CoordinatorConfig coordinator_config(const AppConfig& c) {
@@ -31,17 +29,6 @@ std::optional<PredictedLoad> predicted_load(const runtime::TickValues& found) {
     if (!found.predicted_num_req) return std::nullopt;
     return PredictedLoad{*found.predicted_num_req, found.predicted_isl.value_or(0.0),
                          found.predicted_osl.value_or(0.0)};
-}
-
-std::vector<std::pair<std::string, FieldValue>> changed_fields(const PlannerConfig& from,
-                                                               const PlannerConfig& to) {
-    std::vector<std::pair<std::string, FieldValue>> changed;
-    const std::vector<NamedValue> before = values_of(from);
-    const std::vector<NamedValue> after = values_of(to);
-    for (std::size_t i = 0; i < after.size() && i < before.size(); ++i) {
-        if (!(after[i] == before[i])) changed.push_back(after[i]);
-    }
-    return changed;
 }
 
 }  // namespace dynaplan::app

@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "app/config/config_app.hpp"
 #include "core/scale_request.hpp"
@@ -20,9 +19,5 @@ std::string foreign_change(const decision::StoredState& known, const decision::S
 
 // The last forecast, as a global planner is told it; empty while there is none.
 std::optional<PredictedLoad> predicted_load(const runtime::TickValues&);
-
-// The fields of the core that differ, as a config event carries them.
-std::vector<std::pair<std::string, FieldValue>> changed_fields(const PlannerConfig& from,
-                                                               const PlannerConfig& to);
 
 }  // namespace dynaplan::app

@@ -137,7 +137,7 @@ void ServedDeployment::start() {
     if (kubernetes_)
         kubernetes_->start(
             *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
-    if (!changed_fields(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
+    if (!changes_between(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
     arm();
     say_source(traffic_.get());
 }
@@ -205,7 +205,14 @@ void ServedDeployment::after_change() {
     api_->changed();  // before all else: clients wait for it
     if (kubernetes_) kubernetes_->look();
     for (const runtime::NewsLine& line : news_->look())
-        log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info, line.text, line.decision);
+        say(line.warning ? spdlog::level::warn : spdlog::level::info, line.text);
+    const decision::Coordinator& coordinator = service_->coordinator();
+    // Another writer can reset the id, which leaves stale records after the current one.
+    if (const decision::DecisionRecord* current = coordinator.current()) {
+        for (const DecisionLine& line : decision_lines_.update({coordinator.records().data(), current + 1}))
+            log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info, line.text,
+                   line.record_json);
+    }
     if (on_change) on_change();
     arm();
 }
@@ -228,12 +235,13 @@ void ServedDeployment::arm() {
 }
 
 void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
-    auto changed = changed_fields(service_->planner().config(), wanted);
+    auto changed = changes_between(service_->planner().config(), wanted);
     const std::size_t n = changed.size();
     if (auto taken = service_->reconfigure(std::move(changed)); !taken) {
         say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
     } else {
-        say(spdlog::level::info, "configuration: " + std::to_string(n) + " fields changed");
+        say(spdlog::level::info,
+            "configuration: " + std::to_string(n) + (n == 1 ? " field changed" : " fields changed"));
     }
 }
 

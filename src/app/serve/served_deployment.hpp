@@ -26,6 +26,7 @@
 #include "app/config/config_load.hpp"
 #include "app/serve/serve_clock.hpp"
 #include "app/serve/serve_journal.hpp"
+#include "app/watch/decision_lines.hpp"
 #include "app/watch/run_watch.hpp"
 #include "app/watch/serve_metrics.hpp"
 #include "net/http/access.hpp"
@@ -117,6 +118,7 @@ private:
     std::optional<runtime::Service> service_;
     std::unique_ptr<observe::JournalFolder> folder_;
     std::optional<runtime::News> news_;
+    DecisionLines decision_lines_;
     std::optional<RunWatch> watch_;
     std::unique_ptr<LiveScaleRequests> scale_requests_;  // null: other planners are not answered
     std::optional<runtime::Api> api_;

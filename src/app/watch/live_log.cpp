@@ -61,10 +61,8 @@ private:
     }
     static std::string text(std::string_view at, const spdlog::details::log_msg& entry) {
         const auto name = deployment_of(entry);
-        const auto decision = decision_of(entry);
-        return fmt::format("{} {} {}{}{}{}{}\n", at, level_of(entry), name, name.empty() ? "" : ": ",
-                           std::string_view{entry.payload.data(), entry.payload.size()},
-                           decision.empty() ? "" : " ", decision);
+        return fmt::format("{} {} {}{}{}\n", at, level_of(entry), name, name.empty() ? "" : ": ",
+                           std::string_view{entry.payload.data(), entry.payload.size()});
     }
 
     LogFormat format_;

@@ -5,7 +5,7 @@
 //     {"time":"2026-05-04T03:12:45.250Z","level":"warning","message":"traffic cannot be read: ..."}
 //
 // Where it belongs to one of several deployments, its name is in `deployment` (as text, before the message);
-// an entry about a decision has the whole record in `decision` (as text, behind the message).
+// an entry about a decision has the whole record in `decision` (JSON format only).
 //
 // Entries never hold a secret: tokens and passwords are not part of any message.
 #pragma once

@@ -1,8 +1,8 @@
 // Finding rows by name, and the name that a misspelt one most likely meant.
 #include <algorithm>
-#include <array>
 #include <map>
 
+#include "core/edit_distance.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/fields/config_field_row.hpp"
 
@@ -12,28 +12,9 @@ namespace {
 // No field name is longer than this; a longer text is not a slip, and comparing it would cost.
 constexpr std::size_t name_max = 96;
 
-// Edits between two names: insert, delete, replace, and swap of neighbours (optimal string alignment). Names
-// that differ by more than `most` in length get most + 1 at once.
+// Skips the comparison, and returns most + 1, if the lengths alone differ by more than `most`.
 std::size_t edits(std::string_view a, std::string_view b, std::size_t most) {
-    const std::size_t longer = std::max(a.size(), b.size());
-    if (longer > name_max || longer - std::min(a.size(), b.size()) > most) return most + 1;
-    std::array<std::array<std::size_t, name_max + 1>, 3>
-        rows;  // i - 2, i - 1, i; written before they are read
-    for (std::size_t j = 0; j <= b.size(); ++j) rows[0][j] = j;
-    for (std::size_t i = 1; i <= a.size(); ++i) {
-        auto& now = rows[i % 3];
-        const auto& before = rows[(i + 2) % 3];
-        const auto& earlier = rows[(i + 1) % 3];
-        now[0] = i;
-        for (std::size_t j = 1; j <= b.size(); ++j) {
-            const std::size_t replace = before[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-            now[j] = std::min({before[j] + 1, now[j - 1] + 1, replace});
-            if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-                now[j] = std::min(now[j], earlier[j - 2] + 1);
-            }
-        }
-    }
-    return rows[a.size() % 3][b.size()];
+    return a.size() > b.size() + most || b.size() > a.size() + most ? most + 1 : edit_distance(a, b);
 }
 
 // '-' and upper case are slips of the shift key, not other names.

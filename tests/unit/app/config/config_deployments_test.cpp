@@ -82,13 +82,13 @@ TEST_SUITE("unit") {
                 "deployments": [{"name": "a", "journal": {"dir": "j"}}, {"name": "b", "journal": {"dir": "j"}}]})");
         REQUIRE(same.problems.size() == 3);
         CHECK(same.problems[0] ==
-              "deployments: a and b would both write to journal.dir j: give each its own");
+              "deployments: a and b would both write to journal.dir j; use a different value for each");
         CHECK(same.problems[1] ==
-              "deployments: a: decode_engine_num_gpu: is needed where deployments share a budget");
+              "deployments: a: decode_engine_num_gpu: is required when deployments share a budget");
         const LoadedDeployments process =
             load_all(R"({"mode": "decode", "deployments": [{"name": "a", "http": {"listen": "off"}}]})");
         REQUIRE(!process.ok());
-        CHECK(process.problems[0].find("http.listen: is of the whole process") != std::string::npos);
+        CHECK(process.problems[0].find("http.listen: applies to the whole process") != std::string::npos);
         CHECK(!load_all(R"({"deployments": []})").ok());
         CHECK(!load_all(R"({"deployments": {"name": "a"}})").ok());
     }
@@ -100,7 +100,7 @@ TEST_SUITE("unit") {
         const LoadedConfig none = load_config(request);
         REQUIRE(none.problems.size() == 1);
         CHECK(none.problems[0].ends_with(
-            "there are several deployments: choose one with --deployment: chat, code"));
+            "the configuration has multiple deployments: choose one with --deployment: chat, code"));
         request.deployment = "code";
         CHECK(load_config(request).ok());
         request.deployment = "other";

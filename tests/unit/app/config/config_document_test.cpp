@@ -27,16 +27,16 @@ std::string repeated(std::string_view what, int times) {
 
 }  // namespace
 
-TEST_CASE("document: what is neither a file nor JSON names both possibilities") {
+TEST_CASE("document: what is neither an existing file nor JSON names both possibilities") {
     CHECK(load("/no/such/file.yaml").problems ==
-          Lines{"--config: \"/no/such/file.yaml\" is neither a file that exists nor inline JSON ({...})"});
-    CHECK(load("").problems == Lines{"--config: is empty; give a file or inline JSON"});
-    CHECK(any_has(load("ttft: 500").problems, "neither a file that exists nor inline JSON"));
+          Lines{"--config: \"/no/such/file.yaml\" is neither an existing file nor inline JSON ({...})"});
+    CHECK(load("").problems == Lines{"--config: is empty; pass a file or inline JSON"});
+    CHECK(any_has(load("ttft: 500").problems, "neither an existing file nor inline JSON"));
     // A name too long for the file system is not a file either.
-    CHECK(any_has(load(std::string(5000, 'x')).problems, "neither a file"));
+    CHECK(any_has(load(std::string(5000, 'x')).problems, "neither an existing file"));
     CHECK(load("{" + std::string(5000, ' ') + "\"ttft\": 400}").config.planner.ttft == Millis{400.0});
     CHECK(any_has(load("{\"ttft\": 400").problems, "--config:1: syntax error"));
-    CHECK(any_has(load("[1]").problems, "a configuration is a map of fields"));
+    CHECK(any_has(load("[1]").problems, "expected a map of fields"));
 }
 
 TEST_CASE("document: folders and devices are not files") {
@@ -60,36 +60,36 @@ TEST_CASE("document: empty files and files of something else") {
     const TestFolder folder;
     CHECK(refusal(folder, "a.yaml", "") == "a.yaml: is empty; write {} for all defaults");
     CHECK(refusal(folder, "a.json", " \n\n") == "a.json: is empty; write {} for all defaults");
-    CHECK(refusal(folder, "b.yaml", "# nothing\n") == "b.yaml:1: holds no value; write {} for all defaults");
+    CHECK(refusal(folder, "b.yaml", "# nothing\n") ==
+          "b.yaml:1: contains no value; write {} for all defaults");
     CHECK(refusal(folder, "c.yaml", std::string_view{"a: \0b", 5}) == "c.yaml: is not a text file");
-    CHECK(refusal(folder, "d.yaml", "- 1\n") ==
-          "d.yaml:1: a configuration is a map of fields, as in \"ttft: 500\"");
+    CHECK(refusal(folder, "d.yaml", "- 1\n") == "d.yaml:1: expected a map of fields, such as \"ttft: 500\"");
     CHECK(refusal(folder, "e.yaml", "just words\n") ==
-          "e.yaml:1: a configuration is a map of fields, as in \"ttft: 500\"");
+          "e.yaml:1: expected a map of fields, such as \"ttft: 500\"");
     CHECK(load(folder.write("f.yaml", "{}")).problems == Lines{});
     CHECK(refusal(folder, "g.yaml", repeated("# comment\n", 200'000)) ==
-          "g.yaml: is larger than 1048576 bytes: this is no configuration");
+          "g.yaml: is larger than 1048576 bytes, the limit for a configuration file");
 }
 
 TEST_CASE("document: syntax errors name their line") {
     const TestFolder folder;
     CHECK(refusal(folder, "a.yaml", "ttft: 5\n\titl: 5\n") ==
-          "a.yaml:2: illegal tab when looking for indentation");
+          "a.yaml:2: illegal tab when looking for indentation; line 2 is indented with a tab: use spaces");
     CHECK(refusal(folder, "b.yaml", "ttft: 5\nbus: {a: 1\n").rfind("b.yaml:3: ", 0) == 0);
     CHECK(refusal(folder, "c.json", "{\n\"ttft\": 5,\n}").rfind("c.json:3: syntax error", 0) == 0);
     CHECK(refusal(folder, "d.json", "{\"ttft\": 1e400}") == "d.json:1: number overflow parsing '1e400'");
     CHECK(refusal(folder, "e.json", "{\"ttft\": 5} x").rfind("e.json:1: syntax error", 0) == 0);
     CHECK(refusal(folder, "f.json", "{\"ttft\": NaN}").rfind("f.json:1: syntax error", 0) == 0);
     CHECK(refusal(folder, "g.yaml", "ttft: 5\n---\nitl: 5\n") ==
-          "g.yaml:1: holds more than one YAML document");
+          "g.yaml:1: contains more than one YAML document");
 }
 
 TEST_CASE("document: only plain YAML") {
     const TestFolder folder;
     CHECK(refusal(folder, "a.yaml", "ttft: !!python/object:os.system 5\n") ==
           "a.yaml:1: the tag tag:yaml.org,2002:python/object:os.system is not supported");
-    CHECK(refusal(folder, "b.yaml", "a: &a [*a]\n") == "b.yaml:1: an alias inside its own value");
-    CHECK(refusal(folder, "c.yaml", "? [a, b]\n: 5\n") == "c.yaml:1: a key must be a plain word");
+    CHECK(refusal(folder, "b.yaml", "a: &a [*a]\n") == "b.yaml:1: recursive alias");
+    CHECK(refusal(folder, "c.yaml", "? [a, b]\n: 5\n") == "c.yaml:1: a key must be a string");
     CHECK(refusal(folder, "d.yaml", "ttft: 400\nttft: 300\n") == "d.yaml:2: ttft: is given twice");
     CHECK(load(folder.write("e.yaml", "ttft: &t 400\nitl: *t\n")).config.planner.itl == Millis{400.0});
     CHECK(load(folder.write("f.yaml", "ttft: !!int 400\n")).config.planner.ttft == Millis{400.0});
@@ -163,7 +163,7 @@ TEST_CASE("document: a key of any length or content gives one short line") {
     const TestFolder folder;
     const auto line = refusal(folder, "a.json", "{\"" + std::string(100'000, 'k') + "\": 1}");
     CHECK(line.size() < 200);
-    CHECK(refusal(folder, "b.json", R"({"a\nb\u0007": 1})") == "b.json:1: a?b?: no such field");
+    CHECK(refusal(folder, "b.json", R"({"a\nb\u0007": 1})") == "b.json:1: a?b?: unknown field");
 }
 
 TEST_CASE("document: thousands of unknown keys are all told, quickly") {

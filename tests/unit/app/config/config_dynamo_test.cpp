@@ -91,11 +91,11 @@ TEST_CASE("dynamo: the traffic wait leaves room for the Prometheus timeout") {
     };
     CHECK(slow("").config.traffic.query_timeout == Seconds{20.0});
     CHECK(slow("").config.planner.traffic_wait == Seconds{23.0});
-    CHECK_FALSE(any_has(slow("").warnings, "cut short"));
+    CHECK_FALSE(any_has(slow("").warnings, "is limited by"));
     const auto short_window = slow(R"("throughput_adjustment_interval": 10)");
     CHECK(short_window.config.planner.traffic_wait == Seconds{9.0});
     CHECK(any_has(short_window.warnings, "raise throughput_adjustment_interval"));
-    CHECK(any_has(slow(R"("traffic_wait_s": 3)").warnings, "cut short by traffic_wait_s (3 s)"));
+    CHECK(any_has(slow(R"("traffic_wait_s": 3)").warnings, "limited by traffic_wait_s (3 s)"));
     CHECK(slow(R"("traffic.query_timeout_s": 1.5)").config.traffic.query_timeout == Seconds{1.5});
 }
 

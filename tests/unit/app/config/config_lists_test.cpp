@@ -48,12 +48,12 @@ TEST_CASE("configuration: a worker that cannot be read is named by its place and
         {"worker_id": ["7"]},
         [7]]}})");
     CHECK(loaded.problems ==
-          Lines{"--config:2: discovery.workers[0].rolle: no such field; did you mean role?",
+          Lines{"--config:2: discovery.workers[0].rolle: unknown field; did you mean role?",
                 "--config:3: discovery.workers[1]: has no worker_id",
                 "--config:4: discovery.workers[2].role: must be prefill, decode or agg, not \"encode\"",
                 "--config:4: discovery.workers[2].ranks: must be a whole number, not 1.5",
                 "--config:5: discovery.workers[3].worker_id: is given twice",
-                "--config:6: discovery.workers[4].capabilities.max_kv_token: no such field; did you mean "
+                "--config:6: discovery.workers[4].capabilities.max_kv_token: unknown field; did you mean "
                 "max_kv_tokens?",
                 "--config:6: discovery.workers[4].capabilities.max_num_seqs: must be at least 1, not 0",
                 "--config:7: discovery.workers[5].capabilities: must be a map",
@@ -63,8 +63,7 @@ TEST_CASE("configuration: a worker that cannot be read is named by its place and
 
 TEST_CASE("configuration: a list of workers that nobody would read is a mistake") {
     const auto loaded = load(R"({"discovery": {"backend": "etcd", "workers": ["7"]}})");
-    CHECK(loaded.problems ==
-          Lines{"--config:1: discovery.workers: is read by discovery.backend static only"});
+    CHECK(loaded.problems == Lines{"--config:1: discovery.workers: requires discovery.backend static"});
 }
 
 TEST_CASE("configuration: the component of each role may have any name") {
@@ -76,7 +75,7 @@ TEST_CASE("configuration: the component of each role may have any name") {
     CHECK(loaded.config.discovery.components.decode == "llama-workers/run");
     CHECK_FALSE(load("{}").config.discovery.components.decode);
     CHECK(load(R"({"discovery": {"components": {"decod": "x"}}})").problems ==
-          Lines{"--config:1: discovery.components.decod: no such field; did you mean "
+          Lines{"--config:1: discovery.components.decod: unknown field; did you mean "
                 "discovery.components.decode?"});
 }
 
@@ -97,5 +96,5 @@ TEST_CASE("configuration: a discovery inside one process is refused with what to
     request.environment = variables({{"DYN_DISCOVERY_BACKEND", "mem"}});
     const Lines problems = load_config(request).problems;
     REQUIRE(problems.size() == 1);
-    CHECK(problems.front().find("list them at bus.endpoints") != std::string::npos);
+    CHECK(problems.front().find("list the workers in bus.endpoints") != std::string::npos);
 }

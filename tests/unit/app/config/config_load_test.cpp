@@ -68,12 +68,12 @@ retune: {enabled: true}
               "planner.yaml:1: mode: must be disagg, prefill, decode or agg, not \"disag\"; did you mean "
               "disagg?",
               "planner.yaml:2: ttft: must be above 0, not -1",
-              "planner.yaml:3: itll: no such field; did you mean itl?",
+              "planner.yaml:3: itll: unknown field; did you mean itl?",
               "planner.yaml:4: min_endpoint: must be a whole number, not 1.5",
-              "planner.yaml:6: policy.triger: no such field; did you mean policy.trigger?",
+              "planner.yaml:6: policy.triger: unknown field; did you mean policy.trigger?",
               "planner.yaml:7: policy.warmup_outlier: must be a number or off, not \"of\"",
               "planner.yaml:8: fpm_sample_bucket_size: must be a perfect square (1, 4, 9, 16, ...), not 15",
-              "planner.yaml:9: retune: retuning is not supported; leave it out",
+              "planner.yaml:9: retune: retuning is not supported; remove it",
           });
 }
 
@@ -97,7 +97,7 @@ TEST_CASE("configuration: JSON tells the same places") {
             "planner.json:4: policy.trigger: must be tick or event, not \"tock\"; did you mean tick?",
             "planner.json:7: max_gpu_budget: must be at most 1000000000, not 1180591620717411303424",
             "planner.json:8: ttft: is given twice",
-            "planner.json:10: bus.endpoints[1].rol: no such field; did you mean role?",
+            "planner.json:10: bus.endpoints[1].rol: unknown field; did you mean role?",
             "planner.json:10: bus.endpoints[1]: url must be tcp://host:port or ipc://path, not \"tcp://h:x\"",
         });
 }
@@ -162,8 +162,8 @@ TEST_CASE("configuration: problems of flags and variables name them") {
         Lines{
             "PLANNER_PROMETHEUS_PORT: metric_reporting_prometheus_port: must be a whole number, not \"http\"",
             "--ttft: ttft: must be above 0, not -5",
-            "--set: polcy.trigger: no such field; did you mean policy.trigger?",
-            "--set: policy: is a section: name one of its fields"});
+            "--set: polcy.trigger: unknown field; did you mean policy.trigger?",
+            "--set: policy: is a section; specify one of its fields"});
     CHECK_FALSE(loaded.config.planner.enable_throughput_scaling);  // an empty variable is no traffic source
 }
 
@@ -217,7 +217,7 @@ TEST_CASE("configuration: the environment is kubernetes inside a graph deploymen
     CHECK(load_config(request).config.deployment.environment == DeployedBy::virtual_connector);
     request.config = R"({"environment": "global-planner"})";
     CHECK(load_config(request).problems ==
-          Lines{"--config: global_planner_namespace: is needed by environment global-planner"});
+          Lines{"--config: global_planner_namespace: is required by environment global-planner"});
 }
 
 TEST_CASE("configuration: the predictor is auto, and Dynamo's own under its preset") {
@@ -258,10 +258,10 @@ TEST_CASE("configuration: fields of Dynamo that are not there yet are accepted a
         "scheduling": {"external_plugins": [{"plugin_id": "a"}], "scale_interval_seconds": 5},
         "pre_deployment_sweeping_mode": "quick"})");
     CHECK(loaded.problems.size() == 2);
-    CHECK(any_has(loaded.problems,
-                  "scheduling.external_plugins: gRPC plug-ins are not supported; leave it out"));
+    CHECK(
+        any_has(loaded.problems, "scheduling.external_plugins: gRPC plug-ins are not supported; remove it"));
     CHECK(any_has(loaded.problems, "pre_deployment_sweeping_mode: must be none, rapid or thorough"));
-    CHECK(any_has(load(R"({"scheduling": {"tick_max": 3}})").problems, "scheduling.tick_max: no such field"));
+    CHECK(any_has(load(R"({"scheduling": {"tick_max": 3}})").problems, "scheduling.tick_max: unknown field"));
 }
 
 namespace {
@@ -302,7 +302,7 @@ TEST_CASE("configuration: every field that is known and not there yet says so wh
         }
         CHECK(told(f.path(), off_default(f)) ==
               Lines{"--config:1: " + f.path() + ": " + std::string{f.missing} +
-                    (f.structured ? "; leave it out" : "; leave it at " + standard)});
+                    (f.structured ? "; remove it" : "; leave it at " + standard)});
         ++refused;
     }
     CHECK(refused == 6);  // three ways to load plug-ins, batches, retuning, managed allocation
@@ -313,10 +313,10 @@ TEST_CASE("configuration: one HTTP server, with Dynamo's name for its port") {
     CHECK(load(R"({"control_api_port": 0})").config.http.listen == "off");
     CHECK(load(R"({"control_api_port": 9999, "http": {"listen": "127.0.0.1:9999"}})").problems == Lines{});
     CHECK(load(R"({"control_api_port": 9998, "http": {"listen": "127.0.0.1:9999"}})").problems ==
-          Lines{"--config:1: control_api_port: says another port than http.listen (127.0.0.1:9999): give one "
+          Lines{"--config:1: control_api_port: conflicts with http.listen (127.0.0.1:9999); set only one "
                 "of them"});
     CHECK(load(R"({"http": {"listen": "0.0.0.0:9086"}})").problems ==
-          Lines{"--config:1: http.listen: is open beyond this machine: that needs http.token_file"});
+          Lines{"--config:1: http.listen: a non-loopback address requires http.token_file"});
     CHECK(load(R"({"http": {"listen": "0.0.0.0:9086", "token_file": "token"}})").problems == Lines{});
     CHECK(load(R"({"http": {"listen": "[::1]:0"}})").problems == Lines{});
     for (const char* wrong : {"9086", "host:", ":9086", "h:70000", "h:-1", "h:1x", ""}) {
@@ -329,8 +329,8 @@ TEST_CASE("configuration: one HTTP server, with Dynamo's name for its port") {
 TEST_CASE("configuration: addresses hold no passwords, since they are shown") {
     const auto loaded = load(R"({"bus": {"server": "nats://planner:SECRET@host:4222"},
                                  "etcd": {"endpoints": ["http://planner:SECRET@host:2379"]}})");
-    CHECK(any_has(loaded.problems, "bus.server: must not hold a user or a password"));
-    CHECK(any_has(loaded.problems, "etcd.endpoints: must not hold a user or a password"));
+    CHECK(any_has(loaded.problems, "bus.server: must not contain credentials"));
+    CHECK(any_has(loaded.problems, "etcd.endpoints: must not contain credentials"));
     for (const std::string& problem : loaded.problems) CHECK(problem.find("SECRET") == std::string::npos);
 }
 
@@ -338,7 +338,7 @@ TEST_CASE("configuration: what a part needs is asked for") {
     const auto loaded = load(R"({"discovery": {"backend": "static"}, "decisions": {"store": "etcd"},
                                  "etcd": {"endpoints": []}, "journal": {"segment_mb": 100, "kept_mb": 50},
                                  "metric_pulling_prometheus_ca_bundle": "/no/such/file"})");
-    CHECK(any_has(loaded.problems, "discovery.workers: is needed by discovery.backend static"));
+    CHECK(any_has(loaded.problems, "discovery.workers: is required by discovery.backend static"));
     CHECK(any_has(loaded.problems, "etcd.endpoints: must name at least one member"));
     CHECK(any_has(loaded.problems, "journal.kept_mb: must be at least journal.segment_mb (100), not 50"));
     CHECK(any_has(loaded.problems, "metric_pulling_prometheus_ca_bundle: no such file: /no/such/file"));
@@ -351,20 +351,20 @@ TEST_CASE("configuration: values in the wrong shape") {
     CHECK(loaded.problems ==
           Lines{"--config:1: ttft: must be a single value, not a list",
                 "--config:1: itl: must be a single value, not a map",
-                "--config:1: policy: is a section: its fields go below it",
+                "--config:1: policy: is a section and must be a map of fields",
                 "--config:1: bus.endpoints: must be a list",
-                "--config:2: capabilities.prefill: is a section: its fields go below it",
-                "--config:2: metric_pulling_prometheus_extra_query_params: must be a map of texts"});
+                "--config:2: capabilities.prefill: is a section and must be a map of fields",
+                "--config:2: metric_pulling_prometheus_extra_query_params: must be a map of strings"});
 }
 
 TEST_CASE("configuration: unknown fields may be let through with a warning") {
     ConfigRequest request;
     request.config = R"({"ttft": 400, "fancy_new_field": {"a": [1, 2]}})";
-    CHECK(load_config(request).problems == Lines{"--config:1: fancy_new_field: no such field"});
+    CHECK(load_config(request).problems == Lines{"--config:1: fancy_new_field: unknown field"});
     request.allow_unknown = true;
     const auto loaded = load_config(request);
     CHECK(loaded.problems == Lines{});
-    CHECK(any_has(loaded.warnings, "fancy_new_field: no such field"));
+    CHECK(any_has(loaded.warnings, "fancy_new_field: unknown field"));
     CHECK(loaded.config.planner.ttft == Millis{400.0});
 }
 
@@ -373,11 +373,12 @@ TEST_CASE("configuration: warnings for seconds, for what has no effect, and for 
         load(R"({"ttft": 0.5, "itl": 0.05, "log_dir": "/tmp", "optimization_target": "latency",
                                  "enable_throughput_scaling": true})");
     CHECK(loaded.problems == Lines{});
-    CHECK(any_has(loaded.warnings, "ttft: milliseconds are meant here; this looks like seconds"));
-    CHECK(any_has(loaded.warnings, "itl: milliseconds are meant here; this looks like seconds"));
+    CHECK(any_has(loaded.warnings, "ttft: the unit is milliseconds; this looks like seconds"));
+    CHECK(any_has(loaded.warnings, "itl: the unit is milliseconds; this looks like seconds"));
     CHECK(any_has(loaded.warnings, "log_dir: has no effect"));
-    CHECK(any_has(loaded.warnings, "enable_throughput_scaling: is overruled by optimization_target latency"));
-    CHECK(any_has(loaded.warnings, "prefill_engine_num_gpu: is not given"));
+    CHECK(
+        any_has(loaded.warnings, "enable_throughput_scaling: is overridden by optimization_target latency"));
+    CHECK(any_has(loaded.warnings, "prefill_engine_num_gpu: is not set"));
     // A trace of requests where nothing is forecast; null is none.
     const auto warmed = [](const std::string& more) {
         return load(R"({"load_predictor_warmup_trace": )" + more + "}").warnings;

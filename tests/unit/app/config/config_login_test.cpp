@@ -39,6 +39,6 @@ TEST_CASE("configuration: half a login to etcd is refused where it stands") {
     ConfigRequest request;
     request.environment = variables({{"ETCD_AUTH_USERNAME", "u"}, {"ETCD_AUTH_CLIENT_KEY", "k"}});
     CHECK(load_config(request).problems ==
-          Lines{"ETCD_AUTH_USERNAME: etcd.username: is of no use without etcd.password",
-                "ETCD_AUTH_CLIENT_KEY: etcd.client_key: is of no use without etcd.client_cert"});
+          Lines{"ETCD_AUTH_USERNAME: etcd.username: requires etcd.password",
+                "ETCD_AUTH_CLIENT_KEY: etcd.client_key: requires etcd.client_cert"});
 }

@@ -1,0 +1,18 @@
+// Parses a scalar setting and detects common mistakes with units.
+#pragma once
+
+#include <string>
+
+#include "core/fields/config_field.hpp"
+
+namespace dynaplan::app {
+
+// Like coerce(), but numeric fields accept digit separators (400_000) and errors carry hints. This is
+// separate because the results of coerce() are journaled and must replay unchanged.
+Result<FieldValue> parse_setting(const FieldInfo&, const FieldValue&);
+
+// A warning if the value looks like seconds in a latency target or a fraction in a percentage, otherwise
+// empty. Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
+std::string unit_warning(const FieldInfo&, const FieldValue&, bool from_flag = false);
+
+}  // namespace dynaplan::app

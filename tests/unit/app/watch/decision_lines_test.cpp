@@ -1,0 +1,37 @@
+#include "app/watch/decision_lines.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace dynaplan;
+
+TEST_CASE("decision log: skips stored history, then logs every change once") {
+    std::vector<decision::DecisionRecord> records;
+    const auto add = [&](DecisionState state, const std::string& why) {
+        auto& record = records.emplace_back();
+        record.decision_id = static_cast<DecisionId>(records.size()) - 1;
+        record.prefill = Replicas{1};
+        record.decode = Replicas{4};
+        record.state = state;
+        record.why_json = why;
+    };
+    app::DecisionLines lines;
+    const auto logged = [&] {
+        std::string text;
+        for (const auto& line : lines.update(records)) text.append(line.text).append("\n");
+        return text;
+    };
+    CHECK(logged().empty());
+    add(DecisionState::failed, "");
+    add(DecisionState::published, "");
+    CHECK(logged() == "decision 1: prefill 1, decode 4\n");
+    CHECK(logged().empty());
+
+    records.back().state = DecisionState::superseded;
+    add(DecisionState::acknowledged, R"({"prefill": {"ready": 1}, "decode": {"ready": 2, "expected": 6}})");
+    CHECK(logged() ==
+          "decision 1 superseded\ndecision 2: prefill 1, decode 6 -> 4\ndecision 2 acknowledged\n");
+
+    records.clear();
+    add(DecisionState::published, R"({"prefill": {"ready": 2}})");
+    CHECK(logged() == "decision 0: prefill 2 -> 1, decode 4\n");
+}
