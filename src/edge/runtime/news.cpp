@@ -8,7 +8,6 @@
 
 #include "core/algorithm_choice.hpp"
 #include "plan/demand/forecast_span.hpp"
-#include "runtime/decision_json.hpp"
 
 namespace dynaplan::runtime {
 
@@ -17,7 +16,6 @@ std::vector<NewsLine> News::look() {
     look_at_bus(lines);
     look_at_refusals(lines);
     look_at_losses(lines);
-    look_at_decision(lines);
     if (service_.counts().throughput_ticks != windows_) {
         windows_ = service_.counts().throughput_ticks;
         look_at_interval(lines);
@@ -94,18 +92,6 @@ void News::look_at_losses(std::vector<NewsLine>& lines) {
              fmt::format("journal: records were dropped ({}); dynaplan_journal_dropped_total counts them",
                          reason.empty() ? "the buffer was full" : reason)});
     }
-}
-
-void News::look_at_decision(std::vector<NewsLine>& lines) {
-    const decision::DecisionRecord* current = service_.coordinator().current();
-    if (current == nullptr || current->decision_id == decision_) return;
-    decision_ = current->decision_id;
-    std::string text = fmt::format("decision {}:", decision_);
-    if (current->prefill) text += fmt::format(" prefill {}", current->prefill->count());
-    if (current->decode)
-        text += fmt::format("{} decode {}", current->prefill ? "," : "", current->decode->count());
-    if (current->reason) text += fmt::format(" ({})", to_string(*current->reason));
-    lines.push_back({false, std::move(text), decision_json(*current)});
 }
 
 // Where capacity takes longer to start than a window lasts, decisions are made before earlier ones serve.

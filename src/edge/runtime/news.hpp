@@ -1,4 +1,4 @@
-// What the log says of the running planner: its decisions, and whatever an operator can do something about.
+// What the log says of the running planner: whatever an operator can do something about.
 // Each is said once, until it changes. One thread.
 #pragma once
 
@@ -17,7 +17,6 @@ namespace dynaplan::runtime {
 struct NewsLine {
     bool warning = false;
     std::string text;
-    std::string decision{};  // the record that it is about, as JSON; empty for everything else
 };
 
 class News {
@@ -30,7 +29,6 @@ private:
     void look_at_bus(std::vector<NewsLine>&);
     void look_at_refusals(std::vector<NewsLine>&);
     void look_at_losses(std::vector<NewsLine>&);
-    void look_at_decision(std::vector<NewsLine>&);
     void look_at_interval(std::vector<NewsLine>&);
     void look_at_models(Role, std::vector<NewsLine>&);
     void look_at_silent(Role, std::vector<NewsLine>&);
@@ -44,7 +42,6 @@ private:
     std::size_t logged_publishers_ = 0;      // of BusCounts::rejected_publishers
     bool logged_gaps_ = false;
     bool logged_journal_drops_ = false;
-    DecisionId decision_ = -1;
     std::uint64_t stalls_ = 0;
     std::uint64_t windows_ = 0;
     bool advised_ = false;  // on the throughput interval

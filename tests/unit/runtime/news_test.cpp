@@ -36,18 +36,6 @@ void slow_passes(Rig& rig, int passes, double factor) {
 
 }  // namespace
 
-TEST_CASE("news: a decision is told once, with all that is known of it") {
-    Rig rig;
-    News news{rig.service, rig.bus};
-    rig.service.start(true);
-    CHECK(news.look().empty());
-    rig.run(20.0, {"1"}, breach);
-    const auto lines = news.look();
-    REQUIRE(said(lines, "decision 0: decode 2 (scale_up)", false));
-    CHECK(lines.back().decision.starts_with("{\"decision_id\":0"));
-    CHECK(news.look().empty());
-}
-
 TEST_CASE("news: each rejected publisher is named once") {
     Rig rig;
     News news{rig.service, rig.bus};
