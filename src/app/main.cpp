@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <exception>
+#include <new>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "app/cli/decisions/command_control.hpp"
 #include "app/cli/decisions/command_decisions.hpp"
 #include "app/cli/forecast/command_forecast.hpp"
+#include "app/cli/help.hpp"
 #include "app/cli/live/command_publish.hpp"
 #include "app/cli/live/command_record.hpp"
 #include "app/cli/live/command_serve.hpp"
@@ -19,6 +21,7 @@
 #include "app/cli/replay/command_report.hpp"
 #include "app/cli/replay/command_step.hpp"
 #include "app/cli/simulate/command_simulate.hpp"
+#include "app/cli/usage_error.hpp"
 #include "app/version.hpp"
 
 namespace {
@@ -34,7 +37,7 @@ std::vector<std::string> with_default_command(std::vector<std::string> words) {
         *rest = "serve";
         words.erase(words.begin(), rest);
     } else if (!words.empty() && words[0].starts_with("--") && words[0] != "--help" &&
-               words[0] != "--version") {
+               words[0] != "--help-all" && words[0] != "--version") {
         words.insert(words.begin(), "serve");
     }
     return words;
@@ -44,45 +47,45 @@ std::vector<std::string> with_default_command(std::vector<std::string> words) {
 
 int main(int argc, char** argv) {
     using namespace dynaplan::app;
-    constexpr int wrong_usage = 2;
-    CLI::App app{"Scaling controller for LLM inference fleets", "dynaplan"};
+    CLI::App app{"Autoscaler for LLM inference fleets", "dynaplan"};
     int exit_code = 0;
-    app.set_version_flag("--version", "dynaplan " + std::string{program_version});
+    set_up_help(app);
+    app.failure_message(usage_error_message);
+    app.set_version_flag("--version", "dynaplan " + std::string{program_version}, "Print the version");
     app.require_subcommand(1);
     app.footer(
         "Examples:\n"
-        "  dynaplan serve --config planner.yaml        plan for a running fleet\n"
-        "  dynaplan decisions watch --exec ./scale.sh  carry out what it decides\n"
-        "  dynaplan control ttft=400                   change a target of the running planner\n"
-        "  dynaplan replay trace.jsonl.gz              what the planner would have decided on a recording\n"
-        "  dynaplan replay run.journal                 verify a journal, byte for byte\n"
-        "  dynaplan report journal                     see what it did, and why, in a browser\n"
-        "  dynaplan profile show profiling_results     what a profiling sweep says of an engine\n"
-        "  dynaplan forecast requests.csv              which predictor fits your traffic\n"
-        "  dynaplan simulate requests.csv              compare policies on a simulated fleet\n"
-        "  dynaplan step --config planner.yaml         drive the core from any program\n"
-        "  dynaplan config check planner.yaml          every problem of a configuration\n"
-        "Each command has its own --help. Options without a command are passed to serve.");
-    add_config_command(app, exit_code, preflight);
+        "  dynaplan config check planner.yaml          validate a configuration\n"
+        "  dynaplan serve --config planner.yaml        run the planner\n"
+        "  dynaplan decisions watch --exec ./scale.sh  apply its decisions\n"
+        "  dynaplan control --explain                  see why it is or is not scaling\n"
+        "  dynaplan report journal                     view a run in a browser\n"
+        "  dynaplan simulate requests.csv              compare policies on your traffic\n"
+        "\n"
+        "Run 'dynaplan help COMMAND' for details. Options without a command are passed to serve.");
     add_serve_command(app, exit_code);
-    add_replay_command(app, exit_code);
-    add_report_command(app, exit_code);
-    add_step_command(app, exit_code);
-    add_publish_command(app, exit_code);
-    add_record_command(app, exit_code);
-    add_decisions_command(app, exit_code);
+    add_config_command(app, exit_code, preflight);
     add_control_command(app, exit_code);
-    add_profile_command(app, exit_code);
-    add_forecast_command(app, exit_code);
+    add_decisions_command(app, exit_code);
+    add_report_command(app, exit_code);
+    add_replay_command(app, exit_code);
     add_simulate_command(app, exit_code);
+    add_forecast_command(app, exit_code);
+    add_profile_command(app, exit_code);
+    add_record_command(app, exit_code);
+    add_publish_command(app, exit_code);
+    add_step_command(app, exit_code);
+    add_help_command(app, exit_code);
     try {
         std::vector<std::string> words = with_default_command({argv + std::min(argc, 1), argv + argc});
         std::reverse(words.begin(), words.end());  // CLI11 takes them from the back
         app.parse(words);
     } catch (const CLI::ParseError& e) {
-        return app.exit(e) == 0 ? 0 : wrong_usage;
+        return app.exit(e) == 0 ? 0 : usage_exit_code;
+    } catch (const std::bad_alloc&) {
+        std::fputs("dynaplan: out of memory\n", stderr);
+        return 1;
     } catch (const std::exception& e) {
-        // Out of memory, mostly: say so and end.
         std::fprintf(stderr, "dynaplan: %s\n", e.what());
         return 1;
     }

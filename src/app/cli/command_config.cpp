@@ -80,7 +80,7 @@ int run_config_schema(Printed& printed) {
 }
 
 void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_preflight) {
-    CLI::App* config = app.add_subcommand("config", "Check, show and describe the configuration");
+    CLI::App* config = app.add_subcommand("config", "Validate or print the configuration");
     config->require_subcommand(1);
     config->footer(
         "Examples:\n"
@@ -94,11 +94,11 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
         write(printed);
     };
 
-    CLI::App* check = config->add_subcommand("check", "List every problem of a configuration, with its line");
+    CLI::App* check = config->add_subcommand("check", "Validate a configuration and list all errors");
     const auto check_arguments = std::make_shared<Arguments>();
     add_file(*check, *check_arguments);
     check->add_flag("--strict", check_arguments->strict,
-                    "Also fail if only this host lacks what serve needs: variables, credentials or files");
+                    "Also fail if this host lacks variables, credentials or files that serve requires");
     check->callback([=] {
         if (!check_arguments->file && !check_arguments->flags.has_config()) throw CLI::RequiredError("FILE");
         run([&](Printed& p) {
@@ -109,10 +109,10 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
     });
 
     CLI::App* show =
-        config->add_subcommand("show", "The effective configuration, and where each value comes from");
+        config->add_subcommand("show", "Print the effective configuration and the source of each value");
     const auto show_arguments = std::make_shared<Arguments>();
     add_file(*show, *show_arguments);
-    show->add_flag("--json", show_arguments->json, "As JSON");
+    show->add_flag("--json", show_arguments->json, "Print JSON");
     show->callback([=] {
         run([&](Printed& p) {
             print_lines(show_arguments->flags.warnings(), "warning: ", p.err);
@@ -120,7 +120,7 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
         });
     });
 
-    CLI::App* schema = config->add_subcommand("schema", "The configuration as a JSON Schema");
+    CLI::App* schema = config->add_subcommand("schema", "Print the JSON Schema of the configuration");
     schema->callback([=] { run([](Printed& p) { return run_config_schema(p); }); });
 }
 

@@ -3,6 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <array>
 
+#include "app/cli/help.hpp"
+
 namespace dynaplan::app {
 namespace {
 
@@ -62,21 +64,21 @@ constexpr std::array switches{
     OlderSwitch{"--enable-loadbased-scaling", "enable_load_scaling", "true"},
 };
 
-constexpr const char* group = "Flags of older Dynamo planners";
-
 }  // namespace
 
 void ConfigFlags::add_to(CLI::App& app, bool with_older_flags) {
     app.add_option("--config", config_, "Configuration: a YAML or JSON file, or inline JSON")
         ->type_name("FILE");
-    app.add_option("--set", sets_, "Set one field: --set policy.trigger=tick; may be repeated")
+    app.add_option("--set", sets_, "Override a configuration field (repeatable)")
         ->type_name("FIELD=VALUE")
         ->allow_extra_args(false);
-    app.add_option("--preset", preset_, "dynaplan (the default) or dynamo")->type_name("PRESET");
-    app.add_option("--deployment", deployment_, "Which one of the configuration's `deployments` is meant")
-        ->type_name("NAME");
-    app.add_flag("--allow-unknown", allow_unknown_,
-                 "Warn of unknown fields in the file instead of refusing it");
+    app.add_option("--preset", preset_, "Default settings: dynaplan (default) or dynamo")
+        ->type_name("PRESET");
+    app.add_option("--deployment", deployment_, "Select one entry of `deployments` in the configuration")
+        ->type_name("NAME")
+        ->group(help_group_advanced);
+    app.add_flag("--allow-unknown", allow_unknown_, "Treat unknown configuration fields as warnings")
+        ->group(help_group_advanced);
     if (with_older_flags) add_older_flags(app);
 }
 
@@ -88,7 +90,8 @@ void ConfigFlags::add_older_flags(CLI::App& app) {
                    older_.push_back({f.flag, f.field, v});
                },
                std::string{"Sets "} + f.field)
-            ->group(group);
+            ->type_name("VALUE")
+            ->group(help_group_legacy);
     }
     for (const OlderSwitch& s : switches) {
         app.add_flag_callback(
@@ -97,16 +100,16 @@ void ConfigFlags::add_older_flags(CLI::App& app) {
                    older_.push_back({s.flag, s.field, s.value});
                },
                std::string{"Sets "} + s.field + " to " + s.value)
-            ->group(group);
+            ->group(help_group_legacy);
     }
     app.add_option_function<std::string>(
            "--loadbased-router-metrics-url",
            [this](const std::string&) {
-               ignored_.emplace_back(
-                   "--loadbased-router-metrics-url: the engines' own reports are used instead");
+               ignored_.emplace_back("--loadbased-router-metrics-url: ignored; load is read from FPMs");
            },
-           "Without effect: the engines' own reports are used instead")
-        ->group(group);
+           "Ignored; load is read from FPMs")
+        ->type_name("URL")
+        ->group(help_group_legacy);
 }
 
 ConfigRequest ConfigFlags::request(Environment environment, bool traffic_source) const {

@@ -95,7 +95,7 @@ Result<InputFile> InputFile::open(const std::string& path) {
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return failure(path + ": " + reason_of(errno));
     if (S_ISDIR(status.st_mode))
-        return failure(path + ": is a directory; name its files, as in '" + path + "/*'");
+        return failure(path + ": is a directory; specify its files, for example '" + path + "/*'");
     input.file_.reset(std::fopen(path.c_str(), "rb"));
     if (!input.file_) return failure(path + ": " + reason_of(errno));
     if (S_ISREG(status.st_mode)) input.size_ = static_cast<std::uint64_t>(status.st_size);
@@ -150,18 +150,18 @@ Result<OutputFile> OutputFile::create(const std::string& path) {
     OutputFile output;
     output.path_ = path;
     output.file_.reset(std::fopen(path.c_str(), "wb"));
-    if (!output.file_) return failure(path + ": cannot be written: " + reason_of(errno));
+    if (!output.file_) return failure(path + ": failed to write: " + reason_of(errno));
     return output;
 }
 
 Result<void> OutputFile::write(std::string_view bytes) {
     if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) == bytes.size()) return {};
-    return failure(path_ + ": cannot be written: " + reason_of(errno));
+    return failure(path_ + ": failed to write: " + reason_of(errno));
 }
 
 Result<void> OutputFile::close() {
     if (std::fclose(file_.release()) == 0) return {};
-    return failure(path_ + ": cannot be written: " + reason_of(errno));
+    return failure(path_ + ": failed to write: " + reason_of(errno));
 }
 
 Result<void> write_whole(const std::string& path, std::string_view text) {
@@ -175,7 +175,7 @@ Result<void> write_whole(const std::string& path, std::string_view text) {
     if (done) done = file->close();
     if (device) return done;
     if (done && std::rename(unfinished.c_str(), path.c_str()) != 0)
-        done = failure(path + ": cannot be written: " + reason_of(errno));
+        done = failure(path + ": failed to write: " + reason_of(errno));
     if (!done) static_cast<void>(std::remove(unfinished.c_str()));
     return done;
 }
@@ -185,10 +185,11 @@ std::string damage_line(const std::string& path, const wire::TraceDamage& damage
         path + ": " + std::string{to_string(damage.kind)} + " at offset " + std::to_string(damage.offset);
     switch (damage.kind) {
         case wire::TraceDamageKind::cut_member:
-        case wire::TraceDamageKind::cut_line: return text + ": the end is torn, what came before it is used";
+        case wire::TraceDamageKind::cut_line:
+            return text + ": file is truncated; using the data before this offset";
         case wire::TraceDamageKind::expansion_limit:
-            return text + ": decompresses beyond all measure, the rest is not read";
-        default: return text + ": damaged, reading went on at the next member";
+            return text + ": decompression limit exceeded; skipping the rest of the file";
+        default: return text + ": corrupt data; resuming at the next gzip member";
     }
 }
 
@@ -209,7 +210,7 @@ void Progress::show(std::string_view what, std::uint64_t done, std::uint64_t tot
     shown_ = true;
     if (total > 0) {
         const double percent = 100.0 * static_cast<double>(done) / static_cast<double>(total);
-        std::fprintf(stderr, "\r\x1b[K%.*s %.0f %%", static_cast<int>(what.size()), what.data(),
+        std::fprintf(stderr, "\r\x1b[K%.*s %.0f%%", static_cast<int>(what.size()), what.data(),
                      std::min(percent, 100.0));
     } else {
         std::fprintf(stderr, "\r\x1b[K%.*s %llu", static_cast<int>(what.size()), what.data(),

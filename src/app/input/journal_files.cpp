@@ -18,22 +18,18 @@ namespace fs = std::filesystem;
 Result<std::vector<std::string>> journal_paths(const std::vector<std::string>& given) {
     std::vector<std::string> paths;
     for (const std::string& path : expand_paths(given)) {
-        std::error_code ignored;
-        if (!fs::is_directory(path, ignored)) {
-            paths.push_back(path);
-            continue;
-        }
-        const auto content = observe::list_segments(path);
-        if (!content) return tl::unexpected{content.error()};
-        if (content->segments.empty()) return failure(path + ": has no segment of a journal (*.journal)");
-        for (const observe::SegmentFile& segment : content->segments) paths.push_back(segment.path);
+        const auto files = expand_journal_directory(path);
+        if (!files) return tl::unexpected{files.error()};
+        paths.insert(paths.end(), files->begin(), files->end());
     }
     return paths;
 }
 
 std::string foreign(const std::string& path, InputKind kind) {
-    if (kind == InputKind::journal || kind == InputKind::core_scenario) return path + ": is no journal";
-    return path + ": is no journal but a recording without decisions; replay it first: dynaplan replay " +
+    if (kind == InputKind::core_scenario) return path + ": not a journal";
+    return path +
+           ": not a journal; if it is an FPM trace or a step-protocol file, replay it first: dynaplan "
+           "replay " +
            path + " --journal run.journal";
 }
 
@@ -54,6 +50,21 @@ Result<std::vector<JournalSegment>> segments_of(const std::vector<std::string>& 
 }
 
 }  // namespace
+
+Result<std::vector<std::string>> expand_journal_directory(const std::string& path) {
+    std::error_code ignored;
+    if (!fs::is_directory(path, ignored)) return std::vector{path};
+    const auto content = observe::list_segments(path);
+    if (!content) return tl::unexpected{content.error()};
+    if (content->segments.empty())
+        return failure(path +
+                       ": directory contains no journal segments (*.journal); specify a journal directory or "
+                       "individual files");
+    std::vector<std::string> paths;
+    paths.reserve(content->segments.size());
+    for (const observe::SegmentFile& segment : content->segments) paths.push_back(segment.path);
+    return paths;
+}
 
 Result<std::vector<JournalSegment>> find_journal(const std::vector<std::string>& given) {
     const auto paths = journal_paths(given);

@@ -17,6 +17,9 @@ struct JournalSegment {
     std::uint64_t number = 0;
 };
 
+// Returns the segments of a journal directory, or the path itself if it is not a directory.
+Result<std::vector<std::string>> expand_journal_directory(const std::string& path);
+
 // Of folders those in them, of globs what they match. An error: a file that is no journal, a folder without
 // one.
 Result<std::vector<JournalSegment>> find_journal(const std::vector<std::string>& given);

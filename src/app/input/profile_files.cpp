@@ -62,11 +62,31 @@ std::optional<std::size_t> row_of(const Arrays& arrays, const Place& place, cons
     if (place.choice) {
         if (const auto row = wire::choose_pre_swept(arrays, *place.choice)) return row;
     }
-    problems.push_back(file + (place.choice ? ": has no such configuration; it has"
-                                            : ": has several configurations; name one of them"));
+    problems.push_back(file + (place.choice ? ": configuration not found; available:"
+                                            : ": contains several configurations; specify one of:"));
     for (std::size_t row = 0; row < rows; ++row)
         problems.push_back("  " + wire::name_of_pre_swept(arrays, row));
     return std::nullopt;
+}
+
+// The tokens per second of one engine that a point's latency implies.
+double implied_throughput(const profile::PrefillSweep&, const profile::PrefillPoint& point) {
+    return point.isl / Seconds{point.ttft}.count();
+}
+
+double implied_throughput(const profile::DecodeSweep& sweep, const profile::DecodePoint& point) {
+    return point.kv_usage * sweep.max_kv_tokens / point.context_length / Seconds{point.itl}.count();
+}
+
+// Implied throughput divided by the measured throughput per GPU is about the engine's GPU count. Latencies in
+// seconds make it 1,000 times larger.
+bool latencies_look_like_seconds(const auto& sweep) {
+    constexpr double implausible_gpus = 400.0;
+    const auto suspicious = std::count_if(sweep.points.begin(), sweep.points.end(), [&](const auto& point) {
+        return point.throughput_per_gpu > 0.0 &&
+               implied_throughput(sweep, point) > implausible_gpus * point.throughput_per_gpu;
+    });
+    return 2 * suspicious > std::ssize(sweep.points);
 }
 
 template <class Sweep, class Columns>
@@ -83,6 +103,11 @@ void load_part(ProfilePart<Sweep>& part, const Place& place, std::string_view ro
     if (!row) return;
     profile::Findings findings;
     part.sweep = profile::check(columns_of(*arrays, *row), findings);
+    if (part.sweep && latencies_look_like_seconds(*part.sweep)) {
+        findings.notes.push_back(std::string{role == "prefill" ? "TTFT" : "ITL"} +
+                                 " values are too small for the throughput column and look like seconds; "
+                                 "they are read as milliseconds, so multiply them by 1000");
+    }
     for (const std::string& problem : findings.problems)
         loaded.problems.push_back(part.file + ": " + problem);
     for (const std::string& note : findings.notes) loaded.notes.push_back(part.file + ": " + note);
@@ -119,7 +144,7 @@ std::optional<Place> place_of(const std::string& text, std::vector<std::string>&
     std::error_code ignored;
     if (!parsed) {
         if (fs::is_directory(text, ignored)) return Place{text, std::nullopt};
-        problems.push_back(text + ": is no folder");
+        problems.push_back(text + ": not a directory");
         return std::nullopt;
     }
     if (!*parsed) {
@@ -131,8 +156,8 @@ std::optional<Place> place_of(const std::string& text, std::vector<std::string>&
     if (fs::is_directory(folder, ignored)) return Place{folder.string(), std::move(**parsed)};
     const std::vector<std::string> known = known_folders(root);
     problems.push_back(folder.string() + (known.empty()
-                                              ? ": is no folder, and " + root.string() + " has no profiles"
-                                              : ": is no folder; " + root.string() + " has"));
+                                              ? ": not a directory, and " + root.string() + " has no profiles"
+                                              : ": not a directory; " + root.string() + " contains:"));
     for (const std::string& name : known) problems.push_back("  " + name);
     return std::nullopt;
 }

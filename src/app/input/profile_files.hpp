@@ -1,6 +1,6 @@
 // A profile from its files: `profile_results_dir` is a folder as Dynamo's profiler or a ConfigMap fills it,
-// one folder of the pre-swept tree, or the name of a pre-swept configuration (docs/profiles.md). Reading
-// happens here, decoding in wire, checking in profile.
+// one folder of the pre-swept tree, or the name of a pre-swept configuration (docs/concepts/capacity.md).
+// Reading happens here, decoding in wire, checking in profile.
 #pragma once
 
 #include <optional>

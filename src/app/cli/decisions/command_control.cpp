@@ -12,6 +12,8 @@
 
 #include "app/cli/decisions/command_decisions_http.hpp"
 #include "app/cli/decisions/command_decisions_place.hpp"
+#include "app/config/config_value.hpp"
+#include "core/fields/config_field.hpp"
 #include "net/http/http_client.hpp"
 
 namespace dynaplan::app {
@@ -52,13 +54,21 @@ std::string shown(const ordered_json& answer, bool explain) {
     return out;
 }
 
+void warn_about_unit(const std::string& name, const std::string& value) {
+    const Field* field = find_field(name);
+    if (field == nullptr) return;
+    const std::string warning = unit_warning(*field, value);
+    if (!warning.empty()) std::fprintf(stderr, "warning: %s: %s\n", name.c_str(), warning.c_str());
+}
+
 int run(const Options& options) {
     ordered_json changes = ordered_json::object();
     for (const std::string& change : options.changes) {
         const std::size_t equals = change.find('=');
         if (equals == 0 || equals == std::string::npos)
-            return refuse(wrong_usage, "'" + change + "': expected FIELD=VALUE, as ttft=400");
+            return refuse(wrong_usage, "'" + change + "': expected FIELD=VALUE, for example ttft=400");
         changes[change.substr(0, equals)] = value_of(change.substr(equals + 1));
+        warn_about_unit(change.substr(0, equals), change.substr(equals + 1));
     }
     const auto place = planner_place(options.place);
     if (!place) return refuse(wrong_usage, place.error().message);
@@ -86,8 +96,8 @@ int run(const Options& options) {
         if (answer->status != 200 || !body.is_object()) {
             const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
                                         ? body["error"].get<std::string>()
-                                        : "the planner answered " + std::to_string(answer->status);
-            code = refuse(failed, why + (answer->status == 401 ? "; give --token-file" : ""));
+                                        : "the planner returned HTTP " + std::to_string(answer->status);
+            code = refuse(failed, why + (answer->status == 401 ? "; use --token-file" : ""));
             return;
         }
         const std::string text = shown(body, options.explain);
@@ -101,24 +111,21 @@ int run(const Options& options) {
 }  // namespace
 
 void add_control_command(CLI::App& app, int& exit_code) {
-    CLI::App* control =
-        app.add_subcommand("control", "Show and change a running planner's targets, bounds and pauses");
+    CLI::App* control = app.add_subcommand("control", "Show or change the settings of a running planner");
     const auto options = std::make_shared<Options>();
     options->place.add_planner_to(*control);
-    control->add_option("CHANGE", options->changes, "FIELD=VALUE; all are taken, or none");
-    control->add_flag("--explain", options->explain, "Why the last tick did, or did not, change something")
+    control->add_option("CHANGE", options->changes, "FIELD=VALUE; all changes are applied atomically");
+    control->add_flag("--explain", options->explain, "Explain the latest scaling decision or hold")
         ->excludes("CHANGE");
     control->footer(
-        "Without a change, the fields that may change while the planner runs. Changes stand in its journal; "
-        "a new "
-        "start\n"
-        "without its state takes the configuration file's values again.\n"
-        "Exit codes: 0 done, 1 refused or unreachable, 2 wrong usage.\n"
+        "Without arguments, prints the settings that can change at run time. Changes are journaled.\n"
+        "A planner that restarts without saved state uses the configuration file's values.\n"
+        "Exit codes: 0 done, 1 rejected or unreachable, 2 invalid usage.\n"
         "Examples:\n"
-        "  dynaplan control                          what holds now\n"
-        "  dynaplan control ttft=400 min_endpoint=2  new target and minimum\n"
-        "  dynaplan control pause_decode=true        leave decode alone, whatever happens\n"
-        "  dynaplan control advisory=true            go on deciding, hand nothing out\n"
+        "  dynaplan control                          current settings\n"
+        "  dynaplan control ttft=400 min_endpoint=2  set a target and a minimum\n"
+        "  dynaplan control pause_decode=true        pause decode scaling\n"
+        "  dynaplan control advisory=true            dry run\n"
         "  dynaplan control --explain");
     control->callback([options, &exit_code] { exit_code = run(*options); });
 }

@@ -134,16 +134,15 @@ constexpr double time_max = 1e7;  // s, some four months
 CLI::App* add(CLI::App& parent, const std::shared_ptr<Options>& options, const char* name, const char* help) {
     CLI::App* command = parent.add_subcommand(name, help);
     options->place.add_to(*command);
-    command->add_flag("--json", options->json, "JSON also on a terminal");
+    command->add_flag("--json", options->json, "Print JSON even on a terminal");
     return command;
 }
 
 void add_after(CLI::App& command, Options& options) {
     command
-        .add_option(
-            "--after", options.after,
-            "The first decision with a larger id; -1: from the first that is kept (default: the newest "
-            "if it is open, else the next)")
+        .add_option("--after", options.after,
+                    "Start after this decision; -1 starts at the oldest retained one (default: the latest "
+                    "decision if it is open, otherwise the next)")
         ->check(CLI::Range(std::int64_t{-1}, std::numeric_limits<DecisionId>::max()))
         ->type_name("ID");
 }
@@ -151,43 +150,37 @@ void add_after(CLI::App& command, Options& options) {
 void add_timeout(CLI::App& command, Options& options, const char* help) {
     command.add_option("--timeout", options.timeout_s, help)
         ->check(CLI::Range(0.0, time_max))
-        ->type_name("S");
+        ->type_name("SECONDS");
 }
 
 void add_watch(CLI::App& parent, int& exit_code) {
     const auto options = std::make_shared<Options>();
-    CLI::App* command = add(parent, options, "watch",
-                            "Follow decisions; with --exec, carry each out by a command and acknowledge it");
+    CLI::App* command =
+        add(parent, options, "watch", "Follow decisions; with --exec, apply and acknowledge them");
     add_after(*command, *options);
     auto* exec = command
                      ->add_option("--exec", options->exec,
-                                  "Command line for /bin/sh: exit status 0 is complete, anything else fail")
+                                  "Run with /bin/sh; exit status 0 completes the decision, others fail it")
                      ->type_name("CMD");
     command
         ->add_option("--exec-timeout", options->exec_timeout_s,
-                     "Time for the command, s; then it is stopped and counts as failed")
+                     "Stop the command and fail the decision after this time")
         ->check(CLI::Range(0.001, time_max))
         ->needs(exec)
-        ->type_name("S");
-    command->add_option("--count", options->count, "End after so many decisions")
+        ->type_name("SECONDS");
+    command->add_option("--count", options->count, "Exit after N decisions, with code 1 if a command failed")
         ->check(CLI::Range(std::int64_t{1}, std::numeric_limits<std::int64_t>::max()))
         ->type_name("N");
-    add_timeout(*command, *options, "End after so many seconds, with exit code 4");
+    add_timeout(*command, *options, "Exit with code 4 after this time");
     command->footer(
-        "The command finds DYNAPLAN_DECISION_ID, DYNAPLAN_PREFILL, DYNAPLAN_DECODE (empty: not set), "
-        "DYNAPLAN_REASON and\n"
-        "DYNAPLAN_DECISION (all of it, JSON) in its environment, and nothing on its standard input. It may "
-        "be given a decision\n"
-        "again after a restart of the watch: let it set counts, not add to them. Only the newest open "
-        "decision is carried out.\n"
-        "SIGINT, SIGTERM and SIGHUP go on to the command, whose decision then stays open; SIGINT ends with "
-        "130.\n"
-        "With --count, exit code 1 when a command failed.\n"
+        "The command receives DYNAPLAN_DECISION_ID, DYNAPLAN_PREFILL, DYNAPLAN_DECODE (empty if not set),\n"
+        "DYNAPLAN_REASON and DYNAPLAN_DECISION (JSON) in its environment, and no standard input. It must be\n"
+        "idempotent: a decision can repeat after a restart. Only the latest open decision is applied.\n"
+        "SIGINT (exit code 130), SIGTERM and SIGHUP are forwarded to the command; its decision stays open.\n"
         "Examples:\n"
         "  dynaplan decisions watch\n"
         "  dynaplan decisions watch --exec 'kubectl scale deploy/decode --replicas=$DYNAPLAN_DECODE'\n"
-        "  dynaplan decisions watch --exec ./scale.sh --exec-timeout 600 --url http://planner:9086 "
-        "--token-file token\n"
+        "  dynaplan decisions watch --exec ./scale.sh --url http://planner:9086 --token-file token\n"
         "  dynaplan decisions watch --exec ./scale.sh --etcd http://127.0.0.1:2379 --namespace dynamo");
     command->callback([options, &exit_code] { exit_code = run_follow(*options, false); });
 }
@@ -196,7 +189,7 @@ void add_wait(CLI::App& parent, int& exit_code) {
     const auto options = std::make_shared<Options>();
     CLI::App* command = add(parent, options, "wait", "Wait for one decision and print it");
     add_after(*command, *options);
-    add_timeout(*command, *options, "How long, s; exit code 4 when none came (default: for ever)");
+    add_timeout(*command, *options, "Exit with code 4 if no decision arrives in time (default: no timeout)");
     command->footer(
         "Examples:\n"
         "  dynaplan decisions wait --timeout 60\n"
@@ -206,9 +199,9 @@ void add_wait(CLI::App& parent, int& exit_code) {
 
 void add_show(CLI::App& parent, int& exit_code) {
     const auto options = std::make_shared<Options>();
-    CLI::App* command = add(parent, options, "show", "Print the newest decision, one, or all that are kept");
-    auto* id = command->add_option("ID", options->id, "Its id")->check(CLI::NonNegativeNumber);
-    command->add_flag("--all", options->all, "All that are kept, oldest first, a line each")->excludes(id);
+    CLI::App* command = add(parent, options, "show", "Print the latest decision, a given one, or all");
+    auto* id = command->add_option("ID", options->id, "Decision ID")->check(CLI::NonNegativeNumber);
+    command->add_flag("--all", options->all, "Print all retained decisions, oldest first")->excludes(id);
     command->footer(
         "Examples:\n"
         "  dynaplan decisions show\n"
@@ -220,14 +213,14 @@ void add_show(CLI::App& parent, int& exit_code) {
 void add_settle(CLI::App& parent, int& exit_code, bool completed) {
     const auto options = std::make_shared<Options>();
     CLI::App* command = add(parent, options, completed ? "complete" : "fail",
-                            completed ? "Acknowledge a decision: the fleet is as it asked"
-                                      : "Say that a decision could not be carried out");
-    command->add_option("ID", options->id, "Its id")->required()->check(CLI::NonNegativeNumber);
+                            completed ? "Mark a decision as completed" : "Mark a decision as failed");
+    command->add_option("ID", options->id, "Decision ID")->required()->check(CLI::NonNegativeNumber);
     add_timeout(*command, *options,
-                "How long to ask again while the planner stands by, s; then exit code 4 (default: 30)");
+                "Retry this long while the planner is on standby, then exit with code 4 (default: 30)");
     command->footer(
-        std::string{"Prints the decision as it then is. One that was over before stays as it was.\n"
-                    "Example:\n  dynaplan decisions "} +
+        std::string{"Prints the updated decision. A decision that is already closed does not change.\n"
+                    "Examples:\n"
+                    "  dynaplan decisions "} +
         (completed ? "complete" : "fail") + " 7");
     command->callback([options, &exit_code, completed] { exit_code = run_settle(*options, completed); });
 }
@@ -235,8 +228,7 @@ void add_settle(CLI::App& parent, int& exit_code, bool completed) {
 }  // namespace
 
 void add_decisions_command(CLI::App& app, int& exit_code) {
-    CLI::App* command = app.add_subcommand(
-        "decisions", "For schedulers: wait for decisions, carry them out, acknowledge them");
+    CLI::App* command = app.add_subcommand("decisions", "Watch, apply and acknowledge scaling decisions");
     command->require_subcommand(1);
     add_watch(*command, exit_code);
     add_wait(*command, exit_code);
@@ -244,8 +236,8 @@ void add_decisions_command(CLI::App& app, int& exit_code) {
     add_settle(*command, exit_code, true);
     add_settle(*command, exit_code, false);
     command->footer(
-        "Output: a readable line on a terminal, else a line of JSON for each decision.\n"
-        "Exit codes: 0 done, 1 failed, 2 wrong usage, 4 the time is over, 130 interrupted.\n"
+        "Prints one line per decision: text on a terminal, otherwise JSON.\n"
+        "Exit codes: 0 done, 1 failed, 2 invalid usage, 4 timed out, 130 interrupted.\n"
         "Examples:\n"
         "  dynaplan decisions watch --exec ./scale.sh\n"
         "  dynaplan decisions complete 7");

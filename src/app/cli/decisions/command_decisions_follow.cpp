@@ -35,7 +35,7 @@ std::string number(DecisionId id) { return "decision " + std::to_string(id); }
 
 Trouble not_leading(const std::string& what) {
     return {Trouble::Kind::unavailable,
-            "this planner stands by, or cannot use its store: " + what + " until it leads"};
+            "the planner is on standby or its store is unavailable: " + what + " until it is the leader"};
 }
 
 ShellCommand::Variables variables_of(const SeenDecision& decision) {
@@ -114,7 +114,7 @@ void Follow::poll() {
         }
         if (!*next && remaining() == milliseconds{0}) return finish(decisions_exit::time_over);
         if (!*next && Clock::now() - asked < std::min(wait, poll_least))
-            return pause({Trouble::Kind::unavailable, "long polls end at once"}, [this] { poll(); });
+            return pause({Trouble::Kind::unavailable, "long poll returned immediately"}, [this] { poll(); });
         answered();
         if (*next) return take(std::move(**next));
         poll();
@@ -126,9 +126,9 @@ bool Follow::went_back(const Standing& standing) {
     if (!standing.leading) return false;
     check_ids_ = false;
     if (newest >= newest_seen_) return false;
-    fail("the planner's newest decision is " + std::to_string(newest) + " after " +
+    fail("the planner's latest decision is " + std::to_string(newest) + " after " +
          std::to_string(newest_seen_) +
-         " was seen: its store is another one now (or decisions.store is memory): start again to follow it");
+         " was seen: its store was replaced (or decisions.store is memory); restart this command");
     return true;
 }
 
@@ -146,16 +146,16 @@ void Follow::check_ids() {
 
 void Follow::take(SeenDecision decision) {
     if (after_ >= 0 && decision.id > after_ + 1)
-        say("the planner keeps nothing between " + number(after_) + " and " + std::to_string(decision.id));
+        say("no decisions retained between " + number(after_) + " and " + std::to_string(decision.id));
     after_ = decision.id;
     newest_seen_ = std::max(newest_seen_, decision.id);
     if (options_.exec.empty()) {
-        if (!print(decision, options_.json)) return fail("standard output cannot be written");
+        if (!print(decision, options_.json)) return fail("failed to write to standard output");
         return handled();
     }
     if (!decision.open()) {
-        say(number(decision.id) + " is " + (decision.state.empty() ? "over" : decision.state) +
-            " already: left out");
+        say(number(decision.id) + " is " + (decision.state.empty() ? "closed" : decision.state) +
+            " already; skipping");
         return poll();
     }
     examine(decision);
@@ -166,20 +166,20 @@ void Follow::examine(const SeenDecision& decision) {
     source_.standing([this, decision](Answer<Standing> standing) {
         if (!standing) return pause(standing.error(), [this, decision] { examine(decision); });
         if (!standing->leading) {
-            return pause(not_leading(number(decision.id) + " waits"),
+            return pause(not_leading(number(decision.id) + " is deferred"),
                          [this, decision] { examine(decision); });
         }
         answered();
         if (went_back(*standing)) return;
         if (standing->token_missing)
-            return fail("the planner wants a token for the acknowledgement: give --token-file");
+            return fail("a token is required to acknowledge decisions: use --token-file");
         const SeenDecision& newest = *standing->newest;
         if (newest.id > decision.id) {
-            say(number(decision.id) + " is superseded by " + std::to_string(newest.id) + ": left out");
+            say(number(decision.id) + " is superseded by " + std::to_string(newest.id) + "; skipping");
             return poll();
         }
         if (!newest.open()) {
-            say(number(decision.id) + " is " + newest.state + " already: left out");
+            say(number(decision.id) + " is " + newest.state + " already; skipping");
             return poll();
         }
         execute(decision);
@@ -205,8 +205,8 @@ void Follow::command_ended(const SeenDecision& decision, const ShellCommand::End
         say(number(decision.id) + ": the command " + end.how);
         if (!source_.knows_failure()) {
             say(number(decision.id) +
-                " stays open until the planner's time-out: the keys in etcd cannot say that it failed, --url "
-                "can");
+                " stays open until it times out: the etcd keys cannot record a failure; use --url to record "
+                "failures");
             return handled();
         }
     }
@@ -231,8 +231,8 @@ void Follow::acknowledge(const SeenDecision& decision, bool completed) {
             return fail(settled.error().message + ": " + number(decision.id) + " is not acknowledged");
         }
         answered();
-        say(number(decision.id) + " is " + (settled->state.empty() ? "over" : settled->state));
-        if (options_.json && !print(*settled, true)) return fail("standard output cannot be written");
+        say(number(decision.id) + " is " + (settled->state.empty() ? "closed" : settled->state));
+        if (options_.json && !print(*settled, true)) return fail("failed to write to standard output");
         handled();
     });
 }
@@ -251,7 +251,7 @@ void Follow::pause(const Trouble& trouble, std::function<void()> again) {
     if (!unreachable) ever_answered_ = true;
     if (!trouble.may_pass() || (unreachable && !ever_answered_ && !options_.patient))
         return fail(trouble.message);
-    if (!std::exchange(troubled_, true)) say(trouble.message + "; trying again");
+    if (!std::exchange(troubled_, true)) say(trouble.message + "; retrying");
     milliseconds delay = backoff_.next().value_or(outage_pauses.max);
     const auto left = remaining();
     // An acknowledgement is not given up because the time to wait for decisions is over.
@@ -267,7 +267,7 @@ void Follow::pause(const Trouble& trouble, std::function<void()> again) {
 
 void Follow::answered() {
     ever_answered_ = true;
-    if (std::exchange(troubled_, false)) say("the planner answers again");
+    if (std::exchange(troubled_, false)) say("the planner is available again");
     backoff_.reset();
 }
 
@@ -283,7 +283,7 @@ void Follow::interrupt(int signal) {
     bound_.expires_after(answer_grace);
     bound_.async_wait([this](const boost::system::error_code& error) {
         if (error || !acknowledging_) return;
-        say("the acknowledgement was not answered: the decision stays open");
+        say("no response to the acknowledgement: the decision stays open");
         finish(decisions_exit::interrupted);
     });
 }

@@ -47,7 +47,7 @@ std::optional<SeenDecision> decision_of(const ordered_json& object) {
 ordered_json parsed(const std::string& body) { return ordered_json::parse(body, nullptr, false); }
 
 Trouble strange(const std::string& what) {
-    return {Trouble::Kind::refused, what + ": the answer is not one of Dynaplan's: is --url right?"};
+    return {Trouble::Kind::refused, what + ": not a Dynaplan response; check --url"};
 }
 
 class HttpSource final : public DecisionSource {
@@ -151,8 +151,8 @@ private:
         if (!response) {
             return tl::unexpected{
                 Trouble{Kind::unreachable, response.error().message +
-                                               ": is `dynaplan serve` running there? Its address is "
-                                               "http.listen: give --url or --config"}};
+                                               ": is `dynaplan serve` running there? Use --url or "
+                                               "--config to specify its http.listen address"}};
         }
         const unsigned status = response->status;
         const ordered_json body = parsed(response->body);
@@ -161,8 +161,10 @@ private:
             return Got{std::move(*response), what};
         std::string message = what + ": " + std::to_string(status) + (error.empty() ? "" : ", ") + error;
         if (status == 401 || status == 403)
-            return tl::unexpected{Trouble{
-                Kind::not_admitted, message + (given ? ": is it the planner's?" : ": give --token-file")}};
+            return tl::unexpected{
+                Trouble{Kind::not_admitted,
+                        message + (given ? ": check that the token matches the planner's http.token_file"
+                                         : ": use --token-file")}};
         // 408, 429 and every 5xx: a stand-by, a full list of waiting clients, a proxy without its planner.
         const bool passes = status == 408 || status == 429 || status / 100 == 5;
         return tl::unexpected{Trouble{passes ? Kind::unavailable : Kind::refused, std::move(message)}};

@@ -24,7 +24,7 @@ int told(const std::string& why) {
 }
 
 int shown(const SeenDecision& decision, bool json) {
-    return print(decision, json) ? decisions_exit::done : told("standard output cannot be written");
+    return print(decision, json) ? decisions_exit::done : told("failed to write to standard output");
 }
 
 class Settling : public std::enable_shared_from_this<Settling> {
@@ -90,7 +90,7 @@ void show_decisions(DecisionSource& source, const ShowOptions& options, OnceDone
                                             const Answer<std::optional<SeenDecision>>& found) {
             if (!found) return done(told(found.error().message));
             if (!*found)
-                return done(told("decision " + std::to_string(id) + " is not known, or too old to be kept"));
+                return done(told("decision " + std::to_string(id) + " is unknown or no longer retained"));
             done(shown(**found, json));
         });
     }

@@ -25,17 +25,17 @@ Result<std::string> token_of(const std::string& path) {
     if (!text) return failure("token file: " + text.error().message);
     constexpr const char* white = " \t\r\n";
     const auto first = text->find_first_not_of(white);
-    if (first == std::string::npos) return failure("token file: " + path + ": holds no token");
+    if (first == std::string::npos) return failure("token file: " + path + ": contains no token");
     return text->substr(first, text->find_last_not_of(white) - first + 1);
 }
 
 // Where a planner that listens there can be reached from its own machine.
 Result<std::string> url_of(const HttpConfig& http) {
     const auto listen = host_port(http.listen);
-    if (!listen) return failure("http.listen is '" + http.listen + "': there is no address; give --url");
+    if (!listen) return failure("http.listen is '" + http.listen + "': no address to connect to; use --url");
     if (listen->port == 0) {
         return failure("http.listen is '" + http.listen +
-                       "': the port is chosen when serve starts, which prints it; give --url");
+                       "': the port is assigned at startup; use --url with the address that serve logs");
     }
     std::string host = listen->host;
     if (host.empty() || host == "0.0.0.0") host = "127.0.0.1";
@@ -76,7 +76,8 @@ Result<EtcdPlace> etcd_place_of(const PlaceOptions& options, const AppConfig& co
     EtcdPlace place;
     place.options = etcd_options(config);
     place.options.endpoints = split(*options.etcd);
-    if (place.options.endpoints.empty()) return failure("--etcd: give an address, as http://127.0.0.1:2379");
+    if (place.options.endpoints.empty())
+        return failure("--etcd: an address is required, for example http://127.0.0.1:2379");
     place.name_space = options.name_space.value_or(config.deployment.dynamo_namespace);
     return place;
 }
@@ -106,28 +107,26 @@ Result<HttpPlace> http_place_of(const PlaceOptions& options, const HttpConfig& h
 }  // namespace
 
 void PlaceOptions::add_planner_to(CLI::App& app) {
-    app.add_option("--url", url,
-                   "The planner's address (default: http.listen of --config, else http://127.0.0.1:9086)")
+    app.add_option("--url", url, "Planner URL (default: from --config, or http://127.0.0.1:9086)")
         ->type_name("URL");
     app.add_option("--token-file", token_file,
-                   "File with the token, where the planner wants one (default: "
-                   "http.token_file of --config)")
+                   "File with the API token (default: http.token_file in --config)")
         ->type_name("FILE");
-    app.add_option("--config", config, "The planner's configuration, for its address and token")
+    app.add_option("--config", config, "Planner configuration to read the address and token from")
         ->type_name("FILE");
-    app.add_option("--deployment", deployment, "Which one of a planner that has several")->type_name("NAME");
+    app.add_option("--deployment", deployment, "Deployment name, if the planner runs several")
+        ->type_name("NAME");
 }
 
 void PlaceOptions::add_to(CLI::App& app) {
     add_planner_to(app);
     app.add_option(
            "--etcd", etcd,
-           "Read and acknowledge on the keys in etcd instead; etcd.* of --config, else ETCD_AUTH_* in the "
-           "environment, says who we are")
+           "Use etcd instead of the HTTP API, with credentials from etcd.* in --config or from ETCD_AUTH_*")
         ->type_name("URL,...")
         ->excludes("--url");
     app.add_option("--namespace", name_space,
-                   "Dynamo's namespace of those keys (default: of --config, else DYN_NAMESPACE, else dynamo)")
+                   "Namespace in etcd (default: from --config, DYN_NAMESPACE, or dynamo)")
         ->type_name("NAME");
 }
 

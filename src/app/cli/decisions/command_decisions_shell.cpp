@@ -81,7 +81,7 @@ Result<void> ShellCommand::start(const std::string& command, const Variables& va
                                     pointers(environment).data());
     ::posix_spawn_file_actions_destroy(&actions);
     ::posix_spawnattr_destroy(&attributes);
-    if (error != 0) return failure(std::string{"cannot run /bin/sh: "} + std::strerror(error));
+    if (error != 0) return failure(std::string{"failed to run /bin/sh: "} + std::strerror(error));
     pid_ = pid;
     late_.clear();
     done_ = std::move(done);
@@ -118,7 +118,7 @@ void ShellCommand::too_long(std::chrono::milliseconds bound) {
     timer_.async_wait([this, bound](const boost::system::error_code& error) {
         if (error || !running()) return;
         if (late_.empty()) {
-            late_ = "took longer than " + seconds_text(bound);
+            late_ = "timed out after " + seconds_text(bound);
             pass_on(SIGTERM);
             too_long(kill_after);
         } else {
@@ -135,7 +135,7 @@ void ShellCommand::ended(int status) {
         const int signal = WTERMSIG(status);
         end.how = "was killed by signal " + std::to_string(signal) + " (" + ::strsignal(signal) + ")";
     } else {
-        end.how = "ended with " + std::to_string(WEXITSTATUS(status));
+        end.how = "exited with status " + std::to_string(WEXITSTATUS(status));
         end.succeeded = WEXITSTATUS(status) == 0;
     }
     if (!late_.empty()) end = {false, late_};

@@ -28,7 +28,7 @@ std::string readable(const SeenDecision& decision) {
     add("prefill", decision.prefill);
     add("decode", decision.decode);
     std::string line = "decision " + std::to_string(decision.id) + ' ' +
-                       (decision.state.empty() ? "over long ago" : harmless(decision.state)) + counts;
+                       (decision.state.empty() ? "closed" : harmless(decision.state)) + counts;
     if (!decision.reason.empty()) line += " (" + harmless(decision.reason) + ')';
     if (!decision.published_at.empty()) line += ", " + harmless(decision.published_at);
     return line;

@@ -10,9 +10,11 @@
 #include <thread>
 #include <vector>
 
+#include "app/cli/help.hpp"
 #include "app/cli/live/publish_outlet.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
+#include "core/plural.hpp"
 #include "wire/fpm/fpm_encode.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
 
@@ -160,8 +162,10 @@ int run_publish(const PublishOptions& options) {
     std::fflush(stdout);
     if (!wait_for_readers(**outlet, options)) {
         if (interrupted()) return interrupted_work;
-        std::fprintf(stderr, "publish: no reader connected within %g s: is bus.endpoints of serve %s?\n",
-                     options.wait_s, (*outlet)->where().c_str());
+        std::fprintf(
+            stderr,
+            "publish: no subscriber connected within %g s; check that bus.endpoints of serve includes %s\n",
+            options.wait_s, (*outlet)->where().c_str());
         return timed_out;
     }
     Sender sender{**outlet, options};
@@ -172,17 +176,17 @@ int run_publish(const PublishOptions& options) {
             std::fprintf(stderr, "publish: %s\n", refused.error().message.c_str());
             code = 1;
         } else if (*refused > 0) {
-            std::fprintf(stderr, "publish: %s: %llu lines or pieces could not be used\n", path.c_str(),
-                         static_cast<unsigned long long>(*refused));
+            std::fprintf(stderr, "publish: %s: invalid lines or corrupt sections skipped: %llu\n",
+                         path.c_str(), static_cast<unsigned long long>(*refused));
         }
     }
     if (const auto finished = (*outlet)->finish(); !finished) {
         std::fprintf(stderr, "publish: %s\n", finished.error().message.c_str());
         code = 1;
     }
-    std::printf("published %llu reports%s\n", static_cast<unsigned long long>(sender.sent()),
+    std::printf("published %s%s\n", pluralized(sender.sent(), "FPM").c_str(),
                 sender.left_out() > 0
-                    ? (", left out " + std::to_string(sender.left_out()) + " of other components").c_str()
+                    ? (", skipped " + std::to_string(sender.left_out()) + " from other components").c_str()
                     : "");
     return interrupted() ? interrupted_work : code;
 }
@@ -190,65 +194,63 @@ int run_publish(const PublishOptions& options) {
 }  // namespace
 
 void add_publish_command(CLI::App& app, int& exit_code) {
-    CLI::App* command = app.add_subcommand("publish", "Feed a recording onto a bus, as engines would");
+    CLI::App* command = app.add_subcommand("publish", "Publish recorded FPMs to ZeroMQ or NATS");
     const auto options = std::make_shared<PublishOptions>();
-    command
-        ->add_option("FILE", options->files, "FPM traces, plain or gzip; several are sent one after another")
+    command->add_option("FILE", options->files, "FPM traces, plain or gzip, sent in the order given")
         ->required();
     OutletRequest& outlet = options->outlet;
-    command->add_option("--bus", outlet.bus, "onto which bus")
+    command->add_option("--bus", outlet.bus, "Message bus")
         ->check(CLI::IsMember({"zmq", "nats"}))
         ->capture_default_str();
     command
         ->add_option("--plane", outlet.plane,
-                     "zmq: engine, the three frames of an engine, or event, the four of Dynamo's event plane")
+                     "ZeroMQ framing: an engine's (3 frames) or Dynamo's event plane (4 frames)")
         ->check(CLI::IsMember({"engine", "event"}))
         ->capture_default_str();
-    command->add_option("--bind", outlet.bind, "zmq: where readers connect; port * takes any free one")
+    command->add_option("--bind", outlet.bind, "ZeroMQ address to bind; port * selects a free port")
+        ->type_name("ADDRESS")
         ->capture_default_str();
     command->add_option("--broker", outlet.broker,
-                        "zmq, plane event: through brokers, xsub=URL[;URL...],xpub=URL[;URL...]");
-    command->add_option("--server", outlet.nats.server, "nats: the server")
+                        "ZeroMQ brokers for --plane event: xsub=URL[;URL...],xpub=URL[;URL...]");
+    command->add_option("--server", outlet.nats.server, "NATS server URL")
+        ->type_name("URL")
         ->envname("NATS_SERVER")
         ->capture_default_str();
     // One way to log in, of the command line or else of NATS_AUTH_*.
-    command->add_option("--user", outlet.nats.login.user, "nats: user (NATS_AUTH_USERNAME)");
-    command->add_option("--password", outlet.nats.login.password, "nats: password (NATS_AUTH_PASSWORD)");
-    command->add_option("--token", outlet.nats.login.token, "nats: token (NATS_AUTH_TOKEN)");
-    command->add_option("--nkey", outlet.nats.login.nkey_seed, "nats: seed of an nkey (NATS_AUTH_NKEY)");
+    command->add_option("--user", outlet.nats.login.user, "NATS username (env: NATS_AUTH_USERNAME)");
+    command->add_option("--password", outlet.nats.login.password, "NATS password (env: NATS_AUTH_PASSWORD)");
+    command->add_option("--token", outlet.nats.login.token, "NATS token (env: NATS_AUTH_TOKEN)");
+    command->add_option("--nkey", outlet.nats.login.nkey_seed, "NATS NKey seed (env: NATS_AUTH_NKEY)");
     command->add_option("--credentials", outlet.nats.login.credentials_file,
-                        "nats: credentials file (NATS_AUTH_CREDENTIALS_FILE)");
-    command->add_option("--tls-ca", outlet.nats.tls_ca_path, "nats: certificates to trust, for tls://")
+                        "NATS credentials file (env: NATS_AUTH_CREDENTIALS_FILE)");
+    command->add_option("--tls-ca", outlet.nats.tls_ca_path, "NATS CA certificate file, for tls://")
         ->envname("NATS_TLS_CA_CERT_PATH");
-    command
-        ->add_option("--tls-client-cert", outlet.nats.tls_client_cert_path,
-                     "nats: client certificate, for tls://")
+    command->add_option("--tls-client-cert", outlet.nats.tls_client_cert_path, "NATS client certificate file")
         ->envname("NATS_TLS_CLIENT_CERT_PATH");
-    command
-        ->add_option("--tls-client-key", outlet.nats.tls_client_key_path,
-                     "nats: key of the client certificate")
+    command->add_option("--tls-client-key", outlet.nats.tls_client_key_path, "NATS client key file")
         ->envname("NATS_TLS_CLIENT_KEY_PATH");
-    command->add_flag("--tls-insecure", outlet.nats.tls_insecure, "nats: take any certificate, for tls://")
+    command->add_flag("--tls-insecure", outlet.nats.tls_insecure, "Skip NATS certificate verification")
         ->envname("NATS_TLS_INSECURE");
     command->add_option("--namespace", outlet.name_space, "Dynamo namespace, for subjects and routing keys")
         ->envname("DYN_NAMESPACE")
         ->capture_default_str();
-    command->add_option("--era", options->era, "whose subjects and routing keys")
+    command->add_option("--era", options->era, "Dynamo's naming scheme for subjects and routing keys")
         ->check(CLI::IsMember({"april", "august"}))
         ->capture_default_str();
     command->add_option("--component", options->component,
-                        "only reports of this component (prefill, backend)");
-    command
-        ->add_option("--speed", options->speed, "times the recorded pace; 0: as fast as the readers take it")
+                        "Publish only this component's FPMs (prefill, backend)");
+    command->add_option("--speed", options->speed, "Speed multiplier; 0 sends as fast as subscribers read")
         ->check(CLI::Range(0.0, 1e6))
         ->capture_default_str();
-    command->add_option("--subscribers", options->subscribers, "readers to wait for before the first report")
+    command->add_option("--subscribers", options->subscribers, "Subscribers to wait for before the first FPM")
         ->check(CLI::Range(0, 1000))
         ->capture_default_str();
-    command->add_option("--wait", options->wait_s, "how long to wait for them, s")->capture_default_str();
+    command->add_option("--wait", options->wait_s, "Seconds to wait for subscribers")->capture_default_str();
+    for (const char* name : {"--broker", "--user", "--password", "--token", "--nkey", "--credentials",
+                             "--tls-ca", "--tls-client-cert", "--tls-client-key", "--tls-insecure", "--era"})
+        command->get_option(name)->group(help_group_advanced);
     command->footer(
-        "A recording's component (prefill, backend) gives the subject on NATS and the routing key of "
-        "brokers.\n"
+        "The recorded component (prefill, backend) determines the NATS subject and broker routing key.\n"
         "Examples:\n"
         "  dynaplan publish trace.jsonl.gz --bus nats --server nats://127.0.0.1:4222\n"
         "  dynaplan publish trace.jsonl.gz --bind tcp://127.0.0.1:20380 --component backend --speed 10");

@@ -27,6 +27,7 @@
 #include "app/serve/serve_parts.hpp"
 #include "app/version.hpp"
 #include "app/watch/live_log.hpp"
+#include "core/plural.hpp"
 #include "decision/memory_store.hpp"
 #include "runtime/news.hpp"
 #include "runtime/service.hpp"
@@ -128,7 +129,7 @@ public:
         }
         write_on();
         arm();
-        spdlog::info("recording {} into {}; Ctrl-C ends it", sources_->bus(), options_.out);
+        spdlog::info("recording {} into {}; press Ctrl-C to stop", sources_->bus(), options_.out);
         say_source(traffic_.get());
         io_.run();
         sources_.reset();
@@ -137,12 +138,11 @@ public:
             return 1;
         }
         if (counts_.decoded == 0)
-            spdlog::warn("no report came: the recording shows nothing of the fleet{}",
+            spdlog::warn("no FPMs received; the recording has no engine data{}",
                          counts_.trouble.empty() ? "" : ": " + counts_.trouble);
-        std::printf("%s: %llu events, %llu of them reports (%llu messages refused, %llu lost on the way)\n",
-                    options_.out.c_str(), static_cast<unsigned long long>(file_.events()),
-                    static_cast<unsigned long long>(counts_.decoded),
-                    static_cast<unsigned long long>(counts_.received - counts_.decoded),
+        std::printf("%s: %s, %s (%s rejected, %llu lost)\n", options_.out.c_str(),
+                    pluralized(file_.events(), "event").c_str(), pluralized(counts_.decoded, "FPM").c_str(),
+                    pluralized(counts_.received - counts_.decoded, "message").c_str(),
                     static_cast<unsigned long long>(counts_.gaps));
         return 0;
     }
@@ -225,23 +225,23 @@ int run_record(const ConfigFlags& flags, const RecordOptions& options) {
 }  // namespace
 
 void add_record_command(CLI::App& app, int& exit_code) {
-    CLI::App* command =
-        app.add_subcommand("record", "Write what a fleet reports into a journal file, to be replayed");
+    CLI::App* command = app.add_subcommand("record", "Record a fleet's FPMs to a journal file");
     const auto flags = std::make_shared<ConfigFlags>();
     const auto options = std::make_shared<RecordOptions>();
     flags->add_to(*command, true);
-    command->add_option("--out", options->out, "file to write")->required();
-    command->add_option("--seconds", options->seconds, "end after so long; 0: at SIGINT or SIGTERM")
+    command->add_option("--out", options->out, "Journal file to write")->type_name("FILE")->required();
+    command
+        ->add_option("--seconds", options->seconds,
+                     "Stop after this many seconds; 0 runs until SIGINT or SIGTERM")
         ->check(CLI::Range(0.0, 1e9))
         ->capture_default_str();
-    command->add_option("--reports", options->reports, "end after so many reports; 0: likewise")
+    command->add_option("--reports", options->reports, "Stop after N FPMs; 0 means no limit")
         ->capture_default_str();
     command->footer(
-        "Listens as serve does (bus and discovery of the configuration), decides nothing for the fleet and "
-        "needs no store.\n"
-        "The file begins with the planner's state and holds what it would have decided, each decision "
-        "acknowledged at once.\n"
-        "Example:\n"
+        "Uses the same bus and discovery settings as serve, but publishes no decisions and needs no store.\n"
+        "The file also contains the planner's initial state and the decisions it would have made, each\n"
+        "acknowledged immediately.\n"
+        "Examples:\n"
         "  dynaplan record --config planner.yaml --out run.journal --seconds 3600\n"
         "  dynaplan replay run.journal --set ttft=400");
     command->callback([flags, options, &exit_code] { exit_code = run_record(*flags, *options); });

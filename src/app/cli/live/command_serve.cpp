@@ -22,7 +22,8 @@ int run_serve(const ConfigFlags& flags) {
     const ConfigRequest request = flags.request(process_environment(), false);
     constexpr int wrong_usage = 2;
     if (request.deployment) {
-        std::fprintf(stderr, "--deployment: serve plans all deployments together; leave it out\n");
+        std::fprintf(stderr,
+                     "--deployment: not supported by serve, which runs all deployments; remove the flag\n");
         return wrong_usage;
     }
     const LoadedDeployments loaded = load_deployments(request);
@@ -39,15 +40,13 @@ int run_serve(const ConfigFlags& flags) {
 }  // namespace
 
 void add_serve_command(CLI::App& app, int& exit_code) {
-    CLI::App* command =
-        app.add_subcommand("serve", "The live planner: listens to the engines and publishes decisions");
+    CLI::App* command = app.add_subcommand("serve", "Run the planner and publish scaling decisions");
     const auto flags = std::make_shared<ConfigFlags>();
     flags->add_to(*command, true);
     command->footer(
-        "Decisions are read and acknowledged at http.listen (/v1/decisions/next, /v1/decisions/ID/complete); "
-        "/v1/state "
-        "says what it sees.\n"
-        "SIGTERM and SIGINT end it cleanly, SIGHUP reads the configuration again.\n"
+        "The HTTP API at http.listen serves decisions (/v1/decisions/next), acknowledgements\n"
+        "(/v1/decisions/ID/complete) and the current state (/v1/state).\n"
+        "SIGTERM and SIGINT shut down gracefully. SIGHUP reloads the configuration.\n"
         "Examples:\n"
         "  dynaplan serve --config planner.yaml\n"
         "  dynaplan serve --config planner.yaml --set http.listen=127.0.0.1:0 --set policy.trigger=tick");

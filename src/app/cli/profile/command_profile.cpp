@@ -52,22 +52,20 @@ int run(const Arguments& a, const auto& print) {
         std::fwrite(text.data(), 1, text.size(), stdout);
         std::fflush(stdout);
     }
-    for (const std::string& note : loaded.notes) std::fprintf(stderr, "note: %s\n", note.c_str());
+    for (const std::string& note : loaded.notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
     for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
     return loaded.problems.empty() ? 0 : 1;
 }
 
 void add_where(CLI::App& command, Arguments& a) {
     command
-        .add_option("DIR", a.where,
-                    "Folder of a sweep (profile_results_dir), or the name of a pre-swept configuration")
+        .add_option("DIR", a.where, "Profile directory (profile_results_dir) or pre-swept configuration name")
         ->required();
-    command.add_flag("--json", a.json, "As JSON");
+    command.add_flag("--json", a.json, "Print JSON");
 }
 
 void add_show(CLI::App& profile, int& exit_code) {
-    CLI::App* show =
-        profile.add_subcommand("show", "What was measured: ranges, units, latency and throughput by load");
+    CLI::App* show = profile.add_subcommand("show", "Print the measured latency and throughput by load");
     const auto a = std::make_shared<Arguments>();
     add_where(*show, *a);
     show->callback([a, &exit_code] {
@@ -77,35 +75,33 @@ void add_show(CLI::App& profile, int& exit_code) {
 }
 
 void add_query(CLI::App& profile, int& exit_code) {
-    CLI::App* query = profile.add_subcommand(
-        "query", "What an engine gives for requests of some length, and how many replicas a rate needs");
+    CLI::App* query =
+        profile.add_subcommand("query", "Estimate latency, throughput and replicas for a workload");
     const auto a = std::make_shared<Arguments>();
     add_where(*query, *a);
     const CLI::Range tokens{1.0, 1e9};
     const CLI::Range positive{1e-6, 1e9};
     const CLI::Range gpus{std::int64_t{1}, std::int64_t{100'000}};
-    query->add_option("--isl", a->isl, "Prompt length, tokens")->required()->check(tokens)->type_name("N");
-    query->add_option("--osl", a->osl, "Output length, tokens")->required()->check(tokens)->type_name("N");
-    query->add_option("--ttft", a->ttft_ms, "Target, ms")
+    query->add_option("--isl", a->isl, "Input length in tokens")->required()->check(tokens)->type_name("N");
+    query->add_option("--osl", a->osl, "Output length in tokens")->required()->check(tokens)->type_name("N");
+    query->add_option("--ttft", a->ttft_ms, "TTFT target")
         ->check(positive)
         ->capture_default_str()
         ->type_name("MS");
-    query->add_option("--itl", a->itl_ms, "Target, ms")
+    query->add_option("--itl", a->itl_ms, "ITL target")
         ->check(positive)
         ->capture_default_str()
         ->type_name("MS");
     query->add_option("--rate", a->rate, "Requests per second")->check(positive)->type_name("R");
-    query->add_option("--prefill-gpus", a->prefill_gpus, "GPUs of a prefill replica")
+    query->add_option("--prefill-gpus", a->prefill_gpus, "GPUs per prefill replica")
         ->check(gpus)
         ->capture_default_str()
         ->type_name("N");
-    query->add_option("--decode-gpus", a->decode_gpus, "GPUs of a decode replica")
+    query->add_option("--decode-gpus", a->decode_gpus, "GPUs per decode replica")
         ->check(gpus)
         ->capture_default_str()
         ->type_name("N");
-    query
-        ->add_option("--preset", a->preset,
-                     "dynamo: choose the load of a decode engine as Dynamo's planner does")
+    query->add_option("--preset", a->preset, "Rule for choosing the load of a decode engine")
         ->check(CLI::IsMember({"dynaplan", "dynamo"}))
         ->capture_default_str();
     query->callback([a, &exit_code] {
@@ -118,16 +114,15 @@ void add_query(CLI::App& profile, int& exit_code) {
 }  // namespace
 
 void add_profile_command(CLI::App& app, int& exit_code) {
-    CLI::App* profile = app.add_subcommand("profile", "What a profiling sweep says of an engine");
+    CLI::App* profile = app.add_subcommand("profile", "Inspect an engine's profiling results");
     profile->require_subcommand(1);
     profile->footer(
-        "A sweep is what Dynamo's profiler leaves: NPZ files, their JSON form, or pre-swept results.\n"
-        "Exit codes: 0 done, 1 something could not be read, 2 wrong usage.\n"
+        "Reads the output of Dynamo's profiler: NPZ files, their JSON form, or pre-swept results.\n"
+        "Exit codes: 0 done, 1 read error, 2 invalid usage.\n"
         "Examples:\n"
         "  dynaplan profile show profiling_results\n"
         "  dynaplan profile query profiling_results --isl 3000 --osl 300 --itl 20 --rate 30\n"
-        "  dynaplan profile show "
-        "pre_swept_results/use-pre-swept-results:h200_sxm:nvidia/Llama-3.1-8B-Instruct-FP8:vllm");
+        "  dynaplan profile show use-pre-swept-results:h200_sxm:nvidia/Llama-3.1-8B-Instruct-FP8:vllm");
     add_show(*profile, exit_code);
     add_query(*profile, exit_code);
 }

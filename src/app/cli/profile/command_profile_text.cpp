@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "app/cli/profile/command_profile_query.hpp"
+#include "core/plural.hpp"
 
 namespace dynaplan::app {
 
@@ -34,9 +35,8 @@ void append_prefill(std::string& out, const std::string& file, const PrefillInte
     const auto best = std::max_element(points.begin(), points.end(), [](const auto& a, const auto& b) {
         return a.throughput_per_gpu < b.throughput_per_gpu;
     });
-    out += fmt::format(
-        "prefill  {}\n  {} points; most throughput, {:.0f} prompt tokens/s/GPU, at ISL {:.0f}\n\n", file,
-        points.size(), best->throughput_per_gpu, best->isl);
+    out += fmt::format("prefill  {}\n  {}; peak throughput {:.0f} prompt tokens/s/GPU at ISL {:.0f}\n\n",
+                       file, pluralized(points.size(), "point"), best->throughput_per_gpu, best->isl);
     out += fmt::format("  {:>8}  {:>9}  {:>12}\n", "ISL", "TTFT ms", "tokens/s/GPU");
     for (const auto& p : thinned(points))
         out += fmt::format("  {:>8.0f}  {:>9.1f}  {:>12.0f}\n", p.isl, p.ttft.count(), p.throughput_per_gpu);
@@ -75,14 +75,14 @@ void append_decode(std::string& out, const std::string& file, const DecodeInterp
     const auto& sweep = decode.sweep();
     const auto contexts = contexts_of(decode);
     out += fmt::format(
-        "decode   {}\n  {} points, context {:.0f} to {:.0f} tokens; the KV cache holds {:.0f} tokens\n", file,
+        "decode   {}\n  {} points, context {:.0f} to {:.0f} tokens; KV cache capacity {:.0f} tokens\n", file,
         sweep.points.size(), contexts.front(), contexts.back(), sweep.max_kv_tokens);
     const bool marked = append_table(out, decode, "ITL in ms, by KV usage", [](const DecodeLoad& l) {
         return fmt::format("{:.1f}", l.itl.count());
     });
     append_table(out, decode, "output tokens/s/GPU, by KV usage",
                  [](const DecodeLoad& l) { return fmt::format("{:.0f}", l.throughput_per_gpu); });
-    if (marked) out += "  * nothing was measured around this load: the nearest point stands in\n";
+    if (marked) out += "  * outside the measured range; using the nearest point\n";
 }
 
 std::string met_text(Millis target, bool met) {
@@ -99,7 +99,7 @@ void append_prefill_answer(std::string& out, const PrefillInterpolator& prefill,
                            const std::optional<Need>& need) {
     out += fmt::format("prefill, ISL {:g}\n", q.isl);
     if (!need) {
-        out += "  no answer: the profile has no throughput there\n";
+        out += "  no estimate: the profile has no throughput at this length\n";
         return;
     }
     out += fmt::format("  TTFT         {:.1f} ms, {}\n", need->latency.count(),
@@ -108,7 +108,7 @@ void append_prefill_answer(std::string& out, const PrefillInterpolator& prefill,
     if (!need->measured) {
         const auto& points = prefill.sweep().points;
         out += fmt::format(
-            "  clamped      {:.0f} to {:.0f} tokens were measured: these are the values of the nearest\n",
+            "  clamped      outside the measured range of {:.0f} to {:.0f} tokens; using the nearest point\n",
             points.front().isl, points.back().isl);
     }
 }
@@ -116,18 +116,17 @@ void append_prefill_answer(std::string& out, const PrefillInterpolator& prefill,
 void append_decode_answer(std::string& out, const ProfileQuery& q, const ProfileAnswer& a) {
     out += fmt::format("\ndecode, context {:g} (ISL + OSL/2)\n", a.context_length);
     if (!a.decode) {
-        out += "  no answer: the profile has no throughput there\n";
+        out += "  no estimate: the profile has no throughput at this length\n";
         return;
     }
     out += fmt::format("  ITL          {:.1f} ms, {}\n", a.load.itl.count(),
                        met_text(q.itl_target, a.decode->target_met));
-    out += fmt::format("  load         KV usage {:.0f} %, {:.0f} requests at once\n", a.load.kv_usage * 100.0,
+    out += fmt::format("  load         KV usage {:.0f}%, concurrency {:.0f}\n", a.load.kv_usage * 100.0,
                        a.concurrency);
     append_rate(out, a.load.throughput_per_gpu, "output", *a.decode, q.gpus.decode);
     if (!a.decode->target_met)
-        out += "  unreachable  even an empty engine misses the target; more replicas do not help\n";
-    if (!a.decode->measured)
-        out += "  clamped      nothing was measured around this load: these are the values of the nearest\n";
+        out += "  unreachable  even an idle engine misses the target; more replicas do not help\n";
+    if (!a.decode->measured) out += "  clamped      outside the measured range; using the nearest point\n";
 }
 
 }  // namespace
@@ -167,8 +166,9 @@ std::string answer_text(const ReadyProfile& ready, const ProfileQuery& q) {
     for (const Role role : all_roles) {
         const auto& need = role == Role::prefill ? a.prefill : a.decode;
         if (!need) continue;
-        out += fmt::format("  {:<12} {} replica{}, {} GPUs\n", to_string(role), need->replicas.count(),
-                           need->replicas.count() == 1 ? "" : "s", (need->replicas * q.gpus[role]).count());
+        out +=
+            fmt::format("  {:<12} {}, {}\n", to_string(role), pluralized(need->replicas.count(), "replica"),
+                        pluralized((need->replicas * q.gpus[role]).count(), "GPU"));
     }
     return out;
 }

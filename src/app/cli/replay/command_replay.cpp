@@ -15,6 +15,7 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/report_files.hpp"
 #include "app/config/config_describe.hpp"
+#include "app/input/journal_files.hpp"
 #include "app/input/warm_up.hpp"
 #include "app/version.hpp"
 #include "wire/base/date_time.hpp"
@@ -34,11 +35,11 @@ int usage(const std::string& message) {
 std::string read_roles(const std::vector<std::string>& given, replay::RoleTable& table) {
     for (const std::string& text : given) {
         const auto equals = text.rfind('=');
-        if (equals == std::string::npos) return "--role " + text + ": is not COMPONENT=ROLE";
+        if (equals == std::string::npos) return "--role " + text + ": expected COMPONENT=ROLE";
         const auto role = role_from(text.substr(equals + 1));
         if (!role) {
             return "--role " + text + ": unknown role '" + text.substr(equals + 1) +
-                   "', valid are prefill, decode, agg";
+                   "'; must be one of prefill, decode, agg";
         }
         table.set(text.substr(0, equals), *role);
     }
@@ -51,12 +52,13 @@ std::string check_outputs(const ReplayOptions& o, const std::vector<std::string>
         if (!out) continue;
         for (const std::string& in : inputs) {
             std::error_code ignored;
-            if (fs::equivalent(*out, in, ignored)) return *out + ": is an input and cannot be written to";
+            if (fs::equivalent(*out, in, ignored)) return *out + ": cannot overwrite an input file";
         }
     }
     if ((o.effects && (o.effects == o.journal || o.effects == o.report)) ||
         (o.journal && o.journal == o.report))
-        return (o.journal == o.report ? *o.journal : *o.effects) + ": each output needs a file of its own";
+        return (o.journal == o.report ? *o.journal : *o.effects) +
+               ": cannot use the same file for two outputs";
     return {};
 }
 
@@ -91,13 +93,13 @@ std::string check_journal(const ReplayJob& job) {
     const bool for_report = job.options.report && *job.options.journal == journal_for(*job.options.report);
     if (has_kind(job, InputKind::core_scenario)) {
         return (for_report ? "--report " + *job.options.report : "--journal " + *job.options.journal) +
-               ": a core scenario drives the rules tick by tick, without events that a journal could keep; "
-               "leave it out, or keep the decisions with --effects";
+               ": not supported for a core scenario, which has no events; use --effects to save the "
+               "decisions";
     }
     if (has_kind(job, InputKind::journal) && !is_new_run(job)) {
         return "--journal " + *job.options.journal +
-               ": a journal that is only verified is not written again; copy the file, or try another policy "
-               "on it with --set, --config or --preset";
+               ": verifying a journal does not write a new one; copy the file, or replay it with another "
+               "policy using --set, --config or --preset";
     }
     return {};
 }
@@ -155,7 +157,7 @@ void write_replay_report(ReplayJob& job, const std::vector<std::string>& inputs)
     request.out = job.options.report;
     request.quiet = job.options.json;
     if (write_report(request) != exit_code::done)
-        job.problem(*job.options.report + ": the report is not whole");
+        job.problem(*job.options.report + ": the report is incomplete");
 }
 
 }  // namespace
@@ -250,6 +252,18 @@ void JournalOut::finish() {
 
 namespace {
 
+std::vector<std::string> replay_input_paths(ReplayJob& job) {
+    std::vector<std::string> paths;
+    for (const std::string& path : expand_paths(job.options.files)) {
+        if (const auto files = expand_journal_directory(path)) {
+            paths.insert(paths.end(), files->begin(), files->end());
+        } else {
+            job.problem(files.error().message);
+        }
+    }
+    return paths;
+}
+
 // As a recording counts, or a date.
 std::optional<TimePoint> time_of(const std::string& text) {
     if (const auto date = wire::read_date_time(text)) return date;
@@ -276,7 +290,7 @@ int run_replay(const ReplayOptions& asked) {
         }
         job.report.explain(*at);
     }
-    const std::vector<std::string> paths = expand_paths(options.files);
+    const std::vector<std::string> paths = replay_input_paths(job);
     if (const std::string wrong = check_outputs(options, paths); !wrong.empty()) return usage(wrong);
     // A wrong configuration is told before anything is read.
     if (!load_for(job, request_for(job, false))) return job.code();
@@ -328,39 +342,39 @@ int run_replay(const ReplayOptions& asked) {
 }
 
 void add_replay_command(CLI::App& app, int& exit_code) {
-    CLI::App* replay = app.add_subcommand(
-        "replay", "Replay a recording: FPM traces, step-protocol and scenario files, journals");
+    CLI::App* replay =
+        app.add_subcommand("replay", "Replay FPM traces, journals, step-protocol files or scenarios");
     const auto options = std::make_shared<ReplayOptions>();
-    replay->add_option("FILE", options->files, "Recordings; a quoted glob is taken too")->required();
+    replay->add_option("FILE", options->files, "Files, quoted globs or a journal directory")->required();
     options->flags.add_to(*replay, true);
     replay
         ->add_option("--role", options->roles,
-                     "Role of a component's engines: prefill, decode or agg; may be repeated")
+                     "Role of a component's engines: prefill, decode or agg (repeatable)")
         ->type_name("COMPONENT=ROLE")
         ->allow_extra_args(false);
     replay
         ->add_option("--assume", options->assume,
-                     "What becomes of a decision: acknowledged at once (default for traces), or never")
+                     "Acknowledge decisions immediately (default for traces) or never")
         ->check(CLI::IsMember({"acknowledged", "never"}));
-    replay->add_option("--effects", options->effects, "Write every proposal as a line of JSON")
-        ->type_name("OUT");
-    replay->add_option("--journal", options->journal, "Write the run as a journal segment")->type_name("OUT");
-    replay->add_option("--report", options->report, "Show the run as one HTML file")->type_name("OUT");
+    replay->add_option("--effects", options->effects, "Write proposals as JSON Lines")->type_name("FILE");
+    replay->add_option("--journal", options->journal, "Write the run as a journal segment")
+        ->type_name("FILE");
+    replay->add_option("--report", options->report, "Write an HTML report")->type_name("FILE");
     replay
         ->add_option("--explain", options->explain,
-                     "Why the planner stood as it did then: seconds of the recording, or a date and time")
+                     "Explain the decision at TIME (recording seconds, or UTC date and time)")
         ->type_name("TIME");
-    replay->add_flag("--json", options->json, "Result as JSON");
+    replay->add_flag("--json", options->json, "Print JSON");
     replay->footer(
-        "Exit codes: 0 done, 1 something could not be read, 2 wrong usage, 3 diverged, 130 interrupted.\n"
+        "Exit codes: 0 done, 1 read error, 2 invalid usage, 3 diverged, 130 interrupted.\n"
         "Examples:\n"
-        "  dynaplan replay 'fpm.*.jsonl.gz'                        what the planner would have decided\n"
+        "  dynaplan replay 'fpm.*.jsonl.gz'                       show what the planner would decide\n"
         "  dynaplan replay trace.jsonl --config planner.yaml --set itl=40\n"
-        "  dynaplan replay trace.jsonl --journal run.journal       keep the run\n"
-        "  dynaplan replay trace.jsonl --report run.html           see the run in a browser\n"
-        "  dynaplan replay run.journal                             verify it, byte for byte\n"
-        "  dynaplan replay run.journal --explain 2026-05-04T03:12:00  why did it (not) act\n"
-        "  dynaplan replay run.journal --set policy.trigger=tick   try a policy on it");
+        "  dynaplan replay trace.jsonl --journal run.journal      save the run\n"
+        "  dynaplan replay trace.jsonl --report run.html          view the run in a browser\n"
+        "  dynaplan replay journal                                verify a journal, byte for byte\n"
+        "  dynaplan replay journal --explain 2026-05-04T03:12:00  explain a past decision\n"
+        "  dynaplan replay journal --set policy.trigger=tick      try another policy");
     replay->callback([replay, options, &exit_code] {
         for (const CLI::Option* option : replay->get_options()) {
             const std::string name = option->get_single_name();

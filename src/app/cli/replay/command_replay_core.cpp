@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "app/cli/replay/command_replay_job.hpp"
+#include "core/plural.hpp"
 #include "plan/classic/rules.hpp"
 #include "replay/core_scenario.hpp"
 
@@ -56,7 +57,7 @@ bool run_tick(ReplayJob& job, const InputFile& input, std::size_t index, const r
 
     if (t.raises) return false;  // ours holds; after it the two cannot be compared
     if (t.scale_to == result.scale_to) return true;
-    job.differences.push_back({input.path() + ": tick " + std::to_string(index) + " decides otherwise", "",
+    job.differences.push_back({input.path() + ": tick " + std::to_string(index) + ": decision differs", "",
                                text_of(t.scale_to), text_of(result.scale_to)});
     return false;
 }
@@ -78,8 +79,8 @@ void play(ReplayJob& job, const InputFile& input, std::string_view text) {
         if (!more.value_or(false) || !run_tick(job, input, index++, tick, rules, next)) break;
     }
     for (const Role role : all_roles) job.engines[role] += scenario->engines(role);
-    job.notes.push_back(input.path() + ": " + std::to_string(index) + " ticks, " +
-                        std::to_string(scenario->observations()) + " observations");
+    job.notes.push_back(input.path() + ": " + pluralized(index, "tick") + ", " +
+                        pluralized(scenario->observations(), "observation"));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
 #include "core/fields/config_field.hpp"
+#include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/budget_player.hpp"
 #include "replay/event_feed.hpp"
@@ -237,7 +238,7 @@ void replay_budget_journals(ReplayJob& job) {
         return job.differences.empty();
     });
     job.kind = "journal of a shared budget";
-    job.notes.push_back(std::to_string(player.calls()) + " calls of the arbiter");
+    job.notes.push_back(pluralized(player.calls(), "arbiter call"));
     job.effects_verified = player.lines_verified();
     job.stopped = interrupted();
 }
@@ -248,12 +249,6 @@ void replay_journals(ReplayJob& job) {
     if (std::ranges::any_of(job.inputs,
                             [](const InputFile& input) { return replay::is_budget_journal(input.head()); }))
         return replay_budget_journals(job);
-    if (job.options.journal) {
-        std::fprintf(stderr,
-                     "replay: --journal of a journal needs another configuration (--config, --set)\n");
-        job.usage_error = exit_code::usage;
-        return;
-    }
     Progress progress;
     replay::JournalPlayer player{job.report};
     each_segment(job, [&](const InputFile& input, std::string_view bytes) {
@@ -264,8 +259,8 @@ void replay_journals(ReplayJob& job) {
     job.effects_verified = player.effects_verified();
     if (player.saw_other_revision()) job.changed_decisions = player.changed_decisions();
     if (player.effects_unverified() > 0) {
-        job.warnings.push_back(std::to_string(player.effects_unverified()) +
-                               " effects could not be compared, since events before them were dropped");
+        job.warnings.push_back(pluralized(player.effects_unverified(), "effect") +
+                               " not verified because earlier events were dropped");
     }
     job.stopped = interrupted();
 }
@@ -278,7 +273,7 @@ void replay_journals_with_policy(ReplayJob& job, JournalOut& journal) {
     each_segment(job, [&](const InputFile& input, std::string_view bytes) {
         return retry.play(input, bytes, progress);
     });
-    job.notes.emplace_back("another configuration than the journal's: nothing is compared");
+    job.notes.emplace_back("configuration differs from the journal's; verification skipped");
     retry.finish();
     job.stopped = interrupted();
 }

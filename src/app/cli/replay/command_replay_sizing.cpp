@@ -21,9 +21,10 @@ std::string row(std::string_view label, const std::string& text) {
 
 std::string error_row(std::string_view kind, const ErrorHistogram& errors) {
     if (errors.count() == 0) return "";
-    return row("model error", fmt::format("median {:.1f}%, p90 {:.1f}% on {} unseen passes {} prefill",
+    return row("model error", fmt::format("median {:.1f}%, p90 {:.1f}% on {} unseen pass{} {} prefill",
                                           100.0 * errors.quantile(median).value_or(0.0),
-                                          100.0 * errors.quantile(p90).value_or(0.0), errors.count(), kind));
+                                          100.0 * errors.quantile(p90).value_or(0.0), errors.count(),
+                                          errors.count() == 1 ? "" : "es", kind));
 }
 
 std::string range_row(std::string_view label, const std::optional<TypicalAndPeak>& range, int decimals,

@@ -78,7 +78,7 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
     }
     if ((!rest.empty() || too_long) && !interrupted() && !take(rest)) return false;
     for (const replay::Miss& miss : player.misses()) {
-        job.differences.push_back({input.path() + ":" + std::to_string(miss.line) + ": expectation missed",
+        job.differences.push_back({input.path() + ":" + std::to_string(miss.line) + ": expectation failed",
                                    miss.why, miss.expected, miss.found});
     }
     job.expectations = job.expectations.value_or(0) + player.expectations();
@@ -91,7 +91,7 @@ void replay_steps(ReplayJob& job, JournalOut& journal) {
     const auto began = std::chrono::steady_clock::now();
     Progress progress;
     if (job.options.journal && job.inputs.size() > 1) {
-        std::fprintf(stderr, "replay: --journal keeps one run: give one step-protocol file\n");
+        std::fprintf(stderr, "replay: --journal requires a single step-protocol file\n");
         job.usage_error = exit_code::usage;
         return;
     }
@@ -99,7 +99,7 @@ void replay_steps(ReplayJob& job, JournalOut& journal) {
         if (interrupted() || !play(job, input, journal, progress)) break;
     }
     if (job.report.passes() + job.report.other_events() + job.report.ticks() == 0 && job.refusals.total() > 0)
-        job.problem("no line could be used: nothing is replayed");
+        job.problem("nothing to replay: no valid lines");
     job.run_time = std::chrono::steady_clock::now() - began;
     job.stopped = interrupted();
 }

@@ -9,6 +9,7 @@
 
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
+#include "core/plural.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 
@@ -104,7 +105,7 @@ void append_decisions(std::string& out, const RunReport& report) {
         return;
     }
     out += fmt::format("{:>11}  {:>9}  {:>9}  {:<22} {:<24} {}\n", "time", "prefill", "decode", "reason",
-                       "decision", "because");
+                       "decision", "details");
     for (std::size_t i = 0; i < rows.size();) {
         std::size_t end = i + 1;
         while (end < rows.size() && repeats(rows[i], rows[end])) ++end;
@@ -135,8 +136,9 @@ void append_holds(std::string& out, const RunReport& report) {
     if (sums.empty()) return;
     out += "\nholds\n";
     for (const auto& [key, s] : sums) {
-        out += fmt::format("  {:<8} {:<22} {} times, {} ticks, {} to {}\n", to_string(key.first),
-                           to_string(key.second), s.spans, s.ticks, clock_text(s.first), clock_text(s.last));
+        out += fmt::format("  {:<8} {:<22} {}, {}, {} to {}\n", to_string(key.first), to_string(key.second),
+                           pluralized(s.spans, "time"), pluralized(s.ticks, "tick"), clock_text(s.first),
+                           clock_text(s.last));
     }
 }
 
@@ -152,7 +154,7 @@ std::string counts_text(const RunReport::Counts& counts) {
 
 void append_refusals(std::string& out, const replay::Refusals& refusals) {
     if (refusals.total() == 0) return;
-    out += fmt::format("  not used    {}\n", refusals.total());
+    out += fmt::format("  skipped     {}\n", refusals.total());
     for (const auto& [name, cause] : refusals.causes()) {
         out += fmt::format("    {:>8}  {}\n", cause.count, name);
         for (const replay::RefusedPlace& p : cause.places) {
@@ -177,7 +179,7 @@ void append_summary(std::string& out, const ReplayJob& job) {
     out += fmt::format("  span        {} to {}", clock_text(r.first()), clock_text(r.last()));
     constexpr double ms_per_second = 1000.0;
     if (seconds_of(r.first()) >= live_from_s) {
-        out += ", UTC; the run begins at " +
+        out += ", UTC; the run starts at " +
                date_text(static_cast<std::int64_t>(seconds_of(r.first()) * ms_per_second));
     }
     if (job.origin_unix_ms) out += fmt::format(", time 0 is {}", date_text(*job.origin_unix_ms));
@@ -191,10 +193,11 @@ void append_summary(std::string& out, const ReplayJob& job) {
     out += fmt::format("  load        {}\n", counts_text(r.load_reasons()));
     if (r.throughput_ticks() > 0)
         out += fmt::format("  throughput  {}\n", counts_text(r.throughput_reasons()));
-    out += fmt::format("  FPMs        {} taken", r.passes());
+    out += fmt::format("  FPMs        {} accepted", r.passes());
     if (r.last_diagnostics()) {
         const DiagnosticsReport& d = *r.last_diagnostics();
-        out += fmt::format(", {} repeated, {} outliers set aside", d.fpm_repeated, d.fpm_outliers);
+        out +=
+            fmt::format(", {} repeated, {} excluded", d.fpm_repeated, pluralized(d.fpm_outliers, "outlier"));
     }
     if (job.late > 0) out += fmt::format(", {} more than 2 s late", job.late);
     out += "\n";
@@ -202,16 +205,16 @@ void append_summary(std::string& out, const ReplayJob& job) {
         out += fmt::format("  engines     {} prefill, {} decode\n", job.engines.prefill, job.engines.decode);
     append_refusals(out, job.refusals);
     if (job.effects_verified && (*job.effects_verified > 0 || !job.changed_decisions)) {
-        out += fmt::format("  verified    {} effects{}\n", *job.effects_verified,
-                           job.differences.empty() ? ", all the same" : " before the first difference");
+        out += fmt::format("  verified    {}{}\n", pluralized(*job.effects_verified, "effect"),
+                           job.differences.empty() ? ", all identical" : " before the first difference");
     }
     if (job.expectations)
-        out += fmt::format("  expected    {} expectations, {} missed\n", *job.expectations,
+        out += fmt::format("  expected    {}, {} failed\n", pluralized(*job.expectations, "expectation"),
                            job.differences.size());
     const double total = job.read_time.count() + job.run_time.count();
     const double speed =
         job.run_time.count() > 0 ? static_cast<double>(r.passes()) / job.run_time.count() : 0.0;
-    out += fmt::format("  took        {:.3f} s ({:.3f} s reading), {:.0f} FPM/s replayed\n", total,
+    out += fmt::format("  elapsed     {:.3f} s ({:.3f} s reading), {:.0f} FPM/s replayed\n", total,
                        job.read_time.count(), speed);
     if (job.stopped) out += "  interrupted: the rest was not replayed\n";
 }
@@ -253,10 +256,10 @@ void append_explanation(std::string& out, const ReplayJob& job) {
     if (!job.options.explain) return;
     const auto& explained = job.report.explained();
     if (!explained) {
-        out += fmt::format("\nno tick had run by {}\n", *job.options.explain);
+        out += fmt::format("\nno tick at or before {}\n", *job.options.explain);
         return;
     }
-    out += fmt::format("\nThe last tick by then, at {}:\n", clock_text(explained->at));
+    out += fmt::format("\nExplanation of the tick at {}:\n", clock_text(explained->at));
     for (const Role role : all_roles) {
         const std::string text = wire::explanation_of(role, explained->report);
         if (!text.empty()) out += fmt::format("  {}: {}\n", to_string(role), text);

@@ -5,7 +5,9 @@
 
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
+#include "app/input/request_files.hpp"
 #include "core/algorithm_choice.hpp"
+#include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/event_feed.hpp"
 #include "replay/recording.hpp"
@@ -29,8 +31,8 @@ void tell_damage(ReplayJob& job, const InputFile& input, const wire::TraceReader
         (torn ? job.warnings : job.problems).push_back(damage_line(input.path(), d));
     }
     if (reader.counts().damages > reader.damage().size()) {
-        job.problem(input.path() + ": " + std::to_string(reader.counts().damages - reader.damage().size()) +
-                    " damages more");
+        job.problem(input.path() + ": " +
+                    pluralized(reader.counts().damages - reader.damage().size(), "more corrupt section"));
     }
 }
 
@@ -73,6 +75,19 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
     tell_damage(job, input, reader);
 }
 
+std::string no_fpms_message(const ReplayJob& job) {
+    for (const InputFile& input : job.inputs) {
+        if (input.size() == 0) continue;  // a pipe cannot be read twice
+        bool has_requests = false;
+        const auto read =
+            read_request_files({input.path()}, [&has_requests](const auto&...) { has_requests = true; });
+        if (read && has_requests)
+            return input.path() + ": is a request trace, not an FPM trace; run: dynaplan simulate " +
+                   input.path();
+    }
+    return "nothing to replay: no valid FPMs; for a request trace, use dynaplan simulate";
+}
+
 std::string names_of(const std::vector<std::string>& components) {
     std::string names;
     for (const std::string& c : components) names += (names.empty() ? "'" : ", '") + c + "'";
@@ -107,14 +122,14 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
     if (given) job.roles.set_mode(loaded->config.planner.mode);
     replay::TraceFacts facts = facts_of(recording, job.roles);
     if (facts.unknown_components.size() > 0 && facts.role.prefill.engines + facts.role.decode.engines == 0) {
-        std::fprintf(stderr, "replay: no role is known for component %s: give --role COMPONENT=ROLE\n",
+        std::fprintf(stderr, "replay: unknown role for component %s: use --role COMPONENT=ROLE\n",
                      names_of(facts.unknown_components).c_str());
         job.usage_error = exit_code::usage;
         return std::nullopt;
     }
     if (!facts.unknown_components.empty()) {
-        job.warnings.push_back("no role is known for component " + names_of(facts.unknown_components) +
-                               ": give --role COMPONENT=ROLE");
+        job.warnings.push_back("unknown role for component " + names_of(facts.unknown_components) +
+                               ": use --role COMPONENT=ROLE");
     }
     if (!job.options.flags.has_config()) {
         const Mode mode = given ? loaded->config.planner.mode : mode_of(facts);
@@ -124,7 +139,8 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
         if (!loaded) return std::nullopt;
         if (!given) job.notes.push_back("mode " + std::string{to_string(mode)} + ", from the engines seen");
         if (loaded->config.planner.max_gpu_budget < 0) job.notes.emplace_back("unlimited GPU budget");
-        if (!recording.has_inventory()) job.notes.emplace_back("ready: the workers that report");
+        if (!recording.has_inventory())
+            job.notes.emplace_back("ready replicas, from the workers that send FPMs");
     }
     // The engines of a bare trace never follow a decision, and no start-up can be measured: the guard's long
     // default would hide all that comes after the first one. Where the recording tells of its inventory, that
@@ -193,7 +209,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     if (recording.passes().empty()) {
         job.refusals = recording.refusals();
         job.stopped = interrupted();
-        return job.problem("no report could be read: nothing is replayed");
+        return job.problem(no_fpms_message(job));
     }
     const auto loaded = settle(job, recording);
     if (!loaded) return;
@@ -204,7 +220,8 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     job.late = timeline.late();
     job.origin_unix_ms = timeline.origin_ms();
     if (timeline.size() == 0) {
-        job.problem("no report is of a role that the mode has: nothing is replayed");
+        job.problem(
+            "nothing to replay: no FPMs match the roles of the configured mode; check mode and --role");
     } else {
         replay::Session session{config, job.assume, coordinator_of(loaded->config)};
         if (const auto given = past->give_to(session.planner()); !given)

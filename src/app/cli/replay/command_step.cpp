@@ -35,7 +35,7 @@ bool write_all(std::string& out) {
 void tell_refusals(const replay::StepFilter& filter) {
     const replay::Refusals& refusals = filter.refusals();
     if (refusals.total() == 0) return;
-    std::fprintf(stderr, "step: %llu of %llu lines were refused\n",
+    std::fprintf(stderr, "step: invalid lines: %llu of %llu\n",
                  static_cast<unsigned long long>(refusals.total()),
                  static_cast<unsigned long long>(filter.lines()));
     for (const auto& [name, cause] : refusals.causes()) {
@@ -87,32 +87,33 @@ int run_step(const ConfigFlags& flags) {
     std::string out;
     for (;;) {
         // Everything that came is answered before the next read, which may wait for a peer that waits for us.
-        if (!write_all(out)) return failed("writing");
+        if (!write_all(out)) return failed("failed to write to standard output");
         const ssize_t n = ::read(STDIN_FILENO, buffer.data(), buffer.size());
         if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return failed("reading");
+        if (n < 0) return failed("failed to read standard input");
         if (n == 0) break;
         std::string_view bytes{buffer.data(), static_cast<std::size_t>(n)};
         // In slices, so that ticks which answer much do not pile up.
         constexpr std::size_t slice = std::size_t{1} << 14U;
         for (; !bytes.empty(); bytes.remove_prefix(std::min(slice, bytes.size()))) {
             filter.take(bytes.substr(0, slice), out);
-            if (out.size() > answers_max && !write_all(out)) return failed("writing");
+            if (out.size() > answers_max && !write_all(out))
+                return failed("failed to write to standard output");
         }
     }
     filter.finish(out);
-    if (!write_all(out)) return failed("writing");
+    if (!write_all(out)) return failed("failed to write to standard output");
     tell_refusals(filter);
     return 0;
 }
 
 void add_step_command(CLI::App& app, int& exit_code) {
     CLI::App* step =
-        app.add_subcommand("step", "The core as a filter: events in on stdin, effects out on stdout");
+        app.add_subcommand("step", "Run the planner as a filter: events on stdin, effects on stdout");
     const auto flags = std::make_shared<ConfigFlags>();
     flags->add_to(*step, true);
     step->footer(
-        "One JSON object a line; each input line is answered with its effects and "
+        "Reads and writes JSON Lines. Each event produces its effects, then "
         "{\"t\":...,\"effect\":\"done\"}.\n"
         "Examples:\n"
         "  dynaplan step --config planner.yaml < events.jsonl > effects.jsonl\n"

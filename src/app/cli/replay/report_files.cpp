@@ -54,14 +54,14 @@ bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& 
         progress.show("reading " + segment.path, run.offset(), bytes->size());
     }
     if (status != Status::damaged) return true;
-    complain(failed, segment.path + ": " + run.problem() + "; the report lacks what follows in this segment");
+    complain(failed, segment.path + ": " + run.problem() + "; the report omits the rest of this segment");
     return false;
 }
 
 Result<void> write_tables(const std::string& folder, const report::RunPicture& run) {
     std::error_code error;
     fs::create_directories(folder, error);
-    if (error) return failure(folder + ": cannot be made: " + error.message());
+    if (error) return failure(folder + ": failed to create directory: " + error.message());
     for (const report::Table& table : report::csv_tables(run)) {
         const std::string path = (fs::path{folder} / (std::string{table.name} + ".csv")).string();
         if (const auto written = write_whole(path, table.text); !written) return written;
@@ -103,7 +103,7 @@ int write_report(const ReportRequest& a) {
     const auto segments = find_journal(a.journals);
     if (!segments) return complain(failed, segments.error().message);
     if (const std::string path = overwritten(a, *segments); !path.empty())
-        return complain(wrong_usage, path + ": is an input and cannot be written to");
+        return complain(wrong_usage, path + ": cannot overwrite an input file");
 
     watch_interrupt();
     Progress progress;
@@ -115,12 +115,11 @@ int write_report(const ReportRequest& a) {
     }
     progress.clear();
     if (journal.collector() == nullptr) return failed;
-    if (journal.collector()->empty())
-        std::fprintf(stderr, "warning: the journal holds no event: the report says so\n");
+    if (journal.collector()->empty()) std::fprintf(stderr, "warning: the journal contains no events\n");
 
     std::vector<std::string> notes = journal.notes();
     for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
-    if (!whole) notes.emplace_back("A part of the journal could not be read and is missing here.");
+    if (!whole) notes.emplace_back("Part of the journal could not be read and is omitted.");
     const report::RunPicture picture{*journal.collector(), journal.models(), journal.program_version(),
                                      journal.unix_offset(), std::move(notes)};
     if (const auto written = write_all(a, picture); !written)
