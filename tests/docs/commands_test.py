@@ -69,9 +69,9 @@ class ShownCommands(unittest.TestCase):
 
     @classmethod
     @contextlib.contextmanager
-    def running(cls, command):
+    def running(cls, command, cwd=None):
         log = cls.directory / "server.log"
-        with log.open("w") as output, subprocess.Popen(shlex.split(manual.isolated(command.rstrip("& "))), cwd=cls.directory,
+        with log.open("w") as output, subprocess.Popen(shlex.split(manual.isolated(command.rstrip("& "))), cwd=cwd or cls.directory,
                                                        env=manual.environment(), stdout=output, stderr=output) as process:
             try:
                 yield process, log
@@ -107,8 +107,8 @@ class ShownCommands(unittest.TestCase):
         def check(command):
             config = "deployments" if "deployment " in command or "/deployments" in command else "planner"
             config = "global" if "/scale-requests" in command else config
-            fresh = f"--set decisions.store=memory --set journal.dir={tempfile.mkdtemp(dir=self.directory)}"
-            with self.running(f"dynaplan serve --config {config}.yaml {fresh} --set load_adjustment_interval=1") as (process, log):
+            serve = f"dynaplan serve --config ../{config}.yaml --set load_adjustment_interval=1"
+            with self.running(serve, cwd=tempfile.mkdtemp(dir=self.directory)) as (process, log):
                 url = manual.logged(process, log)
                 if re.search("decisions|explain|inventory", command):
                     self.open_decision(url + ("/deployments/chat" if config == "deployments" else ""))
