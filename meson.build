@@ -28,6 +28,8 @@ if cxx.get_id() == 'gcc'
   add_project_arguments(['-Wno-maybe-uninitialized', '-Wno-restrict', '-Wno-stringop-overflow'], language: 'cpp')
 endif
 
+subdir('tools')
+
 expected_dep = dependency('tl_expected')
 zlib_dep = dependency('zlib')
 zip_dep = dependency('libzip')
@@ -52,6 +54,7 @@ unify = [find_program('python3'), files('tools/unity.py'), '@INPUT@', '--', '@OU
 units = '@0@-1.cpp @0@-2.cpp @0@-3.cpp @0@-4.cpp @0@-5.cpp @0@-6.cpp @0@-7.cpp @0@-8.cpp @0@-9.cpp @0@-10.cpp'
 
 subdir('src')
+subdir('tools/packaging')
 if get_option('tests')
   subdir('tests')
 endif

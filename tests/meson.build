@@ -79,6 +79,7 @@ endforeach
 subdir('browser')
 subdir('docs')
 subdir('stored')
+subdir('install')
 subdir('lint')
 subdir('data')
 # Likewise: build/tests/bus_bench.

@@ -1,4 +1,4 @@
-# The planner's configuration. docs/configuration.md lists every field; `dynaplan config check planner.yaml` finds mistakes.
+# The planner's configuration. docs/reference/configuration.md lists every field; `dynaplan config check planner.yaml` finds mistakes.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,4 @@
-test('kubernetes image_test', find_program('python3'), suite: 'integration', timeout: 180, depends: [dynaplan],
-  args: [files('image_test.py'), dynaplan])
+test('kubernetes image_test', find_program('python3'), suite: 'integration', args: [files('image_test.py')])
 # run.py discovers the modules that need a cluster, and starts one control plane for them all.
 foreach era : ['april', 'august']
   test('kubernetes ' + era, find_program('python3'), suite: 'integration', timeout: 1500, priority: 10, depends: [dynaplan],

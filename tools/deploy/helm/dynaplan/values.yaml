@@ -12,7 +12,7 @@ imagePullSecrets: []
 # With more than one replica, one holds a Lease and the others stand by.
 replicas: 1
 
-# The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/configuration.md.
+# The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/reference/configuration.md.
 config:
   journal:
     # Per replica. It must fit in the volume, or in the node's ephemeral storage.
