@@ -24,6 +24,19 @@ std::optional<double> number_of(const std::optional<Replicas>& v) {
     return v ? std::optional{static_cast<double>(v->count())} : std::nullopt;
 }
 
+// Only the pipeline policy measures arrivals. If traffic metrics set the demand, the rate is their forecast.
+std::optional<double> arrival_rate(const std::optional<RoleWhy>& why) {
+    if (!why || !why->stages || why->stages->demand.basis == DemandBasis::traffic) return std::nullopt;
+    return why->demand_rps;
+}
+
+bool starts_resync(const Event& event) {
+    if (const auto* bus = std::get_if<BusChanged>(&event.body)) return bus->connected;
+    if (const auto* leader = std::get_if<LeaderChanged>(&event.body)) return leader->leading;
+    if (const auto* discovery = std::get_if<DiscoveryChanged>(&event.body)) return discovery->complete;
+    return false;
+}
+
 }  // namespace
 
 Collector::Collector(const RunSettings& settings, const Detail& detail)
@@ -42,6 +55,7 @@ Collector::Collector(const RunSettings& settings, const Detail& detail)
 Collector Collector::after(const Collector& earlier, const Detail& detail) {
     Collector next{earlier.settings_, detail};
     next.cards_ = earlier.cards_;
+    next.resync_at_ = earlier.resync_at_;
     const PerRole<std::optional<Replicas>>& target = earlier.decisions_.target();
     next.decisions_.take(DecisionRestored{.prefill = target.prefill, .decode = target.decode});
     return next;
@@ -55,6 +69,7 @@ void Collector::know(Role role, const Capabilities& card) {
 
 void Collector::saw(TimePoint at) {
     if (!first_) first_ = at;
+    if (!resync_at_) resync_at_ = at;
     last_ = std::max(last_, at);
 }
 
@@ -66,6 +81,7 @@ void Collector::take(const Event& event) {
         return;
     }
     ++totals_.events;
+    if (starts_resync(event)) resync_at_ = event.at;
     if (const auto* joined = std::get_if<EngineJoined>(&event.body)) {
         know(joined->role, joined->capabilities);
         engines_.take(*joined);
@@ -176,6 +192,8 @@ void Collector::take_load(const DiagnosticsReport& report, TimePoint at) {
     const Diagnostics& d = report.diagnostics;
     line(Measure::estimated_ttft).add(at, number_of(d.estimated_ttft));
     line(Measure::estimated_itl).add(at, number_of(d.estimated_itl));
+    for (const Role role : all_roles)
+        line(Measure::estimated_rps, role).add(at, arrival_rate(report.why.role[role]));
     line(Measure::reachable_ttft).add(at, number_of(report.best_reachable_ttft));
     line(Measure::reachable_itl).add(at, number_of(report.best_reachable_itl));
     const Mode mode = settings_.mode.value_or(Mode::disagg);
@@ -212,7 +230,11 @@ void Collector::take_forecast(const DiagnosticsReport& report, TimePoint at) {
 void Collector::take_reasons(const DiagnosticsReport& report, TimePoint at) {
     const Diagnostics& d = report.diagnostics;
     spans_.begin(Speaker::guard, at);
-    for (const Hold& hold : report.holds) spans_.says(hold.role, hold.reason, hold.since, hold.deadline);
+    for (const Hold& hold : report.holds) {
+        const bool warm_up =
+            hold.reason == Reason::engines_missing && hold.deadline && hold.since <= resync_at_;
+        spans_.says(hold.role, hold.reason, hold.since, hold.deadline, warm_up);
+    }
     spans_.end();
     const auto conclusions = [&](Speaker speaker, const std::optional<Reason>& all,
                                  const PerRole<std::optional<Reason>>& of) {

@@ -101,6 +101,7 @@ private:
     Totals totals_;
     std::optional<TimePoint> first_;
     TimePoint last_{};
+    std::optional<TimePoint> resync_at_;  // when the planner last began to count engines from scratch
     std::optional<TimePoint> last_tick_;
     std::optional<TimePoint> last_load_;
     std::optional<double> gpus_now_;  // at the last tick

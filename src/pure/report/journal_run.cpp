@@ -59,7 +59,7 @@ JournalRun::Status JournalRun::read(std::size_t records) {
             case wire::JournalItemKind::event:
                 if (!is_time(event_.at))
                     return damaged("journal offset " + std::to_string(item->offset) +
-                                   ": an event beyond 1e11 s");
+                                   ": event timestamp exceeds 1e11 s");
                 collector_->take(event_);
                 if (planner_) learn(event_);
                 break;
@@ -68,12 +68,14 @@ JournalRun::Status JournalRun::read(std::size_t records) {
             case wire::JournalItemKind::note:
                 notes_.push_back(segment_name(reader_->header()) + ": " +
                                  (item->note == wire::JournalNote::dropped
-                                      ? std::to_string(item->count) + " events could not be recorded"
+                                      ? "failed to record " + std::to_string(item->count) +
+                                            (item->count == 1 ? " event" : " events")
                                       : std::string{item->text}));
                 break;
             case wire::JournalItemKind::torn_tail:
                 notes_.push_back(segment_name(reader_->header()) + " ends in a torn record at offset " +
-                                 std::to_string(item->offset) + ": the planner was killed, or the disk full");
+                                 std::to_string(item->offset) +
+                                 ": the planner was killed or the disk was full");
                 return Status::end;
             case wire::JournalItemKind::end: return Status::end;
         }
@@ -91,7 +93,7 @@ void JournalRun::take_effect(const wire::JournalItem& item) {
     if (effect && is_time(effect->at)) return collector_->take(*effect, effects_.why());
     if (effects_unread_++ > 0) return;
     notes_.push_back("offset " + std::to_string(item.offset) + ": " +
-                     (effect ? "an effect beyond 1e11 s" : effect.error().message));
+                     (effect ? "effect timestamp exceeds 1e11 s" : effect.error().message));
 }
 
 void JournalRun::take_checkpoint(const wire::JournalItem& item) {
@@ -107,7 +109,7 @@ void JournalRun::take_checkpoint(const wire::JournalItem& item) {
     if (!last_segment_ && !collector_->empty()) return;
     auto planner = plan::Planner::load(item.planner_state);
     if (!planner) {
-        notes_.push_back("what the models had learnt is not known: " + planner.error().message);
+        notes_.push_back("failed to load the performance models: " + planner.error().message);
         return;
     }
     for (const Role role : all_roles) {

@@ -21,6 +21,7 @@ enum class Measure : std::uint8_t {
     correction,
     prompt_tokens,
     kv_tokens,
+    estimated_rps,
     // of the fleet
     estimated_ttft,
     estimated_itl,
@@ -67,6 +68,7 @@ inline constexpr std::array<MeasureInfo, measure_count> measures{{
     {"correction", "", true, Pace::window},              // of the profile's latencies, where one is in use
     {"prompt_tokens", "tokens", true},                   // waiting, mean of the engines
     {"kv_tokens", "tokens", true},                       // held or waited with, mean of the engines
+    {"estimated_rps", "requests/s", true},               // arrivals, from FPMs
     {"estimated_ttft", "ms"},                            // the largest over engines
     {"estimated_itl", "ms"},
     {"observed_ttft", "ms", false, Pace::window},  // mean of a window

@@ -45,6 +45,7 @@ private:
         w_.member_or_null("unix_offset", run_.unix_offset);
         w_.member("program", std::string_view{run_.program_version});
         w_.member("preset", std::string_view{s.preset}).member("model", std::string_view{s.model});
+        w_.member("namespace", std::string_view{s.name_space});
         w_.member_or_null("mode", s.mode ? std::optional{to_string(*s.mode)} : std::nullopt);
         w_.member("advisory", s.advisory);
         w_.member_or_null("target_ttft_ms", wire::count_of(s.ttft));
@@ -61,7 +62,7 @@ private:
         std::int64_t holds = 0;
         Seconds held{0.0};
         for (const SpanRow& row : c_.spans().rows()) {
-            if (row.speaker != Speaker::guard) continue;
+            if (row.speaker != Speaker::guard || row.warm_up) continue;
             for (const Span& span : row.spans) holds += span.joined;
             held += row.total;
         }
@@ -206,6 +207,7 @@ private:
             if (row.role) w_.member("role", to_string(*row.role));
             w_.member("reason", to_string(row.reason)).member("ticks", row.ticks);
             w_.member("total_s", row.total.count());
+            if (row.warm_up) w_.member("warm_up", true);
             w_.key("spans").begin_array();
             for (const Span& s : row.spans) {
                 w_.begin_object().member("from", ms(s.from)).member("to", ms(s.to)).member("ticks", s.ticks);

@@ -41,6 +41,7 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     };
     if (name == "preset") s.preset = word_of(v);
     if (name == "model_name") s.model = word_of(v);
+    if (name == "namespace") s.name_space = word_of(v);
     if (name == "advisory") s.advisory = v == FieldValue{true};
     if (name == "enable_load_scaling") s.load_scaling = v == FieldValue{true};
     if (name == "ttft") s.ttft = millis();

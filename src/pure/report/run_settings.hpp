@@ -20,6 +20,7 @@ namespace dynaplan::report {
 struct RunSettings {
     std::string preset;
     std::string model;  // model_name, where it is given
+    std::string name_space;
     std::optional<Mode> mode;
     bool advisory = false;
     bool load_scaling = true;

@@ -32,9 +32,9 @@ void SpanTable::begin(Speaker speaker, TimePoint now) {
     last = now;
 }
 
-SpanRow& SpanTable::row_of(std::optional<Role> role, Reason reason) {
+SpanRow& SpanTable::row_of(std::optional<Role> role, Reason reason, bool warm_up) {
     const auto found = std::find_if(rows_.begin(), rows_.end(), [&](const SpanRow& r) {
-        return r.speaker == speaker_ && r.role == role && r.reason == reason;
+        return r.speaker == speaker_ && r.role == role && r.reason == reason && r.warm_up == warm_up;
     });
     if (found != rows_.end()) {
         said_[static_cast<std::size_t>(found - rows_.begin())] = true;
@@ -45,12 +45,13 @@ SpanRow& SpanTable::row_of(std::optional<Role> role, Reason reason) {
     row.speaker = speaker_;
     row.role = role;
     row.reason = reason;
+    row.warm_up = warm_up;
     return row;
 }
 
 void SpanTable::says(std::optional<Role> role, Reason reason, std::optional<TimePoint> since,
-                     std::optional<TimePoint> deadline) {
-    SpanRow& row = row_of(role, reason);
+                     std::optional<TimePoint> deadline, bool warm_up) {
+    SpanRow& row = row_of(role, reason, warm_up);
     ++row.ticks;
     if (!row.open) {
         if (row.spans.size() >= spans_most) join_nearest(row.spans);

@@ -34,6 +34,7 @@ struct SpanRow {
     Speaker speaker{};
     std::optional<Role> role;  // empty: said of the fleet
     Reason reason{};
+    bool warm_up = false;  // the normal wait for all engines after a start, reconnect or failover
     std::vector<Span> spans;
     std::int64_t ticks = 0;
     Seconds total{0.0};
@@ -50,7 +51,7 @@ public:
     // A tick: says() for all that it says, in between begin() and end().
     void begin(Speaker, TimePoint now);
     void says(std::optional<Role>, Reason, std::optional<TimePoint> since = {},
-              std::optional<TimePoint> deadline = {});
+              std::optional<TimePoint> deadline = {}, bool warm_up = false);
     void end();
 
     // In the order in which they first came.
@@ -58,7 +59,7 @@ public:
 
 private:
     static void join_nearest(std::vector<Span>&);
-    SpanRow& row_of(std::optional<Role>, Reason);
+    SpanRow& row_of(std::optional<Role>, Reason, bool warm_up);
 
     std::array<Seconds, 3> silence_;
     std::vector<SpanRow> rows_;

@@ -1,5 +1,6 @@
 #include "report/collector.hpp"
 
+#include <algorithm>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -58,6 +59,41 @@ TEST_CASE("collector: a change of the configuration that was refused is none") {
     c.take(Effect{at_seconds(2.0), ConfigRefused{"config refused: below the minimum"}}, "");
     CHECK(c.settings().itl == Millis{40.0});
     CHECK(!c.settings().budget);
+}
+
+TEST_CASE("collector: the estimated request rate excludes forecasts") {
+    Collector c{settings()};
+    DiagnosticsReport r;
+    r.ran_load = true;
+    RoleWhy& why = r.why.role.decode.emplace();
+    why.demand_rps = 12.0;
+    const auto rate_at = [&](double at) {
+        c.take(Effect{at_seconds(at), r}, "");
+        return c.curve(Measure::estimated_rps, Role::decode).at(at_seconds(at));
+    };
+    CHECK(!rate_at(5.0));  // the classic policy
+    why.stages.emplace().demand.basis = DemandBasis::measured;
+    CHECK(rate_at(10.0) == 12.0);
+    why.stages->demand.basis = DemandBasis::traffic;
+    CHECK(!rate_at(15.0));
+}
+
+TEST_CASE("collector: the wait for engines after a connect is a warm-up, an outage is not") {
+    Collector c{settings()};
+    const auto is_warm_up = [&](double since, bool has_deadline) {
+        DiagnosticsReport r;
+        r.holds.push_back({Role::decode, Reason::engines_missing, at_seconds(since), std::nullopt});
+        if (has_deadline) r.holds.back().deadline = at_seconds(since + 10.0);
+        c.take(Effect{at_seconds(since + 5.0), r}, "");
+        return std::ranges::any_of(c.spans().rows(),
+                                   [](const SpanRow& row) { return row.open && row.warm_up; });
+    };
+    CHECK(is_warm_up(0.0, true));
+    CHECK(!is_warm_up(20.0, true));  // an engine fell silent
+    c.take(Event{at_seconds(40.0), BusChanged{false}});
+    CHECK(!is_warm_up(40.0, false));
+    c.take(Event{at_seconds(60.0), BusChanged{true}});
+    CHECK(is_warm_up(60.0, true));
 }
 
 TEST_CASE("collector: GPU-hours and time within targets count only what is known") {

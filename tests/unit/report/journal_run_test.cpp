@@ -186,7 +186,7 @@ TEST_CASE("journal run: what cannot be read is told, and the rest is shown") {
     read_all(later, other, true);
     CHECK(later.models().empty());
     REQUIRE(later.notes().size() == 1);
-    CHECK(later.notes().front().find("not known") != std::string::npos);
+    CHECK(later.notes().front().find("failed to load the performance models") != std::string::npos);
     CHECK(later.collector()->empty());
     const json empty = json::parse(page_data(picture(later)));
     CHECK(empty["totals"]["ticks"] == 0);
