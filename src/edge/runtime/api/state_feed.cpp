@@ -1,5 +1,6 @@
 #include "runtime/api/state_feed.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/decision_json.hpp"
@@ -16,6 +17,48 @@ namespace {
 constexpr std::string_view greeting = "retry: 1000\n\n";
 
 std::string message(const std::string& data) { return "event: state\ndata: " + data + "\n\n"; }
+
+std::optional<std::string_view> last_tick_reason(const Service& service, Role role) {
+    const auto& report = service.diagnostics();
+    if (!report) return std::nullopt;
+    const Diagnostics& d = report->diagnostics;
+    const auto& why = report->why.role[role];
+    for (const auto& reason :
+         {why ? why->held : std::nullopt, d.load_decision_reason_of[role], d.load_decision_reason,
+          d.throughput_decision_reason_of[role], d.throughput_decision_reason}) {
+        if (reason && *reason != Reason::disabled) return to_string(*reason);
+    }
+    return std::nullopt;
+}
+
+void write_targets(wire::JsonWriter& w, const Service& service) {
+    const PlannerConfig& config = service.planner().config();
+    const TickValues& found = service.found();
+    // Only load ticks estimate latency. If the last one had no estimate, an older value would mislead.
+    const auto& report = service.diagnostics();
+    const bool fresh = report && report->ran_load;
+    w.member_or_null("estimated_ttft_ms",
+                     wire::count_of(fresh ? report->diagnostics.estimated_ttft : found.estimated_ttft));
+    w.member_or_null("estimated_itl_ms",
+                     wire::count_of(fresh ? report->diagnostics.estimated_itl : found.estimated_itl));
+    w.member("target_ttft_ms", config.ttft.count()).member("target_itl_ms", config.itl.count());
+    w.member_or_null("gpu_budget",
+                     config.max_gpu_budget < 0 ? std::nullopt : std::optional{config.max_gpu_budget});
+    w.member_or_null("scale_down_window_s", wire::count_of(found.shrink_after));
+}
+
+void write_warnings(wire::JsonWriter& w, const Service& service) {
+    const auto warn = [&w](const std::string& subject, const std::string& problem) {
+        if (!problem.empty()) w.value(std::string_view{subject + ": " + problem});
+    };
+    w.key("warnings").begin_array();
+    if (const auto& last = service.traffic().last) {
+        if (last->answer.traffic.is_unknown()) warn("Traffic metrics unavailable", last->answer.reason);
+        for (const std::string& remark : last->answer.remarks) warn("Traffic metrics", remark);
+    }
+    if (service.store_reason) warn("Decision store", service.store_reason());
+    w.end_array();
+}
 
 }  // namespace
 
@@ -69,6 +112,8 @@ std::string summary_json(const Service& service) {
     w.member_or_null("tick_at", report ? std::optional{seconds_of(service.diagnostics_at())} : std::nullopt);
     w.member("tick_every_s", config.load_adjustment_interval.count());
     w.member("mode", to_string(config.mode)).member("advisory", config.advisory);
+    write_targets(w, service);
+    write_warnings(w, service);
     w.member("leader", service.leading()).key("missing").begin_array();
     for (const Missing m : service.missing()) w.value(to_string(m));
     w.end_array().key("holds");
@@ -78,8 +123,13 @@ std::string summary_json(const Service& service) {
     for (const Role role : all_roles) {
         if (!has_role(config.mode, role)) continue;
         w.key(to_string(role)).begin_object();
-        w.member("ready", planner.ready_at(role, service.now()).count());
+        const Replicas ready = planner.ready_at(role, service.now());
+        w.member("ready", ready.count());
         w.member_or_null("expected", wire::count_of(planner.expected(role)));
+        const plan::RoleFleet& fleet = planner.fleet(role);
+        w.member("desired", fleet.desired().value_or(std::max(fleet.ready(), ready)).count());
+        w.member_or_null("gpus_per_replica", wire::count_of(planner.policy().capabilities()[role].num_gpu));
+        w.member_or_null("reason", last_tick_reason(service, role));
         w.member("text", report ? wire::explanation_of(role, *report) : std::string{}).end_object();
     }
     w.end_object().key("decision");
