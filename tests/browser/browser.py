@@ -143,13 +143,16 @@ class Browser:
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": look}])
 
     def draw_all(self) -> dict[str, str]:
-        """Scrolls through a page of panels, as a reader does: they are drawn when they come near. What became of each."""
-        drawn = {}
-        for name in self.ask("[...document.querySelectorAll('.panels > .card')].map((card) => card.id)"):
-            # Again with each look: what is drawn above may push it away.
-            drawn[name] = self.until(f"(document.getElementById('{name}').scrollIntoView(), document.querySelector('#{name} .chart').dataset.drawn || '')")
-        self.ask("scrollTo(0, 0)")
-        return drawn
+        """Waits for all panels without scrolling. Returns "yes" for each drawn panel and "unknown" for each without data."""
+        states = "Object.fromEntries([...document.querySelectorAll('.chart')].map((c) => [c.parentNode.id, c.dataset.drawn || '']))"
+        return self.until(states, lambda drawn: bool(drawn) and all(drawn.values()))
+
+    def text(self, selector: str) -> str:
+        return self.ask(f"document.querySelector({json.dumps(selector)}).innerText")
+
+    def on_first_screen(self, selector: str) -> bool:
+        box = self.ask(f"document.querySelector({json.dumps(selector)}).getBoundingClientRect().toJSON()")
+        return box["height"] > 0 and box["bottom"] + self.ask("scrollY") <= self.size[1]
 
     def picture(self, path: pathlib.Path, whole_page: bool = False) -> None:
         """Of the window, or of the whole page."""

@@ -5,11 +5,13 @@ is made while he looks, and a planner that goes away and comes back.
 usage: dashboard_test.py DYNAPLAN LIVE_LOAD PICTURES      pictures of the page are kept in the folder PICTURES
 """
 
+import http.server
 import json
 import os
 import pathlib
 import sys
 import tempfile
+import threading
 import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live")]
@@ -24,6 +26,24 @@ sys.argv = sys.argv[:1]
 SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02", "max_gpu_budget=32")
 STATE = "document.getElementById('now').dataset.state"
 NOW = "document.getElementById('now').innerText"
+BLOCKING = "document.getElementById('blocking').innerText"
+TILES = """Object.fromEntries([...document.querySelectorAll('#figures dl')]
+    .map((tile) => [tile.children[0].textContent, [tile.children[1].textContent, tile.dataset.level]]))"""
+
+
+class EmptyPrometheus(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = b'{"status":"success","data":{"resultType":"vector","result":[]}}'
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_POST = do_GET
+
+    def log_message(self, *_: object) -> None:
+        pass
 
 
 class Dashboard(unittest.TestCase):
@@ -50,15 +70,22 @@ class Dashboard(unittest.TestCase):
         browser.until(f"{STATE} === 'live'")
         self.assertFalse(browser.ask("document.querySelector('#decisions tbody tr') !== null"))
         browser.ask("window.notReloaded = true")
+        tiles = browser.until(TILES, lambda tiles: tiles["ITL (estimated)"][1] == "good" and tiles["Decode replicas"] == ["4 / 4", "good"])
+        self.assertEqual(tiles["GPUs"][0], "4 / 32")
         engines.breach()
         code, decision = planner.call("GET", "/v1/decisions/next?after=-1&wait=20s")
         self.assertEqual(code, 200)
         engines.calm()
-        browser.until(f"{NOW}.includes('Decision #0 is open')")
+        browser.until(f"{NOW}.includes('Decision #0 is awaiting')")
         browser.until("(document.querySelector('#decisions tbody') || {innerText: ''}).innerText.includes('scale_up')")
+        self.assertEqual(browser.ask(TILES)["Decode replicas"], [f"4 / {decision['decode']}", "warn"])
+        self.assertRegex(browser.ask(BLOCKING), r"Waiting for the scheduler decision_pending\s+Since .* acknowledged, at the latest in \d+")
+        self.assertIn(f"4 → {decision['decode']}", browser.text("#recent"))
+        self.assertTrue(all(map(browser.on_first_screen, ("#figures", "#blocking", "#recent"))))
         browser.picture(PICTURES / "dashboard.png")
         self.assertEqual(planner.call("POST", f"/v1/decisions/{decision['decision_id']}/complete")[0], 200)
-        browser.until(f"!{NOW}.includes('is open')")
+        browser.until(f"!{NOW}.includes('is awaiting')")
+        browser.until("document.querySelector('#answers .chart').dataset.drawn === 'yes'")  # hidden until now, and off screen
         drawn = {name for name, state in browser.draw_all().items() if state == "yes"}
         self.assertGreater(drawn, {"replicas", "itl", "kv", "gpus", "holds", "conclusions"})
         self.assertTrue(browser.ask("window.notReloaded"))
@@ -71,7 +98,7 @@ class Dashboard(unittest.TestCase):
         browser = self.enter(Browser())
         browser.visit(f"http://{planner.url}/")
         browser.until("(document.querySelector('#replicas .chart') || {dataset: {}}).dataset.drawn === 'yes'")
-        newest = "Math.max(...document.querySelector('#replicas .chart').data[0].x)"
+        newest = "Math.max(...document.querySelector('#replicas .chart').data[0].x.map(Date.parse))"
         before = browser.ask(newest)
         browser.until(newest, lambda x: x > before)
         for key, name in (("Tab", "span"), ("Tab", "pause")):
@@ -79,6 +106,9 @@ class Dashboard(unittest.TestCase):
             browser.until(f"document.activeElement.id === '{name}'")
         browser.press(" ")
         browser.until(f"{STATE} === 'paused'")
+        # A redraw may still be queued: wait until the chart ends where the header does.
+        end = "document.querySelector('#replicas .chart').layout.xaxis.range[1].slice(11, 19)"
+        browser.until(f"document.getElementById('run').textContent.includes({end} + ' UTC')")
         still = browser.until(f"[{newest}, document.getElementById('pause').textContent]")
         ticks = planner.metric("dynaplan_load_ticks_total")
         until("three more ticks", lambda: planner.metric("dynaplan_load_ticks_total") >= ticks + 3)
@@ -96,10 +126,36 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(browser.complaints, [])
         self.assertEqual(planner.end(), 0)
         browser.until(f"{STATE} === 'disconnected'")
-        self.assertIn("trying again", browser.ask(NOW))
+        self.assertIn("reconnecting", browser.ask(NOW))
         browser.picture(PICTURES / "dashboard-disconnected.png")
         self.enter(Planner(DYNAPLAN, self.path, engines.endpoints(), *SETTINGS, f"http.listen={planner.url}"))
         browser.until(f"{STATE} === 'live'")
+
+    def test_a_healthy_start_is_a_warm_up_and_a_missed_target_is_red(self) -> None:
+        engines, planner = self.fleet("policy.engine_silent_s=300", "model_name=llama", "namespace=chat")
+        engines.started()
+        browser = self.enter(Browser())
+        browser.visit(f"http://{planner.url}/")
+        browser.until(f"{NOW}.trim() === 'Live' && {BLOCKING}.includes('Warming up')")
+        self.assertNotIn("engines_missing", browser.ask(BLOCKING))
+        self.assertRegex(browser.text("#run"), "model llama.*namespace chat")
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"itl": 2})[0], 200)
+        browser.until(TILES, lambda tiles: tiles["ITL (estimated)"][1] == "bad")
+        self.assertEqual(browser.complaints, [])
+
+    def test_a_prometheus_without_series_is_a_warning(self) -> None:
+        prometheus = self.enter(http.server.ThreadingHTTPServer(("127.0.0.1", 0), EmptyPrometheus))
+        threading.Thread(target=prometheus.serve_forever, daemon=True).start()
+        self.addCleanup(prometheus.shutdown)
+        engines, planner = self.fleet(f"metric_pulling_prometheus_endpoint=http://127.0.0.1:{prometheus.server_port}",
+                                      "throughput_adjustment_interval=2")
+        engines.started()
+        browser = self.enter(Browser())
+        browser.visit(f"http://{planner.url}/")
+        browser.until(NOW, lambda text: "Live, 1 warning" in text and "Traffic metrics unavailable" in text and "dynamo_frontend" in text)
+        self.assertEqual(browser.ask("document.querySelector('#connection p').dataset.level"), "warn")
+        browser.picture(PICTURES / "dashboard-warning.png")
+        self.assertEqual(browser.complaints, [])
 
     def test_without_engines_it_says_what_is_missing(self) -> None:
         hostile = '"><img src=x onerror=window.broken=1></script><script>window.broken=2</script>'

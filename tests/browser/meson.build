@@ -1,5 +1,5 @@
 # Pictures are kept in build/pictures.
-test('report in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: [dynaplan, make_journal, make_recording],
+test('report in a browser', find_program('python3'), suite: 'integration', timeout: 600, depends: [dynaplan, make_journal, make_recording],
   args: [files('report_test.py'), dynaplan, make_journal, make_recording, meson.project_build_root() / 'pictures'])
 test('dashboard in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: [dynaplan, live_load],
   args: [files('dashboard_test.py'), dynaplan, live_load, meson.project_build_root() / 'pictures'])

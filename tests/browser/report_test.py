@@ -7,6 +7,7 @@ usage: report_test.py DYNAPLAN MAKE_JOURNAL MAKE_RECORDING PICTURES      picture
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -70,7 +71,7 @@ class Report(unittest.TestCase):
     def test_the_picture_in_the_readme(self) -> None:
         """docs/report.png is a copy of readme.png."""
         page = self.page("day", "--hours", "24", "--rate", "200", "--budget", "96")
-        with Browser(height=880) as browser:
+        with Browser(height=1080) as browser:
             browser.open(page)
             browser.until("[...document.querySelectorAll('#replicas .chart, #ttft .chart, #itl .chart')].every((c) => c.dataset.drawn === 'yes')")
             browser.picture(PICTURES / "readme.png")
@@ -90,6 +91,52 @@ class Report(unittest.TestCase):
                 self.assertGreater({name for name, state in drawn.items() if state == "yes"}, {"replicas", "traffic", "gpus", "conclusions"})
                 browser.picture(PICTURES / f"report-{mode}.png", whole_page=True)
                 self.assertEqual(browser.complaints, [])
+
+    def test_a_run_with_only_fpms_has_a_request_rate_and_no_empty_panel(self) -> None:
+        journal, page = self.folder / "fpms.journal", self.folder / "fpms.html"
+        trace = self.folder / "fpms.jsonl"
+        subprocess.run([MAKE_RECORDING, "--scaled", "--mode", "disagg", "--engines", "1", "--shape", "ramp", "--rate", "3", "--peak", "15",
+                        "--minutes", "3", "--out", trace], check=True, capture_output=True)
+        trace.write_text("".join(line for line in trace.read_text().splitlines(keepends=True) if '"event":"traffic"' not in line))
+        subprocess.run([DYNAPLAN, "replay", trace, "--journal", journal], check=True, capture_output=True)
+        subprocess.run([DYNAPLAN, "report", journal, "--out", page], check=True, capture_output=True)
+        with Browser() as browser:
+            browser.open(page)
+            empty = [name for name, state in browser.draw_all().items() if state == "unknown"]
+            browser.picture(PICTURES / "report-fpms.png", whole_page=True)
+            self.assertIn("lengths", empty)
+            self.assertEqual({browser.ask(f"document.getElementById('{name}').offsetHeight") for name in empty}, {0})
+            self.assertEqual(browser.text("#empty").strip(), f"{len(empty)} charts without data")
+            for selector in ("#traffic h2", "#ttft h2", "#itl h2", "#capacity h2", "#figures"):
+                self.assertIn("(estimated)", browser.text(selector))
+            rates = browser.ask("document.querySelector('#traffic .chart').data[0].y.filter((y) => y !== null)")
+            self.assertAlmostEqual(min(rates), 3, delta=2)
+            self.assertAlmostEqual(max(rates), 15, delta=4)
+            self.assertTrue(all(map(browser.on_first_screen, ("#figures", "#blocking", "#recent"))))
+            self.assertIn("warm-up", browser.ask("document.querySelector('#holds .chart').textContent"))
+
+            kv = browser.ask("JSON.parse(document.getElementById('data').textContent).engines.kv_tokens.decode")
+            peak = browser.ask("Math.max(...document.querySelector('#kv .chart').data[0].y)")
+            self.assertAlmostEqual(peak, 100 * max(v or 0 for v in kv["lines"][0]["v"]) / kv["kv_capacity"])
+            prefill, decode = browser.ask("document.querySelector('#replicas .chart').data.filter((t) => t.name.endsWith('ready'))")
+            self.assertEqual((prefill["customdata"][0], decode["customdata"][0]), (1, 1))
+            self.assertGreater(prefill["y"][0], decode["y"][0])
+
+            header = (pathlib.Path(__file__).resolve().parents[2] / "src/pure/core/reasons.hpp").read_text()
+            self.assertCountEqual(browser.ask("Object.keys(REASONS)"), re.findall(r"^    (\w+),", header, re.MULTILINE))
+            self.assertEqual(browser.complaints, [])
+
+    def test_text_and_charts_use_the_selected_time_zone(self) -> None:
+        page = self.page("zone", "--hours", "0.4", "--rate", "60")
+        with Browser() as browser:
+            browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Kolkata")
+            browser.open(page)
+            for zone, name, hour in (("utc", "UTC ", "00:"), ("local", "UTC+05:30", "05:")):
+                browser.ask(f"Object.assign(document.getElementById('zone'), {{value: '{zone}'}}).dispatchEvent(new Event('change'))")
+                browser.until(f"document.querySelector('#replicas .xtick')?.textContent.startsWith('{hour}')")
+                self.assertIn(name, browser.text("#run"))
+                self.assertEqual([browser.text(f"#{table} td")[:3] for table in ("recent", "decisions")], [hour, hour])
+            self.assertEqual(browser.complaints, [])
 
     def test_pointing_at_a_decision_shows_why(self) -> None:
         page = self.page("why", "--hours", "2", "--rate", "60")
@@ -189,9 +236,16 @@ class OtherCommands(unittest.TestCase):
         with Browser() as browser:
             browser.open(page)
             browser.until("document.querySelectorAll('.chart[data-drawn=yes]').length === 5")
-            rows = browser.ask("[...document.querySelectorAll('.panels > .card')[0].querySelectorAll('tbody tr')].map((row) => row.cells[0].textContent)")
+            rows = browser.ask("[...document.querySelectorAll('.panels > .card')[0].querySelectorAll('tbody tr')].map((row) => row.cells[0].firstChild.textContent)")
             self.assertEqual(rows[:2], ["dynaplan", "dynamo"])
-            self.assertEqual(len(rows), 6)
+            self.assertEqual(rows[2:], ["tuned HPA", "best static fleet", "oracle", "overprovisioned"])
+            cells = "[...document.querySelector('.panels tbody').rows].map((row) => row.cells[5])"
+            for gpu_hours, align in browser.ask(f"{cells}.map((cell) => [cell.textContent, getComputedStyle(cell).textAlign])"):
+                self.assertRegex(gpu_hours, r"^\d+\.\d\d$")
+                self.assertEqual(align, "right")
+            ticks = browser.ask("[...document.querySelectorAll('#prefill .ytick, #decode .ytick')].map((tick) => tick.textContent)")
+            self.assertTrue(ticks and all(tick.isdigit() for tick in ticks), ticks)
+            self.assertRegex(browser.text("#panels"), r"\d → \d.*More capacity needed")
             browser.picture(PICTURES / "simulation.png", whole_page=True)
             self.assertEqual(browser.complaints, [])
 

@@ -9,8 +9,8 @@ The scripts become one, in the order of SCRIPTS. The plot library comes from npm
 import pathlib
 import sys
 
-SCRIPTS = ("look.js", "explain.js", "axis.js", "lines.js", "panels.js", "table.js", "forecast.js", "simulation.js", "report.js", "live.js",
-           "start.js")
+SCRIPTS = ("look.js", "reasons.js", "explain.js", "axis.js", "lines.js", "panels.js", "widgets.js", "table.js", "forecast.js",
+           "simulation.js", "report.js", "status.js", "live.js", "start.js")
 PLOTLY = "plotly.js-basic-dist-min/plotly-basic.min.js"
 # A compiler need not take longer texts than this.
 PIECE = 16_000
@@ -29,7 +29,7 @@ def main() -> int:
     page, modules, out, depfile = map(pathlib.Path, sys.argv[1:])
     plotly = modules / PLOTLY
     if not plotly.exists():
-        print(f"{plotly} is missing: the plot library of the report. tools/setup fetches it (npm).", file=sys.stderr)
+        print(f"{plotly} not found; run tools/setup to install Plotly from npm", file=sys.stderr)
         return 1
     files = {"html": [page / "report.html"], "style": [page / "report.css"], "script": [page / name for name in SCRIPTS],
              "plotly": [plotly]}
@@ -37,7 +37,7 @@ def main() -> int:
     for name, paths in files.items():
         text = "\n".join(path.read_text(encoding="utf-8") for path in paths)
         if name != "html" and "</script" in text.lower():
-            print(f"embed.py: {name} would close the element that it stands in", file=sys.stderr)
+            print(f"embed.py: {name} must not contain a closing script tag", file=sys.stderr)
             return 1
         size = len(text.encode())
         lines += [f"const std::string_view {name}{{", literal(text) + ",", f"    {size}}};", ""]

@@ -18,7 +18,11 @@ function duration(seconds) {
   return parts.slice(from, from + 2).filter(([count]) => count > 0).map(([count, unit]) => `${count} ${unit}`).join(' ');
 }
 
+const counted = (count, noun) => `${grouped.format(count)} ${noun}${count === 1 ? '' : 's'}`;
+const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
+
 const ROLES = ['prefill', 'decode'];
+const roleLabel = (mode, role) => mode === 'agg' ? 'replicas' : role;
 
 // "3 → 5", or "5" where nothing changes; empty where the decision has no opinion on the role.
 function change(decision, role) {
@@ -35,11 +39,11 @@ const grows = (decision, role) => {
 };
 
 function fate(decision) {
-  if (decision.advised) return 'advised only';
+  if (decision.advised) return 'dry run';
   if (decision.refused && decision.decision_id === undefined) return `refused: ${decision.refused}`;
   if (decision.decision_id === undefined) return 'not published';
   const after = decision.outcome_t === undefined ? '' : ` after ${duration((decision.outcome_t - decision.t) / 1000)}`;
-  return `#${decision.decision_id} ${decision.outcome ? decision.outcome + after : 'open'}`;
+  return `#${decision.decision_id} ${decision.outcome ? decision.outcome.replace('_', ' ') + after : 'pending'}`;
 }
 
 // One line for each stage of the pipeline policy.
@@ -51,7 +55,7 @@ function stageLines(stages) {
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
     [`capacity: limited by ${capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
-     ...known(capacity.attainment, (v) => `SLO attainment ${number(100 * v)}%`)].join(', '),
+     ...known(capacity.attainment, (v) => `estimated SLO attainment ${number(100 * v)}%`)].join(', '),
   ];
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
@@ -73,27 +77,27 @@ function whyOf(role, why) {
   if (most !== undefined && target !== undefined) {
     const range = least === undefined || least === most ? `${number(most)} ms` : `${number(least)} to ${number(most)} ms`;
     lines.push(`estimated ${latency} ${range}, target ${number(target)} ms` +
-               (threshold === undefined ? '' : `, shrinks below ${number(threshold)} ms`));
+               (threshold === undefined ? '' : `, scale-down threshold ${number(threshold)} ms`));
   }
   const [demand, each] = ['demand_rps', 'engine_rps'].map(take);
   const stages = take('stages');
-  if (demand !== undefined && each !== undefined) lines.push(`${stages ? 'measured' : 'forecast'} ${number(demand)} requests/s, one replica carries ${number(each)}`);
+  if (demand !== undefined && each !== undefined) lines.push(`demand ${number(demand)} requests/s, capacity ${number(each)} per replica`);
   if (stages) lines.push(...stageLines(stages));
   for (const kind of ['load', 'throughput']) {
     const [reason, desired] = [take(`${kind}_reason`), take(`${kind}_desired`)];
-    if (reason !== undefined && !stages) lines.push(`${kind} scaling: ${reason}` + (desired === undefined ? '' : `, wants ${desired}`));
+    if (reason !== undefined && !stages) lines.push(`${kind} scaling: ${reason}` + (desired === undefined ? '' : `, recommends ${desired}`));
   }
   const reachable = take('best_reachable_ms');
-  if (reachable !== undefined) lines.push(`an empty engine takes ${number(reachable)} ms already`);
+  if (reachable !== undefined) lines.push(`an idle engine takes ${number(reachable)} ms`);
   const leftOut = take('engines_left_out');
-  if (leftOut) lines.push(`${leftOut} engines left out: silent, stuck or without an estimate`);
+  if (leftOut) lines.push(`${counted(leftOut, 'engine')} excluded: silent, stuck or without an estimate`);
   const untrusted = take('engines_untrusted');
-  if (untrusted) lines.push(`the models of ${untrusted} engines are off: estimates follow their passes`);
+  if (untrusted) lines.push(`inaccurate model for ${counted(untrusted, 'engine')}: using recent pass times`);
   const clamps = take('clamps');
   if (clamps) lines.push(`limited by ${[].concat(clamps).join(', ')}`);
   const [needed, held] = ['needed', 'held'].map(take);
-  if (needed !== undefined) lines.push(`not yet below ${needed}, which the last minutes needed`);
-  if (held !== undefined) lines.push(`kept as it is: ${held}`);
+  if (needed !== undefined) lines.push(`recent demand requires at least ${needed}`);
+  if (held !== undefined) lines.push(`held: ${held}`);
   for (const [key, value] of Object.entries(why)) {
     if (!told.has(key)) lines.push(`${key.replaceAll('_', ' ')}: ${typeof value === 'object' ? JSON.stringify(value) : value}`);
   }
@@ -104,7 +108,7 @@ function whyOf(role, why) {
 const why = (decision) => ROLES.filter((role) => decision.why && decision.why[role]).map((role) => [role, whyOf(role, decision.why[role])]);
 
 function decisionHover(decision, role) {
-  const lines = [`<b>${role} ${change(decision, role)}</b>   ${plain(decision.reason)}`, plain(fate(decision))];
+  const lines = [`<b>${role} ${change(decision, role)}</b>   ${plain(decision.reason)}`, plain(describe(decision).text), plain(fate(decision))];
   if (decision.times > 1) lines.push(`proposed ${decision.times} times`);
   for (const [of, sentences] of why(decision)) {
     if (of === role) lines.push('', ...sentences.map(plain));

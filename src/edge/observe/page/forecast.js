@@ -7,16 +7,16 @@ class Trial {
   }
 
   traces(predictor) {
-    const at = (index) => this.time.at(1000 * this.data.interval_s * index);
+    const at = (index) => this.time.x(1000 * this.data.interval_s * index);
     const told = predictor.forecasts;
     const x = told.map(([index]) => at(index));
     const line = (label, color, more) => ({
       type: 'scatter', mode: 'lines', name: label, line: {color: look.color(color), width: 1.4, ...more}, hovertemplate: '%{y:,.4~g}',
     });
     return [
-      {...line('came', 'fleet'), x: this.data.values.map((_, index) => at(index)), y: this.data.values},
+      {...line('actual', 'fleet'), x: this.data.values.map((_, index) => at(index)), y: this.data.values},
       {...line('forecast', 'forecast', {dash: 'dot'}), x, y: told.map(([, middle]) => middle)},
-      {...line(`${100 * this.data.quantile} % forecast`, 'decode'), x, y: told.map(([, , high]) => high)},
+      {...line(`p${number(100 * this.data.quantile)} forecast`, 'decode'), x, y: told.map(([, , high]) => high)},
     ];
   }
 }
@@ -24,7 +24,7 @@ class Trial {
 function drawForecast(data) {
   const trial = new Trial(data);
   document.title = 'Dynaplan forecast';
-  document.querySelector('h1').textContent = 'Forecasts, tried on the past';
+  document.querySelector('h1').textContent = 'Forecast backtest';
   document.getElementById('run').textContent = data.about;
   document.getElementById('figures').replaceChildren();
   document.getElementById('panels').replaceChildren(...data.predictors.map((predictor) => {

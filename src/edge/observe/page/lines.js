@@ -15,23 +15,35 @@ class Run {
 
   roles() { return {agg: ['decode'], prefill: ['prefill'], decode: ['decode']}[this.data.run.mode] || ROLES; }
   // An aggregated engine has the role decode.
-  roleName(role) { return this.data.run.mode === 'agg' ? 'engines' : role; }
+  roleName(role) { return roleLabel(this.data.run.mode, role); }
   // It has two sides all the same: prompts, which TTFT is about, and answers.
   sideName(role) { return this.data.run.mode === 'agg' ? `${role} side` : role; }
+  // See sideBySide().
+  lane(role) { return role && this.roles().length > 1 ? 0.5 - ROLES.indexOf(role) : 0; }
   line(name, role = '') { return this.lines.get(`${name}.${role}`); }
 
-  x(line) { return line.t.map((ms) => this.time.at(ms)); }
+  x(line) { return line.t.map((ms) => this.time.x(ms)); }
 
   // Empty when the run does not hold the line.
   trace(name, {role = '', label, color, dash = 'solid', width = 1.6, steps = false, unit, ...more}) {
     const line = this.line(name, role);
     if (!line) return [];
     return [{
-      type: 'scatter', mode: line.t.length < 2 ? 'markers' : 'lines', x: this.x(line), y: line.v, name: label,
+      type: 'scatter', mode: line.t.length < 2 ? 'markers' : 'lines', x: this.x(line), y: line.v, name: label, lane: this.lane(role),
       line: {color: look.color(color), width, dash, shape: steps ? 'hv' : 'linear'}, marker: {size: 5},
       hovertemplate: `%{y:,.4~g} ${unit || line.unit}`, ...more,
     }];
   }
+}
+
+const highestOf = (traces) => traces.reduce((most, trace) => trace.y.reduce((a, b) => Math.max(a, b ?? 0), most), 0);
+
+// Counts are often equal. Shifts each trace by a few pixels per `lane`, so that none hides another. Tooltips keep the exact count.
+function sideBySide(traces) {
+  const step = Math.min(0.25, 0.018 * highestOf(traces.filter((trace) => trace.visible !== 'legendonly')));
+  return traces.map(({lane, ...trace}) => !lane ? trace : {
+    ...trace, y: trace.y.map((y) => y && y + lane * step), customdata: trace.y, hovertemplate: trace.hovertemplate.replace('%{y', '%{customdata'),
+  });
 }
 
 // What lies between two lines that are measured together: an outline for each stretch without a gap.
@@ -39,7 +51,7 @@ function bandTrace(run, low, high, {label, color}) {
   const stretches = (name) => {
     const line = run.line(name);
     const found = [[]];
-    (line ? line.v : []).forEach((value, i) => value === null ? found.push([]) : found.at(-1).push([run.time.at(line.t[i]), value]));
+    (line ? line.v : []).forEach((value, i) => value === null ? found.push([]) : found.at(-1).push([run.time.x(line.t[i]), value]));
     return found;
   };
   const above = stretches(high);
@@ -51,8 +63,10 @@ function bandTrace(run, low, high, {label, color}) {
   }];
 }
 
-// Each engine thin, their mean bold.
-function engineTraces(run, name) {
+// Each engine thin, their mean bold. With `percent`, values are shares of the KV cache capacity.
+function engineTraces(run, name, percent = false) {
+  const value = percent ? '%{y:.1f}%' : '%{y:,.4~g} tokens';
+  const scaled = (line, capacity) => percent ? line.v.map((v) => v === null ? null : 100 * v / capacity) : line.v;
   const traces = [];
   for (const role of run.roles()) {
     const group = run.data.engines[name][role];
@@ -60,13 +74,17 @@ function engineTraces(run, name) {
     for (const engine of group.lines) {
       const label = plain(engine.dp_rank > 0 ? `${engine.worker_id} rank ${engine.dp_rank}` : engine.worker_id);
       traces.push({
-        type: 'scatter', mode: 'lines', x: run.x(engine), y: engine.v, name: label, showlegend: false,
+        type: 'scatter', mode: 'lines', x: run.x(engine), y: scaled(engine, engine.kv_capacity || group.kv_capacity), name: label, showlegend: false,
         line: {color: look.faint(role, group.lines.length > 12 ? 0.22 : 0.45), width: 1},
-        hovertemplate: `${run.roleName(role)} ${label}<br>%{x}<br>%{y:,.4~g} tokens<extra></extra>`,
+        hovertemplate: `${run.roleName(role)} ${label}<br>%{x}<br>${value}<extra></extra>`,
       });
     }
-    const mean = `${run.roleName(role)}, mean of ${group.engines === 1 ? 'one engine' : group.engines + ' engines'}`;
-    traces.push(...run.trace(name, {role, label: mean, color: role, width: 1.5, hovertemplate: `${mean}<br>%{x}<br>%{y:,.4~g} tokens<extra></extra>`}));
+    const line = run.line(name, role);
+    // The mean is recorded in tokens, and has no percentage if the engines differ in capacity.
+    const capacities = new Set(group.lines.map((engine) => engine.kv_capacity || group.kv_capacity));
+    if (!line || (percent && capacities.size > 1)) continue;
+    const mean = `${run.roleName(role)}, mean of ${counted(group.engines, 'engine')}`;
+    traces.push(...run.trace(name, {role, label: mean, color: role, width: 1.5, y: scaled(line, [...capacities][0]), hovertemplate: `${mean}<br>%{x}<br>${value}<extra></extra>`}));
   }
   return traces;
 }
@@ -78,8 +96,8 @@ function decisionTraces(run) {
     if (!decisions.length) return [];
     const done = (decision) => decision.decision_id !== undefined && !['failed', 'timed_out'].includes(decision.outcome);
     return [{
-      type: 'scatter', mode: 'markers', name: `${run.roleName(role)} decision`, showlegend: false, cliponaxis: false,
-      x: decisions.map((decision) => run.time.at(decision.t)), y: decisions.map((decision) => decision[role].target),
+      type: 'scatter', mode: 'markers', name: `${run.roleName(role)} decision`, showlegend: false, cliponaxis: false, lane: run.lane(role),
+      x: decisions.map((decision) => run.time.x(decision.t)), y: decisions.map((decision) => decision[role].target),
       marker: {
         symbol: decisions.map((decision) => (grows(decision, role) > 0 ? 'triangle-up' : 'triangle-down') + (done(decision) ? '' : '-open')),
         color: look.color(role), size: 9, line: {color: decisions.map((d) => look.color(done(d) ? 'card' : 'limit')), width: 1.2},
@@ -89,7 +107,7 @@ function decisionTraces(run) {
   });
 }
 
-const rowName = (row) => (row.speaker === 'throughput' ? 'throughput: ' : '') + row.reason;
+const rowName = (row) => (row.speaker === 'throughput' ? 'throughput: ' : '') + (row.warm_up ? 'warm-up' : row.reason);
 const spanRows = (run, speakers) => new Set(run.data.spans.filter((row) => speakers.includes(row.speaker)).map(rowName)).size;
 
 // Bars from beginning to end. A row is a reason; the roles share it, prefill above decode.
@@ -101,18 +119,18 @@ function spanTraces(run, speakers) {
   rows.sort((a, b) => total.get(rowName(a)) - total.get(rowName(b)));
   return rows.map((row) => {
     const half = row.role && both;
-    const part = ['no_change', 'disabled'].includes(row.reason) ? 0.35 : 0.9;
+    const part = row.warm_up || ['no_change', 'disabled'].includes(row.reason) ? 0.35 : 0.9;
     const fill = look.faint(row.role || 'fleet', part);
     const told = row.spans.map((span) => {
-      const lines = [`<b>${plain(row.reason)}</b>   ${row.role ? run.sideName(row.role) : 'fleet'}`,
+      const lines = [`<b>${plain(row.reason)}</b>   ${row.role ? run.sideName(row.role) : 'fleet'}`, plain(describe(row).text),
                      `${run.time.text(span.from)} to ${run.time.text(span.to)}, ${duration((span.to - span.from) / 1000)}`];
-      if (span.joined > 1) lines.push(`${span.joined} times, with short pauses`);
-      if (span.deadline !== undefined) lines.push(`ends at the latest at ${run.time.text(span.deadline)}`);
+      if (span.joined > 1) lines.push(`${span.joined} periods merged`);
+      if (span.deadline !== undefined) lines.push(`deadline ${run.time.text(span.deadline)}`);
       return lines.join('<br>');
     });
     return {
       type: 'bar', orientation: 'h', showlegend: false, name: '', width: half ? 0.36 : 0.72, offset: half && row.role === 'prefill' ? 0.02 : half ? -0.38 : -0.36,
-      y: row.spans.map(() => rowName(row)), base: row.spans.map((span) => run.time.at(span.from)),
+      y: row.spans.map(() => rowName(row)), base: row.spans.map((span) => run.time.x(span.from)),
       x: row.spans.map((span) => Math.max(span.to - span.from, 1)), text: told, textposition: 'none', hovertemplate: '%{text}<extra></extra>',
       marker: {color: fill, line: {color: fill, width: 0.6}},
     };

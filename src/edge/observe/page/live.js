@@ -3,17 +3,18 @@
 
 const LIVE_STATES = {
   loading: 'Connecting to the planner',
-  empty: 'Waiting for the planner’s first tick',
+  empty: 'Waiting for the first tick',
   live: 'Live',
-  paused: 'Paused: the panels stand still, this line does not',
-  stale: 'The planner is silent',
-  disconnected: 'No connection to the planner',
+  paused: 'Charts paused; the status is still live',
+  stale: 'Stale',
+  disconnected: 'Disconnected',
 };
 
 class Live {
   constructor() {
     this.report = null;  // what drawReport gave
     this.state = null;  // the newest one
+    this.data = null;  // the newest response of /v1/run, also while the charts are paused
     this.heard = Date.now();
     this.connected = false;
     this.paused = false;
@@ -29,10 +30,10 @@ class Live {
     pause.hidden = false;
     pause.onclick = () => {
       this.paused = !this.paused;
-      pause.textContent = this.paused ? 'Go on' : 'Pause';
+      pause.textContent = this.paused ? 'Resume' : 'Pause';
       pause.setAttribute('aria-pressed', this.paused);
+      if (this.data) this.take(this.data);
       this.show();
-      this.refresh();
     };
     const span = document.getElementById('span');
     span.hidden = false;
@@ -63,7 +64,7 @@ class Live {
 
   // One question at a time; a page that nobody looks at asks none.
   async refresh() {
-    if (!this.wanted || this.asking || this.paused || document.hidden) return;
+    if (!this.wanted || this.asking || document.hidden) return;
     this.asking = true;
     this.wanted = false;
     try {
@@ -77,8 +78,11 @@ class Live {
   }
 
   take(data) {
+    this.data = data;
+    writeRecentDecisions(new Run(data));
+    if (this.paused) return;
     if (this.report) return this.report.take(data);
-    this.report = drawReport(data);
+    this.report = drawReport(data, 'totals');
     this.zoom();
   }
 
@@ -107,47 +111,26 @@ class Live {
     const section = document.getElementById('now');
     section.dataset.state = name;
     document.body.classList.toggle('old', name === 'stale' || name === 'disconnected');
-    const line = element('p', LIVE_STATES[name], {class: 'state', role: 'status'});
-    if (name === 'disconnected') line.textContent += `, last heard of ${duration(Math.ceil((Date.now() - this.heard) / 1000))} ago; trying again`;
-    if (name === 'stale') line.textContent += `: its last tick ran ${duration(Math.round(this.silence()))} ago`;
-    const parts = [line];
-    if (this.state) parts.push(...nowParts(this.state, this.silence()));
-    if (section.textContent !== parts.map((part) => part.textContent).join('')) section.replaceChildren(...parts);
+    const age = (Date.now() - this.heard) / 1000;
+    const warnings = name === 'live' ? warningsOf(this.state).length : 0;
+    let text = LIVE_STATES[name];
+    if (warnings) text += `, ${counted(warnings, 'warning')}`;
+    if (name === 'disconnected') text += `: last update ${duration(Math.ceil(age))} ago; reconnecting`;
+    if (name === 'stale') text += `: last tick ${duration(Math.round(this.silence()))} ago`;
+    const level = warnings ? 'warn' : {live: 'good', stale: 'bad', disconnected: 'bad'}[name] ?? 'none';
+    fill('connection', [element('p', text, {class: 'state', 'data-level': level})]);
+    if (this.state) writeStatus(this.state, this.data, this.state.now + (this.connected ? age : 0));
   }
-}
 
-const clock = (seconds) => new Date(1000 * seconds).toISOString().slice(11, 19);
-
-function nowParts(state, age) {
-  const parts = [];
-  const note = (text, kind) => parts.push(element('p', text, {class: `note ${kind}`}));
-  if (!state.leader) note('This planner stands by: another one decides.', 'hold');
-  if (state.advisory) note('Advisory mode: decisions are shown and not carried out.', 'hold');
-  if (state.missing.length) note(`Not ready: ${state.missing.join(', ')} missing.`, 'hold');
-  const {decision} = state;
-  if (decision && decision.state === 'published') {
-    const wanted = ROLES.filter((role) => decision[role] !== null).map((role) => `${role} ${decision[role]}`).join(', ');
-    const since = Date.parse(decision.published_at);
-    const waits = Number.isNaN(since) ? '' : ` for ${duration(Math.max(0, Math.round(state.now + age - since / 1000)))}`;
-    note(`Decision #${decision.decision_id} is open${waits}: ${wanted} (${decision.reason}). The scheduler has not acknowledged it.`, 'pending');
+  redraw() {
+    this.show();
+    if (this.data) writeRecentDecisions(new Run(this.data));
+    if (this.report) this.report.redraw();
   }
-  for (const hold of state.holds) {
-    const until = hold.deadline === null ? 'until what is missing reports' : `until ${clock(hold.deadline)} UTC at the latest`;
-    note(`${hold.role} is held since ${clock(hold.since)} UTC, ${until}: ${hold.reason}.`, 'hold');
-  }
-  const roles = element('div', undefined, {class: 'roles'});
-  for (const [role, about] of Object.entries(state.roles)) {
-    const card = element('div', undefined, {class: `role ${role}`});
-    const count = about.expected !== null && about.expected !== about.ready ? `${about.ready} → ${about.expected}` : String(about.ready);
-    card.append(element('strong', `${state.mode === 'agg' ? 'engines' : role} ${count}`), element('span', about.text));
-    roles.append(card);
-  }
-  parts.push(roles);
-  return parts;
 }
 
 function startLive() {
   const live = new Live();
   live.start();
-  return {redraw() { if (live.report) live.report.redraw(); }};
+  return live;
 }

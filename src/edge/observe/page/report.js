@@ -1,15 +1,43 @@
-// Puts a run on the page. Panels are drawn when they come near the window, so that the page is there at once.
+// Puts a run on the page. Panels are drawn one at a time, visible ones first, so that the page responds at once.
 
 const config = {displayModeBar: false, responsive: true, doubleClick: 'reset'};
 
-function panelCard(run, panel) {
-  const text = (value) => typeof value === 'function' ? value(run) : value;
-  const card = element('section', undefined, {class: panel.wide ? 'card wide' : 'card', id: panel.id});
-  const chart = element('div', undefined, {class: 'chart', role: 'img', 'aria-label': `${text(panel.title)}. ${text(panel.about)}`});
-  // The room is there before the picture is: only panels that come near the window are drawn.
-  chart.style.minHeight = `${panelHeight(run, panel)}px`;
-  card.append(element('h2', text(panel.title)), element('p', text(panel.about)), chart);
-  return card;
+// A live update redraws an off-screen panel at most this often.
+const OFF_SCREEN_REDRAW_MS = 30000;
+
+const panelText = (run, value) => typeof value === 'function' ? value(run) : value;
+
+const panelTraces = (run, panel) => panel.needs && !['', ...ROLES].some((role) => run.line(panel.needs, role)) ? [] : panel.traces(run);
+
+function panelCard(panel) {
+  const chart = element('div', [], {class: 'chart', role: 'img'});
+  return element('section', [element('h2'), element('p'), chart], {class: panel.wide ? 'card wide' : 'card', id: panel.id});
+}
+
+// Labels the panels and reserves their space. Panels without data are hidden and listed in one folded section.
+function arrangePanels(run, shown) {
+  const empty = [];
+  // The traces are only counted here, so their timestamps need no formatting.
+  const probe = Object.assign(Object.create(run), {x: (line) => line.t});
+  for (const panel of shown) {
+    const card = document.getElementById(panel.id);
+    const [heading, caption, chart] = card.children;
+    const [title, about] = [panel.title, panel.about].map((value) => panelText(run, value));
+    heading.textContent = title;
+    caption.textContent = about;
+    chart.setAttribute('aria-label', `${title}. ${about}`);
+    chart.style.minHeight = `${panelHeight(run, panel)}px`;
+    card.hidden = !panelTraces(probe, panel).length;
+    if (card.hidden) {
+      if (chart.dataset.drawn === 'yes') Plotly.purge(chart);
+      run.time.plots.delete(chart);
+      chart.dataset.drawn = 'unknown';
+      empty.push(element('li', [element('strong', `${title}: `), panel.unknown]));
+    } else if (chart.dataset.drawn === 'unknown') {
+      delete chart.dataset.drawn;
+    }
+  }
+  fill('empty', empty.length ? [element('summary', `${counted(empty.length, 'chart')} without data`), element('ul', empty)] : []);
 }
 
 function panelHeight(run, panel) {
@@ -17,14 +45,18 @@ function panelHeight(run, panel) {
   return rows ? 48 + 26 * rows : panel.height || 230;
 }
 
+const wholeTicks = (highest) => highest < 8 ? {dtick: 1} : {};
+
 function panelLayout(run, panel, traces) {
   const layout = look.layout(panelHeight(run, panel));
   layout.hovermode = panel.hover || 'x unified';
+  layout.showlegend = !panel.rows;
+  layout.legend.uirevision = 'keep';  // lines that the user hid stay hidden
   layout.hoverdistance = 30;
   layout.barmode = 'overlay';
-  let unit = panel.unit;
-  const highest = panel.whole || panel.latency ? traces.reduce((most, trace) => trace.y.reduce((a, b) => Math.max(a, b ?? 0), most), 0) : 0;
-  if (panel.whole && highest < 6) layout.yaxis.dtick = 1;  // of replicas and GPUs there are no halves
+  let unit = panelText(run, panel.unit);
+  const highest = panel.whole || panel.latency ? highestOf(traces) : 0;
+  if (panel.whole) Object.assign(layout.yaxis, wholeTicks(highest));  // of replicas and GPUs there are no halves
   // A queue of a minute would press the target to the ground.
   const target = panel.latency ? run.data.run[`target_${panel.id}_ms`] : null;
   if (target && highest > 8 * target) {
@@ -46,30 +78,22 @@ function panelLayout(run, panel, traces) {
 function drawPanel(run, panel) {
   const card = document.getElementById(panel.id);
   const chart = card.querySelector('.chart');
-  const traces = panel.needs && !['', ...ROLES].some((role) => run.line(panel.needs, role)) ? [] : panel.traces(run);
-  if (typeof panel.about === 'function') card.querySelector('p').textContent = panel.about(run);
-  if (!traces.length) {
-    if (chart.dataset.drawn === 'unknown') return;
-    run.time.plots.delete(chart);
-    Plotly.purge(chart);
-    chart.style.minHeight = 0;
-    chart.replaceChildren(element('div', panel.unknown, {class: 'unknown'}));
-    chart.dataset.drawn = 'unknown';
-    return;
-  }
-  if (chart.dataset.drawn === 'unknown') chart.replaceChildren();
-  Plotly.react(chart, traces, panelLayout(run, panel, traces), config);
+  if (card.hidden) return;
+  const traces = panelTraces(run, panel);
+  // The width changes when a neighbor appears.
+  Plotly.react(chart, panel.whole ? sideBySide(traces) : traces, {...panelLayout(run, panel, traces), width: chart.clientWidth}, {...config, responsive: false});
   if (!panel.timeless && !run.time.plots.has(chart)) run.time.add(chart);
   chart.dataset.drawn = 'yes';
 }
 
-// Draws panels one after the other, so that the first is seen while the next is drawn, and only while they are near the window.
+// Draws panels one after the other, so that the first is seen while the next is drawn. Those near the window come first.
 class PanelQueue {
   constructor(run, panels) {
     this.run = run;
     this.panels = panels;
     this.near = new Set();
     this.due = new Set(panels);
+    this.drawnAt = new Map();
     this.busy = false;
     const observer = new IntersectionObserver((entries) => {
       for (const entry of entries) {
@@ -83,11 +107,15 @@ class PanelQueue {
 
   go() {
     if (this.busy) return;
-    const next = this.panels.find((panel) => this.due.has(panel) && this.near.has(panel));
+    const due = this.panels.filter((panel) => this.due.has(panel) && !document.getElementById(panel.id).hidden);
+    const outdated = (panel) => Date.now() - (this.drawnAt.get(panel) ?? 0) > OFF_SCREEN_REDRAW_MS;
+    const next = due.find((panel) => !this.drawnAt.has(panel) && this.near.has(panel)) ?? due.find(outdated) ??
+                 due.find((panel) => this.near.has(panel));
     if (!next) return;
     this.busy = true;
     setTimeout(() => {
       this.due.delete(next);
+      this.drawnAt.set(next, Date.now());
       drawPanel(this.run, next);
       this.busy = false;
       this.go();
@@ -103,26 +131,34 @@ class PanelQueue {
   }
 }
 
-// Gives what draws it again: in another look, or with what the run has become.
-function drawReport(data) {
+// Gives what draws it again: in another look, or with what the run has become. `totalsId` names the place of the key figures.
+function drawReport(data, totalsId) {
   const run = new Run(data);
   const shown = panels.filter((panel) => !(panel.hidden && panel.hidden(run)));
   const write = () => {
     writeRun(run);
-    writeFigures(run);
+    fill(totalsId, keyFigures(run).map((figure) => tile(...figure)));
     writeNotes(run);
     writeDecisions(run);
+    arrangePanels(run, shown);
   };
-  write();
-  document.getElementById('panels').replaceChildren(...shown.map((panel) => panelCard(run, panel)));
+  document.getElementById('panels').replaceChildren(...shown.map(panelCard));
   const queue = new PanelQueue(run, shown);
+  const drawAll = () => {
+    queue.drawnAt.clear();
+    queue.again();
+  };
+  window.addEventListener('resize', drawAll);
 
   const reset = document.getElementById('reset');
   run.time.moved = (range) => { reset.hidden = !range; };
   reset.onclick = () => run.time.zoom(null);
   return {
     run,
-    redraw: () => queue.again(),
+    redraw: () => {
+      write();
+      drawAll();
+    },
     take: (newer) => {
       run.take(newer);
       write();

@@ -1,13 +1,17 @@
 // The page of `dynaplan simulate`: what each policy made of the same load.
 
 const SIMULATED = [
-  {id: 'load', title: 'Load', about: 'Requests per second that arrived', unit: 'requests/s', value: (course, data) => course.requests.map((n) => n / data.stretch_s), once: true},
-  {id: 'prefill', title: 'Prefill replicas', about: 'Replicas that served', unit: 'replicas', value: (course) => course.prefill, steps: true, roles: ['disagg', 'prefill']},
-  {id: 'decode', title: 'Decode replicas', about: 'Replicas that served', unit: 'replicas', value: (course) => course.decode, steps: true, roles: ['disagg', 'decode', 'agg']},
-  {id: 'ttft', title: 'TTFT', about: '95 % of the requests that arrived in each stretch had their first token sooner', unit: 'ms', value: (course) => course.ttft_p95_ms, target: 'target_ttft_ms', roles: ['disagg', 'prefill', 'agg']},
-  {id: 'itl', title: 'ITL', about: '95 % of the requests that arrived in each stretch had a shorter mean time between tokens', unit: 'ms', value: (course) => course.itl_p95_ms, target: 'target_itl_ms', roles: ['disagg', 'decode', 'agg']},
+  {id: 'load', title: 'Request rate', about: 'The same for every policy.', unit: 'requests/s', value: (course, data) => course.requests.map((n) => n / data.stretch_s), once: true},
+  {id: 'prefill', title: 'Prefill replicas', about: 'Ready replicas. Equal counts are drawn side by side.', unit: 'replicas', value: (course) => course.prefill, steps: true, roles: ['disagg', 'prefill']},
+  {id: 'decode', title: 'Decode replicas', about: 'Ready replicas. Equal counts are drawn side by side.', unit: 'replicas', value: (course) => course.decode, steps: true, roles: ['disagg', 'decode', 'agg']},
+  {id: 'ttft', title: 'TTFT p95', about: 'Time to first token of simulated requests, by arrival time.', unit: 'ms', value: (course) => course.ttft_p95_ms, target: 'target_ttft_ms', roles: ['disagg', 'prefill', 'agg']},
+  {id: 'itl', title: 'ITL p95', about: 'Mean inter-token latency per simulated request, by arrival time.', unit: 'ms', value: (course) => course.itl_p95_ms, target: 'target_itl_ms', roles: ['disagg', 'decode', 'agg']},
 ];
+const POLICY_DASHES = ['solid', '9px,4px', '5px,6px', '2px,4px'];
 const POLICY_COLORS = ['decode', 'prefill', 'good', 'forecast', 'limit', 'fleet'];
+// The data keeps the baseline names of `simulate --json`.
+const BASELINE_LABELS = new Map([['clairvoyant schedule', 'oracle'], ['never short', 'overprovisioned']]);
+const policyLabel = ({name}) => BASELINE_LABELS.get(name) ?? name;
 
 class Simulated {
   constructor(data) {
@@ -16,21 +20,22 @@ class Simulated {
     this.panels = SIMULATED.filter((panel) => !panel.roles || panel.roles.includes(data.mode));
   }
 
-  x(values) { return values.map((_, index) => this.time.at(1000 * this.data.stretch_s * index)); }
+  x(values) { return values.map((_, index) => this.time.x(1000 * this.data.stretch_s * index)); }
 
   traces(panel) {
     const courses = panel.once ? this.data.courses.slice(0, 1) : this.data.courses;
     const lines = courses.map((course, index) => {
       const y = panel.value(course, this.data);
       return {
-        type: 'scatter', mode: 'lines', name: plain(panel.once ? 'load' : course.name), x: this.x(y), y, hovertemplate: `%{y:,.4~g} ${panel.unit}`,
-        line: {color: look.color(panel.once ? 'fleet' : POLICY_COLORS[index % POLICY_COLORS.length]), width: 1.5, shape: panel.steps ? 'hv' : 'linear', dash: index === this.data.courses.length - 1 && index ? 'dot' : 'solid'},
+        type: 'scatter', mode: 'lines', name: plain(panel.once ? 'load' : policyLabel(course)), x: this.x(y), y, hovertemplate: `%{y:,.4~g} ${panel.unit}`,
+        lane: (courses.length - 1) / 2 - index,
+        line: {color: look.color(panel.once ? 'fleet' : POLICY_COLORS[index % POLICY_COLORS.length]), width: panel.steps ? 2 : 1.5, shape: panel.steps ? 'hv' : 'linear', dash: POLICY_DASHES[index % POLICY_DASHES.length]},
       };
     });
-    if (!panel.target) return lines;
+    if (!panel.target) return panel.steps ? sideBySide(lines) : lines;
     const target = this.data[panel.target];
     return [...lines, {
-      type: 'scatter', mode: 'lines', name: 'target', x: [this.time.at(0), this.time.at(1000 * this.data.length_s)], y: [target, target],
+      type: 'scatter', mode: 'lines', name: 'target', x: [this.time.x(0), this.time.x(1000 * this.data.length_s)], y: [target, target],
       line: {color: look.color('limit'), width: 1, dash: 'dash'}, hoverinfo: 'skip',
     }];
   }
@@ -39,7 +44,8 @@ class Simulated {
     const layout = look.layout(panel.once ? 180 : 250);
     layout.hovermode = 'x unified';
     let unit = panel.unit;
-    const highest = traces.reduce((most, trace) => trace.y.reduce((a, b) => Math.max(a, b ?? 0), most), 0);
+    const highest = highestOf(traces);
+    if (panel.steps) Object.assign(layout.yaxis, wholeTicks(highest));
     if (panel.target && highest > 8 * this.data[panel.target]) {
       Object.assign(layout.yaxis, {type: 'log', dtick: 1});
       unit += ', log scale';
@@ -50,46 +56,56 @@ class Simulated {
   }
 }
 
-function tableCard(title, about, head, rows) {
-  const card = element('section', undefined, {class: 'card wide'});
-  const table = element('table');
-  const line = element('tr');
-  line.append(...head.map((name) => element('th', name, {scope: 'col'})));
-  table.append(element('thead'), element('tbody'));
-  table.tHead.append(line);
-  table.tBodies[0].append(...rows.map((cells) => {
-    const row = element('tr');
-    row.append(...cells.map((cell) => element('td', cell)));
-    return row;
-  }));
-  const frame = element('div', undefined, {class: 'table', tabindex: '0', role: 'region', 'aria-label': title});
-  frame.append(table);
-  card.append(element('h2', title), element('p', about), frame);
+function tableCard(title, about, columns, rows) {
+  return element('section', [element('h2', title), element('p', about), dataTable(title, columns, rows)], {class: 'card wide'});
+}
+
+const fixed = (value, digits) => value?.toLocaleString('en-GB', {minimumFractionDigits: digits, maximumFractionDigits: digits}) ?? '';
+
+const COMPARED = [
+  {name: 'SLO attainment', help: 'Share of requests that met both latency targets', cell: (row) => `${fixed(100 * row.attainment, 1)}%`},
+  {name: 'Spread', help: 'Difference in SLO attainment between the best and the worst run', cell: (row) => `${fixed(100 * row.attainment_spread, 1)}%`},
+  {name: 'TTFT p95', cell: (row) => `${fixed(row.ttft_ms[1], 0)} ms`},
+  {name: 'ITL p95', cell: (row) => `${fixed(row.itl_ms[1], 1)} ms`},
+  {name: 'GPU-hours', cell: (row) => fixed(row.gpu_hours, 2)},
+  {name: 'vs. oracle', help: 'GPU-hours relative to a schedule that knows the load in advance', cell: (row) => fixed(row.gpu_hours_over_clairvoyant, 2)},
+  {name: 'Goodput/GPU', help: 'Requests per second and GPU that met both targets', cell: (row) => fixed(row.goodput_per_gpu_rps, 2)},
+  {name: 'Changes/h', cell: (row) => fixed(row.changes_per_hour, 1)},
+  {name: 'Reversals/h', cell: (row) => fixed(row.reversals_per_hour, 1)},
+  {name: 'Above target', help: 'Time in which most requests missed a target', cell: (row) => `${fixed(row.above_target_s, 0)} s`},
+  {name: 'Unexplained', help: 'Longest time above target without a decision or a hold reason', cell: (row) => `${fixed(row.silent_hold_s, 0)} s`},
+];
+
+function comparisonCard(data) {
+  const card = tableCard('Policy comparison', data.seeds === 1 ? '1 run.' : `Mean of ${data.seeds} runs. The charts show the first run.`,
+    ['Policy', ...COMPARED.map((column) => ({...column, kind: 'number'}))],
+    data.rows.map((row) => [[policyLabel(row), element('small', row.about)], ...COMPARED.map((column) => column.cell(row))]));
+  for (const row of data.rows.filter((one) => one.policy)) {
+    const causes = Object.entries(row.above_target_by_reason_s).sort((a, b) => b[1] - a[1]).map(([reason, s]) => `${reason} ${fixed(s, 0)} s`);
+    if (causes.length) card.append(element('p', `Planner state while ${row.name} was above target: ${causes.join(', ')}.`));
+  }
   return card;
 }
 
-function comparisonCard(data) {
-  const share = (value) => `${(100 * value).toFixed(1)} %`;
-  return tableCard('Policies', `Means over ${data.seeds} ${data.seeds === 1 ? 'run' : 'runs'}; the panels below show the first`,
-    ['Policy', 'In time', 'Spread', 'TTFT p95', 'ITL p95', 'GPU-hours', 'Over clairvoyant', 'Goodput per GPU', 'Changes/h', 'Reversals/h', 'Above target', 'Silent'],
-    data.rows.map((row) => [
-      row.name + (row.about ? ` (${row.about})` : ''), share(row.attainment), share(row.attainment_spread), `${number(row.ttft_ms[1])} ms`, `${number(row.itl_ms[1])} ms`,
-      number(row.gpu_hours, 4), row.gpu_hours_over_clairvoyant === undefined ? '' : row.gpu_hours_over_clairvoyant.toFixed(2), number(row.goodput_per_gpu_rps),
-      number(row.changes_per_hour), number(row.reversals_per_hour), duration(row.above_target_s), duration(row.silent_hold_s),
-    ]));
-}
-
-function decisionCards(simulated) {
-  return simulated.data.courses.filter((course) => course.decisions.length).map((course) => tableCard(
-    `Decisions of ${course.name}`, `${course.decisions.length} in the first run`, ['Time', 'Prefill', 'Decode', 'Reason'],
-    course.decisions.map((decision) => [simulated.time.text(1000 * decision.t_s), decision.prefill ?? '', decision.decode ?? '', decision.reason])));
+function decisionCards({data, time, panels: shown}) {
+  const roles = ROLES.filter((role) => shown.some((panel) => panel.id === role));
+  const columns = ['Time', ...roles.map((role) => ({name: capitalized(roleLabel(data.mode, role)), kind: 'number'})), {name: 'Reason', kind: 'prose'}];
+  return data.courses.filter((course) => course.decisions.length).map((course) => {
+    const desired = {prefill: course.prefill[0], decode: course.decode[0]};
+    const rows = course.decisions.map((decision) => {
+      const changes = roles.map((role) => change({[role]: {expected: desired[role], target: decision[role] ?? null}}, role));
+      for (const role of roles) desired[role] = decision[role] ?? desired[role];
+      return [time.text(1000 * decision.t_s), ...changes, reasonLabel(decision)];
+    });
+    return tableCard(`Decisions: ${course.name}`, `${counted(rows.length, 'decision')} in the first run.`, columns, rows);
+  });
 }
 
 function drawSimulation(data) {
   const simulated = new Simulated(data);
   document.title = 'Dynaplan simulation';
-  document.querySelector('h1').textContent = 'Policies on a simulated fleet';
-  document.getElementById('run').textContent = [data.workload, data.mode, data.engines, `start-up ${data.startup_s} s`].join('  ·  ');
+  document.querySelector('h1').textContent = 'Dynaplan simulation';
+  document.getElementById('run').textContent = [data.workload, data.mode, data.engines, `startup time ${data.startup_s} s`].join('  ·  ');
   document.getElementById('figures').replaceChildren();
   const notes = document.getElementById('notes');
   notes.hidden = !data.notes.length;

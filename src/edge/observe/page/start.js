@@ -9,9 +9,10 @@ function startPage() {
   } else if (data.predictors || data.courses) {  // pages of other commands
     page = {redraw: (data.predictors ? drawForecast : drawSimulation)(data)};
   } else if (data.totals.ticks || data.totals.reports) {
-    page = drawReport(data);
+    const report = drawReport(data, 'figures');
+    page = {redraw() { report.redraw(); writeOverview(report.run); }};
   } else {
-    document.getElementById('run').textContent = 'The recording is empty: no event and no tick is in it.';
+    document.getElementById('run').textContent = 'The recording is empty: it contains no FPMs and no ticks.';
     document.getElementById('look').hidden = true;
     return;
   }
@@ -22,6 +23,12 @@ function startPage() {
     page.redraw();
   };
   button.onclick = () => { look.chosen = look.name() === 'dark' ? 'light' : 'dark'; relook(); };
+  const zone = document.getElementById('zone');
+  zone.hidden = !data.live && typeof data.run?.unix_offset !== 'number';
+  zone.onchange = () => {
+    timeZone.choose(zone.value, data.live ? Date.now() : 1000 * (data.run.to + data.run.unix_offset));
+    page.redraw();
+  };
   look.system.addEventListener('change', relook);
   relook();
 }

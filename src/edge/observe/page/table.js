@@ -1,18 +1,12 @@
 // What is text on the page: the run, its key figures, notes, and the decisions as a table. Text is set as text.
 
-function element(tag, text, attributes = {}) {
-  const made = document.createElement(tag);
-  if (text !== undefined) made.textContent = text;
-  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
-  return made;
-}
-
 function writeRun(run) {
   const {dated} = run.time;
-  const {program, preset, mode, model, advisory} = run.data.run;
-  const [from, to] = [0, run.time.length].map((ms) => new Date(run.time.at(ms)).toISOString().slice(0, 19).replace('T', ' '));
-  const when = dated ? `${from} to ${from.slice(0, 10) === to.slice(0, 10) ? to.slice(11) : to} UTC` : 'times count from the start';
-  const parts = [model, when, mode && `mode ${mode}`, preset && `preset ${preset}`, advisory && 'advisory', program && `dynaplan ${program}`];
+  const {program, preset, mode, model, namespace, advisory} = run.data.run;
+  const [from, to] = [0, run.time.length].map((ms) => timeZone.text(run.time.at(ms)));
+  const when = dated ? `${from} to ${from.slice(0, 10) === to.slice(0, 10) ? to.slice(11) : to} ${timeZone.name()}` : 'times are relative to the start';
+  const parts = [model && `model ${model}`, namespace && `namespace ${namespace}`, when, mode && `mode ${mode}`,
+                 preset && `preset ${preset}`, advisory && 'dry run', program && `dynaplan ${program}`];
   document.getElementById('run').textContent = parts.filter(Boolean).join('  ·  ');
 }
 
@@ -23,26 +17,16 @@ function keyFigures(run) {
   const gpus = run.roles().map((role) => [run.roleName(role), totals[`gpu_hours_${role}`]]);
   const hours = gpus[0][1] === null ? null : gpus.reduce((sum, [, value]) => sum + value, 0);
   const targets = [run.roles().includes('prefill') || run.data.run.mode === 'agg' ? `TTFT ${number(ttft ?? 0)} ms` : '', run.roles().includes('decode') ? `ITL ${number(itl ?? 0)} ms` : ''];
-  const share = (part, whole) => `${(100 * part / whole).toFixed(part === whole ? 0 : 1)} %`;
+  const share = (part, whole) => `${(100 * part / whole).toFixed(part === whole ? 0 : 1)}%`;
   return [
-    ['Duration', duration(seconds), `${grouped.format(totals.ticks)} ticks, ${grouped.format(totals.reports)} reports of engines`],
-    ['GPU-hours', hours === null ? 'not known' : number(hours, 4),
-     hours === null ? 'GPUs of a replica are not known' : `at most ${totals.gpus_most} GPUs at a time` + (budget === null ? '' : `, budget ${budget}`)],
-    ['Time within targets', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'not known',
-     `${targets.filter(Boolean).join(', ')}; estimates for ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the time`],
+    ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, 'FPM')}`],
+    ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
+     hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, budget ${budget}`)],
+    ['Time within targets (estimated)', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'No data',
+     `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
     ['Decisions', grouped.format(totals.published), `published, of ${grouped.format(totals.proposed)} proposed`],
-    ['Holds', grouped.format(totals.holds), totals.holds ? `${duration(totals.held_s)} in all, summed over roles` : 'nothing held the planner back'],
+    ['Holds', grouped.format(totals.holds), totals.holds ? `${duration(totals.held_s)} summed over roles` : 'excluding warm-up'],
   ];
-}
-
-function writeFigures(run) {
-  const section = document.getElementById('figures');
-  section.replaceChildren(...keyFigures(run).map(([name, value, about]) => {
-    const figure = element('dl', undefined, {class: 'figure'});
-    figure.style.margin = 0;
-    figure.append(element('dt', name), element('dd', value), element('dd', about));
-    return figure;
-  }));
 }
 
 function writeNotes(run) {
@@ -51,37 +35,48 @@ function writeNotes(run) {
   section.replaceChildren(...run.data.notes.map((note) => element('p', note)));
   const stretch = run.data.run.stretch_s;
   document.getElementById('footer').textContent = stretch > 0
-    ? `Lines are thinned: of each ${duration(stretch)} they keep the first, the lowest, the highest and the last value. Lines of single engines are coarser.`
-    : 'Lines show every value that was recorded.';
+    ? `Charts are downsampled to the first, minimum, maximum and last value per ${duration(stretch)}. Per-engine lines have a lower resolution.`
+    : 'Charts show every recorded value.';
+}
+
+const OVERVIEW_ROWS = 5;
+
+const decisionColumns = (run) => ['Time', ...run.roles().map((role) => ({name: capitalized(run.roleName(role)), kind: 'number'})), 'Reason', 'Status'];
+
+const decisionCells = (run, decision, reason) => [
+  run.time.text(decision.t), ...run.roles().map((role) => change(decision, role)), reason,
+  fate(decision) + (decision.times > 1 ? `, ${decision.times} times` : ''),
+];
+
+function writeRecentDecisions(run) {
+  const rows = run.data.decisions.slice(-OVERVIEW_ROWS).reverse().map((decision) => decisionCells(run, decision, describe(decision).text));
+  const title = element('h2', 'Recent decisions');
+  if (rows.length) title.append(element('a', 'Show all', {href: '#decisions'}));
+  fill('recent', [title, rows.length ? dataTable('Recent decisions', decisionColumns(run), rows) : element('p', 'No decisions in this period.')]);
+}
+
+// The first screen of a finished run.
+function writeOverview(run) {
+  const holds = run.data.spans.filter((row) => row.speaker === 'guard' && !row.warm_up).sort((a, b) => b.total_s - a.total_s);
+  const rows = holds.slice(0, OVERVIEW_ROWS).map((row) => [reasonLabel(row), run.roleName(row.role), duration(row.total_s)]);
+  const columns = [{name: 'Reason', kind: 'prose'}, 'Role', {name: 'Total', kind: 'number'}];
+  fill('blocking', [element('h2', 'Longest holds'), rows.length ? dataTable('Longest holds', columns, rows) : element('p', 'No holds in this period.')]);
+  writeRecentDecisions(run);
+  document.getElementById('overview').hidden = false;
 }
 
 function writeDecisions(run) {
   const {decisions, totals} = run.data;
-  const section = document.getElementById('decisions');
-  section.hidden = !decisions.length;
-  if (!decisions.length) return;
-  const roles = run.roles();
+  if (!decisions.length) return fill('decisions', []);
   const rows = decisions.map((decision) => {
-    const row = element('tr');
-    const because = why(decision).filter(([role]) => roles.includes(role) && change(decision, role)).map(([role, lines]) => `${run.roleName(role)}: ${lines.join('; ')}`);
-    const cells = [run.time.text(decision.t), ...roles.map((role) => change(decision, role)), decision.reason,
-                   fate(decision) + (decision.times > 1 ? `, ${decision.times} times` : ''), because.join('. ')];
-    row.append(...cells.map((cell) => element('td', cell)));
-    return row;
+    const because = why(decision).filter(([role]) => run.roles().includes(role) && change(decision, role));
+    return [...decisionCells(run, decision, decision.reason), because.map(([role, lines]) => element('div', `${run.roleName(role)}: ${lines.join('; ')}`))];
   });
-  const head = element('tr');
-  head.append(...['Time', ...roles.map((role) => run.roleName(role)), 'Reason', 'What became of it', 'Why'].map((name) => element('th', name, {scope: 'col'})));
-  const table = element('table');
-  table.append(element('thead'), element('tbody'));
-  table.tHead.append(head);
-  table.tBodies[0].append(...rows);
-  const frame = element('div', undefined, {class: 'table', tabindex: '0', role: 'region', 'aria-label': 'Decisions'});
-  frame.append(table);
-  const kept = totals.decisions_not_kept ? `The newest ${decisions.length}; ${totals.decisions_not_kept} earlier ones are left out.` : 'All of them, as the planner explained them.';
-  section.className = 'card wide';
-  const before = section.querySelector('.table');
+  const frame = dataTable('All decisions', [...decisionColumns(run), {name: 'Explanation', kind: 'prose'}], rows);
+  const omitted = totals.decisions_not_kept ? ` ${counted(totals.decisions_not_kept, 'earlier decision')} omitted.` : '';
+  const before = document.querySelector('#decisions .table');
   const [read, held] = before ? [before.scrollTop, document.activeElement === before] : [0, false];
-  section.replaceChildren(element('h2', 'Decisions'), element('p', kept), frame);
+  fill('decisions', [element('h2', 'All decisions'), element('p', `Oldest first.${omitted}`), frame]);
   frame.scrollTop = read;
   if (held) frame.focus({preventScroll: true});
 }

@@ -1,0 +1,115 @@
+// The first screen of the dashboard: warnings, status tiles and what blocks scaling. `state` is an event of /v1/events. `run` is the
+// data of /v1/run, or null before the first tick.
+
+const NOT_READY = {
+  bus: 'Not connected to the FPM bus. Check the bus settings and that the engines are running.',
+  engines: 'FPMs are missing: at least one role has no engines that publish them.',
+  store: 'The decision store is unavailable.',
+};
+
+const warningsOf = (state) => [...state.missing.flatMap((name) => NOT_READY[name] ?? []), ...state.warnings];
+
+function statusNotes(state, now) {
+  const notes = warningsOf(state).map((text) => [text, 'warn']);
+  if (!state.leader) notes.push(['This planner is a standby. Only the leader makes decisions.', 'none']);
+  if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
+  const {decision} = state;
+  if (decision?.state === 'published') {
+    const counts = ROLES.filter((role) => decision[role] !== null).map((role) => `${roleLabel(state.mode, role)} ${decision[role]}`);
+    const age = Math.max(0, Math.round(now - Date.parse(decision.published_at) / 1000));
+    const published = Number.isNaN(age) ? '' : ` Published ${duration(age)} ago.`;
+    notes.push([`Decision #${decision.decision_id} is awaiting acknowledgement: ${counts.join(', ')}.${published}`, 'none']);
+  }
+  return notes.map(([text, level]) => element('p', text, {class: 'note', 'data-level': level}));
+}
+
+function replicaTile(state, role) {
+  const {ready} = state.roles[role];
+  const pending = state.decision?.state === 'published' ? state.decision[role] : null;
+  const desired = pending ?? state.roles[role].desired;
+  const level = ready === desired ? (ready ? 'good' : 'none') : (ready ? 'warn' : 'bad');
+  return tile(state.mode === 'agg' ? 'Replicas' : `${capitalized(role)} replicas`, `${ready} / ${desired}`, 'ready / desired', level);
+}
+
+function latencyTile(name, estimate, target) {
+  const [title, limit] = [`${name} (estimated)`, `target of ${number(target)} ms`];
+  if (estimate === null) return tile(title, 'No data', limit);
+  const within = estimate <= target;
+  return tile(title, `${number(estimate)} ms`, `${within ? 'within' : 'above'} the ${limit}`, within ? 'good' : 'bad');
+}
+
+function gpuTile({roles, gpu_budget: budget}) {
+  const all = Object.values(roles);
+  if (all.some((role) => role.gpus_per_replica === null)) return tile('GPUs', 'No data', 'GPUs per replica unknown');
+  const used = all.reduce((sum, role) => sum + role.ready * role.gpus_per_replica, 0);
+  if (budget === null) return tile('GPUs', String(used), 'in use, no budget set');
+  const full = all.every((role) => used + role.gpus_per_replica > budget);
+  const [level, remark] = used > budget ? ['bad', ': exceeded'] : full ? ['warn', ': no room to scale up'] : ['none', ''];
+  return tile('GPUs', `${used} / ${budget}`, `in use / budget${remark}`, level);
+}
+
+function statusTiles(state) {
+  return [
+    ...Object.keys(state.roles).map((role) => replicaTile(state, role)),
+    ...(state.mode === 'decode' ? [] : [latencyTile('TTFT', state.estimated_ttft_ms, state.target_ttft_ms)]),
+    ...(state.mode === 'prefill' ? [] : [latencyTile('ITL', state.estimated_itl_ms, state.target_itl_ms)]),
+    gpuTile(state),
+  ];
+}
+
+function isWarmUp(hold, state, run) {
+  if (hold.reason !== 'engines_missing' || state.missing.includes('bus')) return false;
+  if (!run) return true;
+  const deadline = 1000 * (hold.deadline - run.run.from);
+  return run.spans.some((row) => row.warm_up && row.role === hold.role && Math.abs(row.spans.at(-1).deadline - deadline) <= 1);
+}
+
+// The holds of a role, and the last tick's reason if it adds something.
+function conditionsOf(role, state, run) {
+  const holds = state.holds.filter((hold) => hold.role === role).map((hold) => ({...hold, warm_up: isWarmUp(hold, state, run)}));
+  const {reason} = state.roles[role];
+  const blocks = describe({reason}).ends && !holds.some((hold) => hold.reason === reason);
+  return reason && (blocks || !holds.length) ? [...holds, {reason}] : holds;
+}
+
+function endOf(condition, state, now) {
+  const {ends, expires} = describe(condition);
+  if (!ends) return 'No hold.';
+  const clock = (seconds) => `${timeZone.text(1000 * seconds).slice(11)} ${timeZone.name()}`;
+  const start = `${condition.since ? `Since ${clock(condition.since)}. ` : ''}Ends when ${ends}`;
+  if (condition.reason === 'scale_down_stabilizing' && state.scale_down_window_s) {
+    return `${start} (${duration(state.scale_down_window_s)}; longer after a recent scale-up).`;
+  }
+  if (!condition.deadline) return `${start}.`;
+  const left = duration(Math.max(0, Math.ceil(condition.deadline - now)));
+  return expires ? `${start}, at the latest in ${left} (${clock(condition.deadline)}).` : `${start}. Next check in ${left}.`;
+}
+
+function scalingStatus(state, run, now) {
+  // Roles in the same condition share one entry.
+  const entries = new Map();
+  for (const role of Object.keys(state.roles)) {
+    for (const condition of conditionsOf(role, state, run)) {
+      const end = endOf(condition, state, now);
+      const key = condition.reason + end;
+      entries.set(key, {condition, end, roles: [...(entries.get(key)?.roles ?? []), role]});
+    }
+  }
+  const notes = [...entries.values()].map(({condition, end, roles}) => {
+    const {ends, fault} = describe(condition);
+    const subject = state.mode === 'agg' ? '' : `${capitalized(roles.join(' and '))}: `;
+    return element('div', [element('strong', [subject, ...reasonLabel(condition)]), element('p', end)],
+                   {class: 'note', 'data-level': fault ? 'bad' : ends ? 'none' : 'good'});
+  });
+  return [element('h2', 'Scaling status'), ...(notes.length ? notes : [element('p', 'No hold.')])];
+}
+
+function writeStatus(state, run, now) {
+  fill('alerts', statusNotes(state, now));
+  fill('figures', statusTiles(state));
+  fill('blocking', scalingStatus(state, run, now));
+  const explained = Object.entries(state.roles).filter(([, {text}]) => text);
+  fill('explanation', explained.map(([role, {text}]) => element('p', `${capitalized(roleLabel(state.mode, role))}: ${text}`)));
+  document.getElementById('details').hidden = !explained.length;
+  document.getElementById('overview').hidden = false;
+}

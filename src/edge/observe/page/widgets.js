@@ -1,0 +1,36 @@
+// Building blocks that all pages share. Strings always become text nodes, never markup.
+
+// `content` is a string, a node or a list of them.
+function element(tag, content = [], attributes = {}) {
+  const made = document.createElement(tag);
+  made.append(...[content].flat());
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+  return made;
+}
+
+// Leaves unchanged content alone, so that a live update does not reset the selection, the focus or the scroll position.
+function fill(id, children) {
+  const parent = document.getElementById(id);
+  parent.hidden = !children.length;
+  if (children.length !== parent.children.length) parent.replaceChildren(...children);
+  children.forEach((child, i) => {
+    if (!child.isEqualNode(parent.children[i])) parent.children[i].replaceWith(child);
+  });
+}
+
+// `level` sets the color: good, warn, bad or none.
+function tile(name, value, about, level = 'none') {
+  return element('dl', [element('dt', name), element('dd', value), element('dd', about)], {class: 'figure', 'data-level': level});
+}
+
+// A column is a name, or {name, kind, help}. The kind "number" aligns right, and "prose" wraps.
+function dataTable(label, columns, rows) {
+  const all = columns.map((column) => column.name ? column : {name: column});
+  const head = all.map(({name, kind = '', help = ''}) => element('th', name, {scope: 'col', class: kind, title: help}));
+  const body = rows.map((cells) => element('tr', cells.map((cell, i) => element('td', cell, {class: all[i].kind ?? ''}))));
+  const table = element('table', [element('thead', element('tr', head)), element('tbody', body)]);
+  return element('div', table, {class: 'table', tabindex: '0', role: 'region', 'aria-label': label});
+}
+
+// The reason in words, then its code as logs and metrics show it.
+const reasonLabel = (item) => [describe(item).text, ...(item.warm_up ? [] : [' ', element('code', item.reason)])];
