@@ -1,6 +1,7 @@
 #include "replay/timeline.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -12,6 +13,39 @@ namespace {
 constexpr double ms_per_second = 1000.0;
 
 bool earlier(const Timeline::Item& a, const Timeline::Item& b) { return a.at < b.at; }
+
+// A report far ahead of its neighbors would make all later ones late, and one far before all others would
+// move the origin. Many of them mean that the engines' clocks differ, and are kept.
+std::vector<const RecordedPass*> stray_reports(const Recording& recording, const Recording::File& file) {
+    constexpr std::int64_t far_ms = 10'000;
+    constexpr std::size_t neighbors = 7;
+    std::vector<const RecordedPass*> all;
+    for (const Recording::Entry& entry : file.entries) {
+        if (entry.is_pass) all.push_back(&recording.passes()[entry.index]);
+    }
+    std::vector<const RecordedPass*> strays;
+    std::optional<std::int64_t> first;
+    std::int64_t latest = 0;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const std::int64_t at = all[i]->observed_ms;
+        bool stray = first && *first - at > far_ms;
+        if (at - latest > far_ms && i + 1 < all.size()) {
+            std::vector<std::int64_t> next(std::min(neighbors, all.size() - i - 1));
+            for (std::size_t k = 0; k < next.size(); ++k) next[k] = all[i + 1 + k]->observed_ms;
+            std::ranges::sort(next);
+            const std::int64_t median = next[next.size() / 2];
+            stray = at - median > far_ms && latest - median <= far_ms;
+        }
+        if (stray) {
+            strays.push_back(all[i]);
+        } else {
+            first = first.value_or(at);
+            latest = std::max(latest, at);
+        }
+    }
+    if (strays.size() > std::max<std::size_t>(3, all.size() / 100)) strays.clear();
+    return strays;
+}
 
 }  // namespace
 
@@ -37,12 +71,16 @@ Timeline::Timeline(Recording& recording, const RoleTable& table, Mode mode) : re
 
 // Reports first, since time counts from the first of them.
 void Timeline::collect(const std::vector<std::optional<Role>>& roles, Mode mode) {
+    std::set<const RecordedPass*> strays;
+    for (const Recording::File& file : recording_.files()) {
+        for (const RecordedPass* stray : stray_reports(recording_, file)) strays.insert(stray);
+    }
     const auto used = [&](const RecordedPass& p) {
         return roles[p.engine] && has_role(mode, *roles[p.engine]);
     };
     std::vector<std::int64_t> times;
     for (const RecordedPass& p : recording_.passes()) {
-        if (used(p)) times.push_back(p.observed_ms);
+        if (used(p) && !strays.contains(&p)) times.push_back(p.observed_ms);
     }
     std::sort(times.begin(), times.end());
     // The stretch with the most reports.
@@ -73,7 +111,7 @@ void Timeline::collect(const std::vector<std::optional<Role>>& roles, Mode mode)
             if (entry.is_pass) {
                 const RecordedPass& p = recording_.passes()[entry.index];
                 if (!used(p)) continue;
-                if (p.observed_ms < origin_ms_ || p.observed_ms > last_ms) {
+                if (p.observed_ms < origin_ms_ || p.observed_ms > last_ms || strays.contains(&p)) {
                     ++jumped;
                     continue;
                 }
@@ -108,6 +146,17 @@ void Timeline::order_within_files() {
             ++late_;
         }
     }
+}
+
+std::optional<std::string> Timeline::unit_warning() const {
+    for (const auto& [unit, per_second] :
+         {std::pair{"seconds", 1.0}, std::pair{"microseconds", 1e6}, std::pair{"nanoseconds", 1e9}}) {
+        const double unix_seconds = static_cast<double>(origin_ms_) / per_second;
+        if (unix_seconds >= 1e9 && unix_seconds < 4e9)
+            return "observed_at_unix_ms " + std::to_string(origin_ms_) + " looks like Unix time in " + unit +
+                   ", but the unit must be milliseconds; convert the times";
+    }
+    return std::nullopt;
 }
 
 void Timeline::event(std::size_t i, Event& out) const {

@@ -4,10 +4,12 @@
 // than that is counted and taken at the earliest time that is not past yet. Times that lie apart from the
 // rest by more than a week are a wrong clock, not a quiet fleet: the stretch with the most entries is kept,
 // the others are refused (`time_jump`), since each interval between would have to be run tick by tick.
+// So are lone reports whose time is far from that of their neighbors in the file.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/event.hpp"
@@ -42,6 +44,8 @@ public:
     [[nodiscard]] std::uint64_t passes() const { return passes_; }
     [[nodiscard]] std::uint64_t late() const { return late_; }           // beyond disorder_max
     [[nodiscard]] std::int64_t origin_ms() const { return origin_ms_; }  // time 0, milliseconds since 1970
+    // Set if the times look like Unix times in a unit other than milliseconds.
+    [[nodiscard]] std::optional<std::string> unit_warning() const;
 
 private:
     void collect(const std::vector<std::optional<Role>>& roles, Mode);

@@ -81,6 +81,26 @@ TEST_CASE("timeline: a clock that jumped by years does not become years of ticks
     CHECK(r.refusals().causes().find("time_jump")->second.count == 3);
 }
 
+TEST_CASE("timeline: a stray time affects only its own report") {
+    for (const int stray : {120'000, 3'600'000, -3'600'000}) {
+        Recording r;
+        r.begin_file("a");
+        for (const int ms : {0, 1000, stray, 2000, 3000, 60'000, 61'000}) r.take(record_at(ms), 1);
+        const Timeline t{r, RoleTable{}, Mode::decode};
+        CHECK(times(t) == std::vector{0.0, 1.0, 2.0, 3.0, 60.0, 61.0});
+        CHECK(r.refusals().total() == 1);
+        CHECK_FALSE(t.unit_warning());
+    }
+}
+
+TEST_CASE("timeline: times in seconds get a warning") {
+    Recording r;
+    r.begin_file("a");
+    r.take(record_at(start_ms / 1000 - start_ms), 1);
+    const Timeline t{r, RoleTable{}, Mode::decode};
+    CHECK(t.unit_warning().value_or("").find("in seconds") != std::string::npos);
+}
+
 TEST_CASE("timeline: what the mode has no role for is refused by cause") {
     Recording r;
     r.begin_file("a");
