@@ -39,7 +39,7 @@ app_cli_src = files(
   'cli/decisions/command_decisions_follow.cpp', 'cli/decisions/command_decisions_http.cpp',
   'cli/decisions/command_decisions_once.cpp', 'cli/decisions/command_decisions_place.cpp',
   'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',
-  'cli/forecast/command_forecast.cpp', 'cli/forecast/forecast_page.cpp',
+  'cli/forecast/command_forecast.cpp', 'cli/forecast/forecast_page.cpp', 'cli/trace_flags.cpp',
   'cli/live/command_publish.cpp', 'cli/live/command_record.cpp', 'cli/live/command_serve.cpp', 'cli/live/publish_outlet.cpp',
   'cli/profile/command_profile.cpp', 'cli/profile/command_profile_json.cpp', 'cli/profile/command_profile_text.cpp',
   'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',

@@ -15,7 +15,7 @@ namespace {
 constexpr Seconds interval{180.0};
 constexpr wire::WindowRules all_windows{wire::EmptyWindows::zeros, wire::CutWindow::as_it_is};
 
-Result<app::TrafficHistory> read(const std::string& name, Seconds window = interval) {
+app::TraceResult<app::TrafficHistory> read(const std::string& name, Seconds window = interval) {
     return app::read_traffic_history((data::folder() / "traces" / name).string(), window, all_windows);
 }
 
@@ -128,7 +128,7 @@ TEST_CASE("data: two weeks of ServeGen's rates, in their own windows and in ours
 TEST_CASE("data: a trace without the lengths of the answers is refused, not read as one of no answers") {
     const auto history = read("burstgpt_first500_reconstructed.csv");
     REQUIRE(!history);
-    CHECK(history.error().message.find("is no known trace of requests") != std::string::npos);
+    CHECK(history.error().message.find("osl=NAME") != std::string::npos);
 }
 
 TEST_CASE("data: a folder with a trace in both forms would count its requests twice") {

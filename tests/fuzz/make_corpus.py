@@ -116,7 +116,7 @@ def put_step_lines():
 
 
 def put_request_traces():
-    """A few lines of each format, docs/traces.md, and what goes wrong in them."""
+    """A few lines of each format, docs/reference/traces.md, and what goes wrong in them."""
     mooncake = '{"timestamp": %d, "input_length": %d, "output_length": 7, "hash_ids": [0, 1]}\n'
     dynamo = ('{"timestamp":%d,"event":{"schema":"dynamo.request.trace.v1","event_type":"request_end","request":{"input_tokens":9,'
               '"request_received_ms":%d,"output_tokens":3,"replay":{"input_length":9,"input_sequence_hashes":[1]}}}}\n')
@@ -144,6 +144,11 @@ def put_request_traces():
     }.items():
         put("request_trace", name, content.encode())
     member = gzip.compress((mooncake % (0, 5)).encode() * 3, mtime=0)
+    put("request_trace", "utf16", 'sep=;\rTime (ms);qps;avg isl;osl\r0;1,5;"1.234,5";NaN\r60000;2;1,2 K;7\r'.encode("utf-16"))
+    put("request_trace", "quoted", b'# log\ndate,text,isl,osl\n4/21/26 8:00 PM,"a\n""b""","1,200",3\n21 Apr 2026,"c,1,2\nTotal,,1,2\n')
+    put("request_trace", "parallel_arrays", b'{\n"start_times": [1.5, 2, NaN],\n"input_lens": [1, 2, 3], "output_lens": [4, 5, 6]}')
+    put("request_trace", "records", b'{"data": [{"created": 1776758400, "usage": {"prompt_tokens": 5, "completion_tokens": "6"}}, 7]}')
+    put("request_trace", "aiperf", b'{"metadata": {"request_start_ns": 1}, "metrics": {"error_isl": {"value": 5}}, "error": {}}\n')
     put("request_trace", "compressed", member + gzip.compress(b"", mtime=0) + member)
     put("request_trace", "compressed_and_damaged", member + member[:30] + b"\xff\xff" + member[32:] + b"garbage" + member[:-4])
 

@@ -4,6 +4,7 @@
 
 #include "fuzz/targets.hpp"
 #include "wire/trace/request_trace_reader.hpp"
+#include "wire/trace/time_extent.hpp"
 #include "wire/trace/traffic_windows.hpp"
 
 namespace dynaplan::fuzz {
@@ -18,35 +19,32 @@ constexpr std::size_t windows_max = 64;
 
 struct Told {
     std::vector<Arrivals> arrivals;
-    std::string rest;
+    RequestTraceInfo info;
     bool bomb = false;  // where exactly it is stopped depends on how much is unpacked at a time
 };
 
 Told told(std::string_view bytes, std::size_t piece) {
-    using Step = RequestTraceReader::Step;
     Told all;
-    RequestTraceReader reader{limits};
-    Step step{};
-    while (step != Step::end && step != Step::unknown) {
-        step = reader.next();
-        if (step == Step::need_more) {
-            if (bytes.empty()) reader.finish();
-            reader.feed(bytes.substr(0, piece));
-            bytes.remove_prefix(std::min(piece, bytes.size()));
-        }
-        if (step == Step::arrivals) all.arrivals.push_back(reader.arrivals());
-        if (step == Step::refused || step == Step::unknown)
-            all.rest += std::to_string(reader.line_number()) + ' ' + describe(reader.error()) + '\n';
-    }
-    if (step == Step::unknown) return all;  // what is damaged further on was met, or not
-    for (const TraceDamage& damage : reader.damage()) {
-        all.rest.append(to_string(damage.kind))
-            .append("@")
-            .append(std::to_string(damage.offset))
-            .append("\n");
-        all.bomb = all.bomb || damage.kind == TraceDamageKind::expansion_limit;
+    RequestTraceReader reader{
+        {}, [&all](const Arrivals& row, std::uint64_t) { all.arrivals.push_back(row); }, limits};
+    for (std::size_t at = 0; at < bytes.size(); at += piece) reader.feed(bytes.substr(at, piece));
+    all.info = reader.finish();
+    all.bomb = std::ranges::count(all.info.damage, TraceDamageKind::expansion_limit, &TraceDamage::kind) > 0;
+    if (all.info.failure) {  // damage further on may or may not have been reached
+        all.info.damage.clear();
+        all.info.damages = 0;
     }
     return all;
+}
+
+bool extent_counts_every_row(const std::vector<Arrivals>& all) {
+    TimeExtent extent;
+    for (const Arrivals& row : all) extent.add(row, 0, 0);
+    const TimeExtent::Split split = extent.split(false);
+    std::uint64_t rows = 0;
+    for (const Arrivals& row : all) rows += row.at >= split.kept.first && row.at <= split.kept.last ? 1 : 0;
+    for (const TimeExtent::Group& group : split.outliers) rows += group.rows;
+    return rows == all.size();
 }
 
 bool sound(const Arrivals& a) {
@@ -81,12 +79,12 @@ std::string try_request_trace(std::string_view bytes) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{97}}) {
         const Told in_pieces = told(bytes, piece);
         if (whole.bomb || in_pieces.bomb) continue;
-        if (in_pieces.arrivals != whole.arrivals || in_pieces.rest != whole.rest)
-            return "in pieces of " + std::to_string(piece) + ":\n" + in_pieces.rest + "\nwhole:\n" +
-                   whole.rest;
+        if (in_pieces.arrivals != whole.arrivals || in_pieces.info != whole.info)
+            return "the result differs in pieces of " + std::to_string(piece);
     }
     if (!std::ranges::all_of(whole.arrivals, sound))
         return "a time, a count or a length is beyond its bounds";
+    if (!extent_counts_every_row(whole.arrivals)) return "a row is neither kept nor an outlier";
     return check_windows(whole.arrivals);
 }
 

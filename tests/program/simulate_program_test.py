@@ -127,7 +127,7 @@ class SimulateProgram(unittest.TestCase):
         self.refused(*QUICK, "--policy", "quick", says="NAME=FIELD=VALUE")
         self.refused(*QUICK, "--policy", "quick=tfft=300", says="ttft")
         self.refused(*QUICK, "--policy", "other=mode=agg", says="mode of the configuration")
-        self.refused(*QUICK, "--from", "requests.csv", says="is no journal")
+        self.refused(*QUICK, "--from", "requests.csv", says="not a journal")
         self.refused(*QUICK, "--from", "run.journal", "--noise", "0.5", says="excludes")
         self.refused(*QUICK, "--rate", "0.000001", "--peak", "0.000001", says="no requests arrive")
         self.refused(*QUICK, "--engine", "absent", says="absent")

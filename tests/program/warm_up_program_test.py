@@ -83,7 +83,7 @@ class Step(Case):
     def test_lines_that_are_not_used_are_told_with_their_place(self) -> None:
         (self.folder / "bad.csv").write_text(trace(GROWING) + "x,1,2,3\n")
         done = self.run_program("step", *DECODE, *self.warmed_with("bad.csv"))
-        self.assertRegex(done.stderr, r"lines not used: 1 \(\S*bad.csv:12: time has the wrong type\)\n")
+        self.assertRegex(done.stderr, r'skipped 1 invalid row \(\S*bad.csv:12: column "time": "x" is not a number\)\n')
 
 
 class Replay(Case):
@@ -99,7 +99,7 @@ class Replay(Case):
         said = self.run_program("replay", str(steps), *DECODE, *self.warmed_with("past.csv"), "--journal", str(journal)).stdout
         self.assertIn("warmed up predictors with 10 windows of 180 s, 1710 requests, from ", said)
         (self.folder / "past.csv").unlink()
-        self.assertRegex(self.run_program("replay", str(journal)).stdout, r"verified +\d+ effects, all the same")
+        self.assertRegex(self.run_program("replay", str(journal)).stdout, r"verified +\d+ effects, all identical")
 
     def test_a_trace_that_is_not_there_is_wrong_usage(self) -> None:
         steps = self.folder / "steps.jsonl"
@@ -120,7 +120,7 @@ class Serve(Case):
         self.assertIn("warmed up predictors with 10 windows of 180 s, 1710 requests", first.err.text)
         second = self.serve()
         self.assertEqual(second.stop(), 0)
-        self.assertIn("going on from", second.err.text)
+        self.assertIn("resuming from", second.err.text)
         self.assertNotIn("warmed up predictors with", second.err.text)
         segments = sorted(map(str, (self.folder / "journal").iterdir()))
         self.run_program("replay", *segments)

@@ -208,10 +208,24 @@ struct LogConfig {
     LogLevel level = LogLevel::info;  // and worse
 };
 
+// Overrides for reading load_predictor_warmup_trace. Unset values are detected.
+struct WarmupConfig {
+    std::optional<std::string> columns;
+    std::optional<std::string> time_unit;
+    std::optional<std::string> separator;
+    std::optional<std::string> decimal;
+    std::optional<std::string> date_order;
+    std::optional<std::int64_t> header_line;
+    std::optional<double> row_seconds;
+    bool keep_outliers = false;
+    bool operator==(const WarmupConfig&) const = default;
+};
+
 struct AppConfig {
     PlannerConfig planner;
     DeploymentConfig deployment;
     MetricsConfig metrics;
+    WarmupConfig warmup;
     TrafficConfig traffic;
     ReportConfig report;
     BusConfig bus;

@@ -297,6 +297,25 @@ std::vector<AppField> service_rows() {
         row<&C::http, &HttpConfig::runtime_warmup_trace_dir>(
             "", "runtime_warmup_trace_dir", {},
             "Directory from which a runtime reconfiguration can load warm-up traces."),
+        row<&C::warmup, &WarmupConfig::columns>(
+            "warmup", "columns", {},
+            "Columns of load_predictor_warmup_trace, such as time=ts,isl=in,osl=out. Default: detected."),
+        row<&C::warmup, &WarmupConfig::time_unit>(
+            "warmup", "time_unit", {},
+            "Unit of numeric times: s, ms, us, ns, min, h or days. Default: detected."),
+        row<&C::warmup, &WarmupConfig::separator>(
+            "warmup", "separator", {}, "Field separator: one character, or tab. Default: detected."),
+        row<&C::warmup, &WarmupConfig::decimal>("warmup", "decimal", {},
+                                                "Decimal mark: point or comma. Default: detected."),
+        row<&C::warmup, &WarmupConfig::date_order>(
+            "warmup", "date_order", {}, "Order of dates such as 04/05/2026: dmy or mdy. Default: detected."),
+        row<&C::warmup, &WarmupConfig::header_line>("warmup", "header_line", {.minimum = 0},
+                                                    "Line of the header; 0 for none. Default: detected."),
+        row<&C::warmup, &WarmupConfig::row_seconds>(
+            "warmup", "row_seconds", {.unit = "s", .minimum = 0.001, .maximum = 1e7},
+            "Duration of a row that has a count or rate. Default: detected."),
+        row<&C::warmup, &WarmupConfig::keep_outliers>("warmup", "keep_outliers", {},
+                                                      "Keep rows whose time is far from all others."),
         row<&C::journal, &J::dir>("journal", "dir", {}, "Journal directory. null disables the journal."),
         row<&C::journal, &J::segment_mb>("journal", "segment_mb",
                                          {.unit = "MB", .minimum = 1, .maximum = 1e6},

@@ -295,6 +295,8 @@ private:
                                                    ? "has no effect with optimization_target " + target
                                                    : "has no effect while enable_throughput_scaling is off");
         }
+        if (!out_.config.metrics.warmup_trace && out_.config.warmup != WarmupConfig{})
+            out_.warnings.emplace_back("warmup: has no effect without load_predictor_warmup_trace");
         for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);
         const HttpConfig& http = out_.config.http;
         if (http.enable_runtime_reconfiguration && !http.system_port)

@@ -138,8 +138,9 @@ std::string config_reference() {
     chapter("Capabilities of decode and agg engines (`capabilities.decode:`)",
             planner_table("capabilities.decode"));
     chapter("Deployment, metrics and reports", app_table(""));
-    for (const std::string_view section : {"traffic", "bus", "discovery", "decisions", "etcd", "kubernetes",
-                                           "global_planner", "scale_requests", "http", "journal", "log"}) {
+    for (const std::string_view section :
+         {"traffic", "warmup", "bus", "discovery", "decisions", "etcd", "kubernetes", "global_planner",
+          "scale_requests", "http", "journal", "log"}) {
         chapter(std::string{section} + ":", app_table(section));
     }
     chapter("deployments:",

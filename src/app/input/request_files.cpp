@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -13,120 +15,224 @@ namespace dynaplan::app {
 
 namespace {
 
-namespace fs = std::filesystem;
-
-class Pass {
-public:
-    explicit Pass(const TakeArrivals& take) : take_{take} {}
-
-    Result<void> read(const std::string& path, Progress& progress);
-    RequestFiles finish() { return std::move(told_); }
-
-private:
-    // False at the end of the file.
-    Result<bool> take_pending(const std::string& path, wire::RequestTraceReader& reader);
-    Result<void> check_format(const std::string& path, const wire::RequestTraceReader& reader);
-
-    const TakeArrivals& take_;
-    std::string first_file_;  // whose format all have to have
-    RequestFiles told_;
-};
-
-Result<void> Pass::read(const std::string& path, Progress& progress) {
-    told_.files.push_back(path);
-    std::error_code pipe;
-    if (fs::file_size(path, pipe) == 0 && !pipe) {  // a writer has only begun it
-        told_.damage.push_back(path + ": is empty");
-        return {};
-    }
+Result<void> feed_request_file(const std::string& path, wire::RequestTraceReader& reader) {
     auto input = InputFile::open(path);
     if (!input) return tl::unexpected{input.error()};
-    wire::RequestTraceReader reader;
-    std::uint64_t done = 0;
-    for (bool more = true; more;) {
-        if (interrupted()) return failure(path + ": interrupted");
+    if (input->kind() == InputKind::journal)
+        return failure(path + ": is a journal, not a request trace; use `dynaplan simulate --from`");
+    Progress progress;
+    for (std::uint64_t done = 0; !interrupted();) {
         const auto piece = input->read();
         if (!piece) return tl::unexpected{piece.error()};
-        if (piece->empty()) {
-            reader.finish();
-        } else {
-            reader.feed(*piece);
-        }
+        if (piece->empty() || !reader.feed(*piece)) return {};
         done += piece->size();
-        const auto taken = take_pending(path, reader);
-        if (!taken) return tl::unexpected{taken.error()};
-        more = *taken;
         progress.show("reading " + path, done, input->size());
     }
-    for (const wire::TraceDamage& damage : reader.damage()) told_.damage.push_back(damage_line(path, damage));
-    if (reader.damages() > reader.damage().size()) {
-        told_.damage.push_back(
-            fmt::format("{}: {} damages more", path, reader.damages() - reader.damage().size()));
+    return failure(path + ": interrupted");
+}
+
+// Rows with one kind of problem, over all files.
+struct RowTally {
+    std::uint64_t count = 0;
+    std::vector<std::string> examples;
+
+    [[nodiscard]] std::string text(std::string_view kind) const {
+        return fmt::format("{} {}row{} ({}{})", count, kind, count == 1 ? "" : "s", fmt::join(examples, "; "),
+                           count > examples.size() ? "; ..." : "");
+    }
+};
+
+class TraceScan {
+public:
+    explicit TraceScan(wire::RequestTraceOptions options) : options_{std::move(options)} {}
+
+    // Reads `text` if it is given, else the file.
+    TraceResult<void> add(const std::string& path, std::optional<std::string_view> text = {}) {
+        const std::size_t index = out_.files.size();
+        RequestFiles::File& file = out_.files.emplace_back(RequestFiles::File{path, options_, {}});
+        // A late shard of relative milliseconds would look like Unix seconds.
+        if (!first_unit_.empty() && out_.clock == wire::TraceClock::relative &&
+            out_.format == wire::RequestFormat::mooncake)
+            file.options.time_unit = first_unit_;
+        std::error_code not_regular;
+        const bool empty = std::filesystem::file_size(path, not_regular) == 0;
+        if (not_regular || empty) file.rows.emplace();
+        if (empty) {
+            out_.warnings.push_back(path + ": is empty");
+            return {};
+        }
+        const std::uint64_t rows_before = valid_rows_;
+        wire::RequestTraceReader reader{file.options, [&](const wire::Arrivals& row, std::uint64_t line) {
+                                            ++valid_rows_;
+                                            extent_.add(row, index, line);
+                                            if (file.rows) file.rows->push_back(row);
+                                        }};
+        if (text) {
+            reader.feed(*text);
+        } else if (const auto fed = feed_request_file(path, reader); !fed) {
+            return tl::unexpected{TraceError{fed.error(), false}};
+        }
+        const wire::RequestTraceInfo info = reader.finish();
+        if (info.numbered_by_record) numbered_by_record_.insert(index);
+        if (info.failure)
+            return tl::unexpected{TraceError{{locate(index, *info.failure)}, info.format.has_value()}};
+        recognized_ = recognized_ || info.format;
+        collect_problems(index, info);
+        if (valid_rows_ == rows_before || !info.format) return {};
+        return check_format(path, *info.format, info);
+    }
+
+    TraceResult<RequestFiles> finish() {
+        const std::uint64_t rows = valid_rows_ + invalid_.count + outliers_.count;
+        find_period();
+        if (invalid_.count > 0) out_.first_defect = invalid_.examples.front();
+        std::vector<std::string> skipped;
+        if (invalid_.count > 0) skipped.push_back(invalid_.text("invalid "));
+        if (outliers_.count > 0) skipped.push_back(outliers_.text("outlier "));
+        for (const std::string& text : skipped) out_.warnings.push_back("skipped " + text);
+        const std::string name = out_.files.size() == 1 ? prefix(out_.files.front().path) : "the trace ";
+        if (out_.period.requests == 0.0)
+            return refuse(fmt::format("{}contains no valid requests{}{}", name,
+                                      out_.warnings.empty() ? "" : "; ", fmt::join(out_.warnings, "; ")));
+        const std::uint64_t unusable =
+            invalid_.count + (outliers_.count > wire::TimeExtent::few(rows) ? outliers_.count : 0);
+        if (unusable * 100 > rows && !options_.skip_bad_rows) {
+            return refuse(
+                fmt::format("more than 1 % of {} rows are unusable: {}; fix them, or use --skip-bad-rows to "
+                            "continue without them",
+                            rows, fmt::join(skipped, " and ")));
+        }
+        if (carried_.count > 0)
+            out_.warnings.push_back("carried over missing lengths in " + carried_.text(""));
+        return std::move(out_);
+    }
+
+private:
+    static std::string prefix(const std::string& path) { return path.empty() ? "" : path + ": "; }
+
+    [[nodiscard]] tl::unexpected<TraceError> refuse(std::string message) const {
+        return tl::unexpected{TraceError{{std::move(message)}, recognized_}};
+    }
+
+    [[nodiscard]] std::string locate(std::size_t file, const wire::RowProblem& problem) const {
+        const std::string& path = out_.files[file].path;
+        std::string place = path.empty() ? "line " : path + ":";
+        if (numbered_by_record_.contains(file)) place = prefix(path) + "record ";
+        return fmt::format("{}{}: {}", place, problem.line, problem.message);
+    }
+
+    void tally(RowTally& to, std::size_t file, const wire::RowProblems& problems) const {
+        to.count += problems.count;
+        for (const wire::RowProblem& problem : problems.first) {
+            if (to.examples.size() < wire::RowProblems::kept) to.examples.push_back(locate(file, problem));
+        }
+    }
+
+    void collect_problems(std::size_t file, const wire::RequestTraceInfo& info) {
+        const std::string& path = out_.files[file].path;
+        tally(invalid_, file, info.invalid);
+        tally(outliers_, file, info.outliers);
+        tally(carried_, file, info.carried);
+        for (const std::string& warning : info.warnings) {
+            if (reported_.insert(warning).second) out_.warnings.push_back(prefix(path) + warning);
+        }
+        for (const wire::TraceDamage& damage : info.damage)
+            out_.warnings.push_back(damage_line(path, damage));
+        if (info.damages > info.damage.size())
+            out_.warnings.push_back(
+                fmt::format("{}damaged in {} places in total", prefix(path), info.damages));
+        if (info.damages > 0) out_.first_defect = prefix(path) + "the file is truncated or damaged";
+    }
+
+    TraceResult<void> check_format(const std::string& path, wire::RequestFormat format,
+                                   const wire::RequestTraceInfo& info) {
+        if (out_.assumptions.empty()) {
+            first_path_ = path;
+            first_unit_ = info.time_unit;
+            out_.format = format;
+            out_.clock = info.clock;
+        }
+        if (format != out_.format)
+            return refuse(fmt::format("cannot mix formats: {} is {}, but {} is {}", path, to_string(format),
+                                      first_path_, to_string(out_.format)));
+        if ((info.clock == wire::TraceClock::relative) != (out_.clock == wire::TraceClock::relative))
+            return refuse(fmt::format("cannot mix dates and relative times: {} and {}", first_path_, path));
+        const std::string assumed =
+            fmt::format("read as {}; {}", to_string(format), fmt::join(info.assumptions, "; "));
+        if (reported_.insert(assumed).second) out_.assumptions.push_back(prefix(path) + assumed);
+        return {};
+    }
+
+    static std::string hours_or_days(Seconds time) {
+        const double hours = time.count() / 3600.0;
+        return hours < 48.0 ? fmt::format("{:.1f} hours", hours) : fmt::format("{:.0f} days", hours / 24.0);
+    }
+
+    void find_period() {
+        const wire::TimeExtent::Split split = extent_.split(options_.keep_outliers);
+        const auto& period = out_.period = split.kept;
+        for (const wire::TimeExtent::Group& group : split.outliers) {
+            const bool early = group.first < period.first;
+            const std::string message =
+                fmt::format("the time is {} {} the other rows, set {} to use it",
+                            hours_or_days(early ? period.first - group.last : group.first - period.last),
+                            early ? "before" : "after", options_.name("keep-outliers"));
+            tally(outliers_, group.file, {group.rows, {{group.line, message}}});
+        }
+        if (split.longest_gap > std::max(Seconds{86'400.0}, 0.75 * (period.end - period.first)))
+            out_.warnings.push_back("most of the trace is one gap of " + hours_or_days(split.longest_gap) +
+                                    " without rows; check its timestamps");
+    }
+
+    wire::RequestTraceOptions options_;
+    RequestFiles out_;
+    wire::TimeExtent extent_;
+    bool recognized_ = false;
+    std::string first_path_;
+    std::string first_unit_;
+    std::set<std::size_t> numbered_by_record_;
+    std::set<std::string> reported_;  // shards repeat the same assumptions and warnings
+    std::uint64_t valid_rows_ = 0;
+    RowTally invalid_;
+    RowTally outliers_;
+    RowTally carried_;
+};
+
+}  // namespace
+
+Result<void> RequestFiles::for_each(const std::function<void(const wire::Arrivals&)>& take) const {
+    const auto take_in_period = [&](const wire::Arrivals& row, std::uint64_t /*line*/) {
+        if (row.at >= period.first && row.at <= period.last) take(row);
+    };
+    for (const File& file : files) {
+        if (file.rows) {
+            for (const wire::Arrivals& row : *file.rows) take_in_period(row, 0);
+            continue;
+        }
+        wire::RequestTraceReader reader{file.options, take_in_period};
+        if (auto fed = feed_request_file(file.path, reader); !fed) return fed;
+        if (reader.finish().failure) return failure(file.path + ": changed while it was being read");
     }
     return {};
 }
 
-Result<bool> Pass::take_pending(const std::string& path, wire::RequestTraceReader& reader) {
-    using Step = wire::RequestTraceReader::Step;
-    for (;;) {
-        switch (reader.next()) {
-            case Step::arrivals:
-                if (const auto same = check_format(path, reader); !same) return tl::unexpected{same.error()};
-                take_(reader.arrivals(), told_.dated);
-                break;
-            case Step::refused:
-                ++told_.unused_lines;
-                if (told_.first_unused_lines.size() < RequestFiles::unused_lines_kept) {
-                    told_.first_unused_lines.push_back(
-                        {path, reader.line_number(), wire::describe(reader.error())});
-                }
-                break;
-            case Step::unknown:
-                return failure(
-                    fmt::format("{}:{}: is no known trace of requests; docs/traces.md has the formats, "
-                                "the simplest is a table with the columns time,requests,isl,osl",
-                                path, reader.line_number()));
-            case Step::need_more: return true;
-            case Step::end: return false;
-        }
+TraceResult<RequestFiles> scan_request_files(const std::vector<std::string>& paths,
+                                             const wire::RequestTraceOptions& options) {
+    if (const auto valid = options.validate(); !valid)
+        return tl::unexpected{TraceError{valid.error(), false}};
+    TraceScan scan{options};
+    for (const std::string& path : paths) {
+        if (const auto added = scan.add(path); !added) return tl::unexpected{added.error()};
     }
+    return scan.finish();
 }
 
-Result<void> Pass::check_format(const std::string& path, const wire::RequestTraceReader& reader) {
-    if (first_file_.empty()) {
-        first_file_ = path;
-        told_.format = *reader.format();
-        told_.dated = reader.dated();
-    }
-    if (reader.format() != told_.format) {
-        return failure(fmt::format("{}: is of format {}, {} of format {}: give them apart", path,
-                                   to_string(*reader.format()), first_file_, to_string(told_.format)));
-    }
-    if (reader.dated() == told_.dated) return {};
-    return failure(fmt::format("{}: one of it and {} has dates, the other seconds", path, first_file_));
-}
-
-}  // namespace
-
-std::vector<std::string> RequestFiles::file_remarks() const {
-    std::vector<std::string> all = damage;
-    if (unused_lines > 0) {
-        std::string places;
-        for (const UnusedLine& l : first_unused_lines)
-            places += fmt::format("{}{}:{}: {}", places.empty() ? "" : "; ", l.file, l.line, l.why);
-        if (unused_lines > first_unused_lines.size()) places += "; ...";
-        all.push_back(fmt::format("lines not used: {} ({})", unused_lines, places));
-    }
-    return all;
-}
-
-Result<RequestFiles> read_request_files(const std::vector<std::string>& files, const TakeArrivals& take) {
-    Progress progress;
-    Pass pass{take};
-    for (const std::string& path : files) {
-        if (auto read = pass.read(path, progress); !read) return tl::unexpected{read.error()};
-    }
-    return pass.finish();
+TraceResult<RequestFiles> scan_request_text(std::string_view text, const wire::RequestTraceOptions& options) {
+    if (const auto valid = options.validate(); !valid)
+        return tl::unexpected{TraceError{valid.error(), false}};
+    TraceScan scan{options};
+    if (const auto added = scan.add("", text); !added) return tl::unexpected{added.error()};
+    return scan.finish();
 }
 
 }  // namespace dynaplan::app

@@ -1,44 +1,52 @@
-// Reads traces of requests from files, whatever their format (docs/traces.md), and hands over line by line
-// what they tell. What is done with it is for others: windows of traffic (app/input/traffic_history),
-// requests for a simulated fleet (app/cli/simulate/simulated_workload).
+// A request trace in one or more files (docs/reference/traces.md). Every command reads traces through this.
+//
+// A scan validates the files and finds their period and outliers. A second pass then delivers the rows, so
+// memory does not grow with the files. Only rows from a pipe or a string are kept between the passes.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/result.hpp"
+#include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
+#include "wire/trace/time_extent.hpp"
 
 namespace dynaplan::app {
 
-// What the files are, and what of them was not used.
+struct TraceError : Error {
+    bool recognized = false;  // the files are request traces, but their rows are unusable
+};
+template <class T>
+using TraceResult = tl::expected<T, TraceError>;
+
 struct RequestFiles {
-    // One that tells nothing of a request and should.
-    struct UnusedLine {
-        std::string file;
-        std::uint64_t line = 0;
-        std::string why;
+    struct File {
+        std::string path{};
+        wire::RequestTraceOptions options{};
+        std::optional<std::vector<wire::Arrivals>> rows{};  // if the file cannot be read again
     };
-    static constexpr std::size_t unused_lines_kept = 5;
 
-    std::vector<std::string> files;
+    std::vector<File> files;
     wire::RequestFormat format{};
-    bool dated = false;  // times count from 1970
-    std::uint64_t unused_lines = 0;
-    std::vector<UnusedLine> first_unused_lines;
-    std::vector<std::string> damage;  // of the files, and files that are empty
+    wire::TraceClock clock{};
+    wire::TimeExtent::Group period;        // without outliers
+    std::vector<std::string> assumptions;  // one line for each way in which files were read
+    std::vector<std::string> warnings;
+    std::string first_defect;  // an invalid row or a damaged file, if there is any
 
-    // What is wrong with them, a line each: for whoever gave them.
-    [[nodiscard]] std::vector<std::string> file_remarks() const;
+    // Delivers the valid rows in file order, without outliers.
+    Result<void> for_each(const std::function<void(const wire::Arrivals&)>& take) const;
 };
 
-// Times are as the files have them.
-using TakeArrivals = std::function<void(const wire::Arrivals&, bool dated)>;
-
-// In the order given. An error: a file that cannot be read, no known format or several, Ctrl-C. Shows
-// progress on a terminal.
-Result<RequestFiles> read_request_files(const std::vector<std::string>& files, const TakeArrivals& take);
+// Fails for unreadable, unrecognized, ambiguous or mixed files, for a trace without requests, and for more
+// than 1 % of invalid rows unless the options allow them. Shows progress on a terminal.
+TraceResult<RequestFiles> scan_request_files(const std::vector<std::string>& paths,
+                                             const wire::RequestTraceOptions& options = {});
+TraceResult<RequestFiles> scan_request_text(std::string_view text, const wire::RequestTraceOptions& options);
 
 }  // namespace dynaplan::app

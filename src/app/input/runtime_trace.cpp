@@ -1,6 +1,7 @@
 #include "app/input/runtime_trace.hpp"
 
 #include <fcntl.h>
+#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,15 +9,14 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
+#include "app/input/traffic_history.hpp"
 #include "core/event.hpp"
 #include "port/disk.hpp"
 #include "wire/base/gzip.hpp"
-#include "wire/trace/request_trace_reader.hpp"
 #include "wire/trace/traffic_windows.hpp"
 
 namespace dynaplan::app {
@@ -75,37 +75,19 @@ Result<std::string> read_text(const FileDescriptor& file) {
 }
 
 // A bad line fails the whole trace, because the client would not see a warning in the log.
-Result<void> for_each_line(std::string_view text,
-                           const std::function<void(const wire::RequestTraceReader&)>& take) {
-    using Step = wire::RequestTraceReader::Step;
-    wire::RequestTraceReader reader;
-    reader.feed(text);
-    reader.finish();
-    Step step = reader.next();
-    for (; step == Step::arrivals; step = reader.next()) take(reader);
-    const std::string place = "line " + std::to_string(reader.line_number()) + ": ";
-    if (step == Step::refused) return failure(place + wire::describe(reader.error()));
-    if (step == Step::unknown) return failure(place + "unknown trace format; see docs/traces.md");
-    if (reader.damages() > 0) return failure(place + "the file is truncated or damaged");
-    return {};
-}
-
 Result<wire::WindowedTraffic> windows_of(std::string_view text, const PlannerConfig& config) {
-    // The windows of a dated trace start at its earliest request, which can be on any line.
-    std::optional<TimePoint> origin;
-    auto read = for_each_line(text, [&origin](const wire::RequestTraceReader& line) {
-        if (line.dated()) origin = std::min(origin.value_or(line.arrivals().at), line.arrivals().at);
-    });
-    wire::TrafficWindows windows{config.throughput_adjustment_interval, origin.value_or(TimePoint{}),
-                                 ForecastWarmed::max_windows};
-    if (read)
-        read = for_each_line(
-            text, [&windows](const wire::RequestTraceReader& line) { windows.add(line.arrivals()); });
-    if (!read) return tl::unexpected{read.error()};
+    const bool reference = config.policy.warmup_trace == WarmupTrace::reference;
+    auto trace = scan_request_text(text, {.keep_outliers = reference, .skip_bad_rows = true});
+    if (!trace) return failure(trace.error().message);
+    if (!trace->first_defect.empty()) return failure(trace->first_defect);
+    for (const std::string& line : trace->assumptions) spdlog::info("warmup_trace: {}", line);
+    for (const std::string& line : trace->warnings) spdlog::warn("warmup_trace: {}", line);
     wire::WindowRules rules;
-    if (config.policy.warmup_trace == WarmupTrace::reference)
-        rules = {wire::EmptyWindows::left_out, wire::CutWindow::as_it_is};
-    return windows.finish(rules);
+    if (reference) rules = {wire::EmptyWindows::left_out, wire::CutWindow::as_it_is};
+    auto history = traffic_history_of(std::move(*trace), config.throughput_adjustment_interval, rules,
+                                      ForecastWarmed::max_windows);
+    if (!history) return failure(history.error().message);
+    return std::move(history->traffic);
 }
 
 // With fewer windows, the predictor would still be cold.
@@ -131,13 +113,14 @@ Result<std::vector<Traffic>> read_runtime_trace(const std::optional<std::string>
     if (traffic->requests_far_off > 0.0)
         return failure("spans more than " + std::to_string(ForecastWarmed::max_windows) +
                        " throughput intervals; shorten it");
-    if (traffic->requests == 0.0) return failure("contains no requests");
     // A partial last window counts here, as it does in Dynamo.
     const std::int64_t count =
         static_cast<std::int64_t>(traffic->windows.size()) + (traffic->requests_cut > 0.0 ? 1 : 0);
     if (count < windows_needed(config)) {
-        return failure("spans " + std::to_string(count) + " throughput intervals, but the predictor needs " +
-                       std::to_string(windows_needed(config)) + "; use a longer trace or cold_start");
+        return failure("spans " + std::to_string(count) +
+                       (count == 1 ? " throughput interval" : " throughput intervals") +
+                       ", but the predictor needs " + std::to_string(windows_needed(config)) +
+                       "; use a longer trace or cold_start");
     }
     return std::move(traffic->windows);
 }

@@ -1,9 +1,8 @@
 // Traffic of the past, from traces of requests: what a planner's predictors begin with (app/input/warm_up),
-// and what `forecast` tries them on. docs/traces.md has the formats.
+// and what `forecast` tries them on. docs/reference/traces.md has the formats.
 //
 // Reading shows progress on a terminal. Memory does not grow with the files, but with the time that they tell
-// of. Dated traces whose earliest request does not stand first are read twice, since their windows begin with
-// it.
+// of.
 #pragma once
 
 #include <string>
@@ -30,7 +29,10 @@ struct TrafficHistory : RequestFiles {
 
 // `source` is a file, a glob or a folder (app/input/trace_files). An error where nothing can be had of it: no
 // such file, one that cannot be read, no known format or several, no request.
-Result<TrafficHistory> read_traffic_history(const std::string& source, Seconds interval,
-                                            const wire::WindowRules& rules);
+TraceResult<TrafficHistory> read_traffic_history(const std::string& source, Seconds interval,
+                                                 const wire::WindowRules& rules,
+                                                 const wire::RequestTraceOptions& options = {});
+TraceResult<TrafficHistory> traffic_history_of(RequestFiles trace, Seconds interval,
+                                               const wire::WindowRules& rules, std::size_t windows_max);
 
 }  // namespace dynaplan::app

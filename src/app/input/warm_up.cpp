@@ -74,14 +74,28 @@ Result<WarmUp> read_warm_up(const AppConfig& config) {
     const wire::WindowRules rules =
         reference ? wire::WindowRules{wire::EmptyWindows::left_out, wire::CutWindow::as_it_is}
                   : wire::WindowRules{};
-    auto history = read_traffic_history(trace, planner.throughput_adjustment_interval, rules);
+    const WarmupConfig& given = config.warmup;
+    const wire::RequestTraceOptions options{.columns = given.columns,
+                                            .time_unit = given.time_unit,
+                                            .separator = given.separator,
+                                            .decimal = given.decimal,
+                                            .date_order = given.date_order,
+                                            .header_line = given.header_line,
+                                            .row_seconds = given.row_seconds,
+                                            .keep_outliers = given.keep_outliers || reference,
+                                            .skip_bad_rows = true,
+                                            .from_config = true};
+    if (const auto valid = options.validate(); !valid) return tl::unexpected{valid.error()};
+    auto history = read_traffic_history(trace, planner.throughput_adjustment_interval, rules, options);
     if (!history) {
         const std::string why = "load_predictor_warmup_trace: " + history.error().message;
-        if (!reference) return failure(why);
+        // The contents of a log change, and must not keep the planner from restarting.
+        if (!reference && !history.error().recognized) return failure(why);
         warm_up.warnings.push_back(why + "; starting without warm-up");
         return warm_up;
     }
     warm_up.remarks.push_back("warmed up predictors with " + history->summary());
+    for (const std::string& line : history->assumptions) warm_up.remarks.push_back(line);
     for (const std::string& remark : history->remarks())
         warm_up.warnings.push_back("load_predictor_warmup_trace: " + remark);
     warm_up.windows = std::move(history->traffic.windows);

@@ -6,7 +6,8 @@ wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_dec
   'trace/trace_lines.cpp', 'trace/trace_text_source.cpp', 'base/utf8.cpp')
 # Traces of requests, as others publish and record them.
 wire_request_src = files('base/date_time.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
-  'trace/traffic_windows.cpp')
+  'trace/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
+  'trace/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
   'plane/envelope_json.cpp', 'step/explanation.cpp', 'kube/graph_cost.cpp', 'kube/graph_facts.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'kube/graph_reading.cpp', 'kube/graph_scaling.cpp', 'kube/graph_state.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',

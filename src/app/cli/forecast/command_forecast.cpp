@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "app/cli/forecast/forecast_page.hpp"
+#include "app/cli/trace_flags.hpp"
 #include "app/input/files.hpp"
 #include "app/input/traffic_history.hpp"
 #include "core/fields/config_field.hpp"
@@ -26,6 +27,7 @@ const std::vector<std::string> predictors{"constant", "kalman", "arima", "prophe
 
 struct Arguments {
     std::string trace;
+    wire::RequestTraceOptions reader;
     std::string predictor = "all";
     std::string series = "num_req";
     double interval_s = PlannerConfig{}.throughput_adjustment_interval.count();
@@ -134,11 +136,17 @@ std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a) {
 int run(const Arguments& a) {
     constexpr int failed = 1;
     constexpr int stopped = 130;
-    const auto history = read_traffic_history(a.trace, Seconds{a.interval_s}, {});
+    if (const auto valid = a.reader.validate(); !valid) {
+        constexpr int invalid_usage = 2;
+        std::fprintf(stderr, "forecast: %s\n", valid.error().message.c_str());
+        return invalid_usage;
+    }
+    const auto history = read_traffic_history(a.trace, Seconds{a.interval_s}, {}, a.reader);
     if (!history) {
         std::fprintf(stderr, "forecast: %s\n", history.error().message.c_str());
         return failed;
     }
+    for (const std::string& line : history->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
     for (const std::string& remark : history->remarks())
         std::fprintf(stderr, "warning: %s\n", remark.c_str());
     std::fprintf(stderr, "%s\n", history->summary().c_str());
@@ -197,6 +205,7 @@ void add_forecast_command(CLI::App& app, int& exit_code) {
     forecast->add_flag("--json", a->json, "Print JSON");
     forecast->add_option("--html", a->html, "Write an HTML report of actual and forecast values")
         ->type_name("FILE");
+    add_trace_flags(*forecast, a->reader);
     forecast->footer(
         "Each predictor sees the windows in order. The first quarter of the trace is not scored.\n"
         "Examples:\n"

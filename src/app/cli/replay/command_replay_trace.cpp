@@ -43,7 +43,8 @@ void read_pending(wire::TraceReader& reader, replay::Recording& recording, bool&
             case Step::record: recording.take(reader.record(), reader.line_number()); break;
             case Step::other: recording.take_line(reader.text(), reader.line_number()); break;
             case Step::refused:
-                recording.refuse(wire::describe(reader.error()), reader.line_number(), reader.text());
+                recording.refuse(wire::describe(reader.error()), reader.line_number(),
+                                 wire::explain_trace_line(reader.error(), reader.text()));
                 break;
             case Step::need_more: return;
             case Step::end: ended = true; return;
@@ -78,10 +79,7 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
 std::string no_fpms_message(const ReplayJob& job) {
     for (const InputFile& input : job.inputs) {
         if (input.size() == 0) continue;  // a pipe cannot be read twice
-        bool has_requests = false;
-        const auto read =
-            read_request_files({input.path()}, [&has_requests](const auto&...) { has_requests = true; });
-        if (read && has_requests)
+        if (const auto trace = scan_request_files({input.path()}); trace || trace.error().recognized)
             return input.path() + ": is a request trace, not an FPM trace; run: dynaplan simulate " +
                    input.path();
     }
@@ -218,6 +216,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     const PlannerConfig& config = loaded->config.planner;
     replay::Timeline timeline{recording, job.roles, config.mode};
     job.late = timeline.late();
+    if (const auto warning = timeline.unit_warning()) job.warnings.push_back(*warning);
     job.origin_unix_ms = timeline.origin_ms();
     if (timeline.size() == 0) {
         job.problem(

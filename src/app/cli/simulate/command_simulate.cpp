@@ -15,6 +15,7 @@
 #include "app/cli/simulate/simulate_json.hpp"
 #include "app/cli/simulate/simulate_setup.hpp"
 #include "app/cli/simulate/simulate_summary.hpp"
+#include "app/cli/trace_flags.hpp"
 #include "app/input/files.hpp"
 
 namespace dynaplan::app {
@@ -90,6 +91,7 @@ int run(Arguments& a) {
     const auto simulation = make_simulation(a.request);
     if (interrupted()) return stopped;
     if (!simulation) return complain(wrong_usage, simulation.error().message);
+    for (const std::string& line : simulation->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
     for (const std::string& warning : simulation->warnings)
         std::fprintf(stderr, "warning: %s\n", warning.c_str());
 
@@ -136,6 +138,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     CLI::App* simulate = app.add_subcommand("simulate", "Compare policies on a simulated fleet");
     const auto a = std::make_shared<Arguments>();
     add_workload_options(*simulate, a->request.workload);
+    add_trace_flags(*simulate, a->request.workload.reader);
     a->flags.add_to(*simulate, false);
     simulate->add_option("--policy", a->policies, "Also compare a policy with these settings (repeatable)")
         ->type_name("NAME=FIELD=VALUE,...")

@@ -171,6 +171,8 @@ private:
                            "dynaplan simulate requests.csv --from " +
                            *o.recording);
         }
+        if (made_.assumptions.empty() && request_.workload.reader != wire::RequestTraceOptions{})
+            return failure("--columns, --time-unit and the other trace options require a request trace");
         const std::vector<std::string> wrong = sim::problems(setup.fleet);
         if (!wrong.empty()) return failure(joined(wrong));
         if (sim::arrivals_of(setup.fleet, request_.seed, setup.fleet.start + setup.length).empty())
@@ -225,6 +227,7 @@ private:
         setup.fleet.traffic = std::move(workload->traffic);
         setup.length = workload->length;
         made_.workload = std::move(workload->about);
+        made_.assumptions = std::move(workload->assumptions);
         for (std::string& warning : workload->warnings) made_.warnings.push_back(std::move(warning));
         return {};
     }

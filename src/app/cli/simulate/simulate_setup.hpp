@@ -61,6 +61,7 @@ struct Simulation {
     std::string dialect;
     std::vector<std::string> notes;
     std::vector<std::string> warnings;
+    std::vector<std::string> assumptions;  // how the request trace was read
 };
 
 // All that is wrong, one line each, in the error's message.

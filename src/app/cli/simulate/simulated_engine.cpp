@@ -7,6 +7,7 @@
 
 #include "app/input/files.hpp"
 #include "app/input/trace_files.hpp"
+#include "wire/trace/cell_text.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
 
 namespace dynaplan::app {
@@ -23,9 +24,14 @@ Result<void> read_trace(const std::string& path, sim::PassLearner& learner,
     Progress progress;
     std::uint64_t bytes = 0;
     std::uint64_t invalid = 0;
+    std::string first_invalid;
     for (Step step = reader.next(); step != Step::end; step = reader.next()) {
         if (step == Step::record) learner.add(reader.record().fpm);
-        if (step == Step::refused) ++invalid;
+        if (step == Step::refused && ++invalid == 1) {
+            first_invalid =
+                fmt::format(" (line {}: {}: {})", reader.line_number(), wire::describe(reader.error()),
+                            wire::quote_cell(wire::explain_trace_line(reader.error(), reader.text())));
+        }
         if (step != Step::need_more) continue;
         if (interrupted()) return failure(path + ": interrupted");
         const auto piece = input->read();
@@ -38,9 +44,10 @@ Result<void> read_trace(const std::string& path, sim::PassLearner& learner,
         bytes += piece->size();
         progress.show("reading " + path, bytes, input->size());
     }
-    if (reader.counts().records == 0) return failure(path + ": contains no FPM records");
+    if (reader.counts().records == 0) return failure(path + ": contains no FPM records" + first_invalid);
     for (const wire::TraceDamage& damage : reader.damage()) warnings.push_back(damage_line(path, damage));
-    if (invalid > 0) warnings.push_back(fmt::format("{}: skipped invalid lines: {}", path, invalid));
+    if (invalid > 0)
+        warnings.push_back(fmt::format("{}: skipped invalid lines: {}{}", path, invalid, first_invalid));
     return {};
 }
 

@@ -53,23 +53,15 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
                                    workload_shapes));
     }
     if (auto usable = check_trace_options(o); !usable) return tl::unexpected{usable.error()};
-    std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
-    const auto read = read_request_files(*files, [&](const wire::Arrivals& a, bool) {
-        entries.push_back({a.at.time_since_epoch(), a.length, a.requests, a.isl, a.osl});
-    });
-    if (!read) return tl::unexpected{read.error()};
-    workload.warnings = read->file_remarks();
-    workload.about = fmt::format("{} ({})", source, to_string(read->format));
-    if (workload.traffic.trace.expected() <= 0.0) return failure(source + ": contains no valid requests");
+    const auto trace = scan_request_files(*files, o.reader);
+    if (!trace) return failure(trace.error().message);
+    workload.warnings = trace->warnings;
+    workload.assumptions = trace->assumptions;
+    workload.about = fmt::format("{} ({})", source, to_string(trace->format));
 
     workload.traffic.trace.rate = o.scale;
     workload.traffic.trace.speed = o.speed;
-    const Seconds start = std::ranges::min_element(entries, {}, &sim::ListedRequests::at)->at;
-    Seconds end{0.0};
-    for (sim::ListedRequests& e : entries) {
-        e.at -= start;
-        end = std::max(end, e.at + e.length);
-    }
+    const Seconds end = trace->period.end - trace->period.first;
     // A few seconds for the last answers.
     constexpr Seconds rest{10.0};
     const Seconds whole = end / o.speed + rest;
@@ -79,6 +71,19 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
             fmt::format("{}: simulating the first 24 of {:.0f} hours; use --minutes or --speed to cover more",
                         source, whole.count() / 3600.0));
     }
+    // Keep the simulated rows, and the time of the next one: --scale spreads copies up to it.
+    std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
+    std::optional<Seconds> next;
+    const auto read = trace->for_each([&](const wire::Arrivals& row) {
+        const Seconds at = row.at - trace->period.first;
+        if (at <= workload.length * o.speed) {
+            entries.push_back({at, row.length, row.requests, row.isl, row.osl});
+        } else {
+            next = std::min(at, next.value_or(at));
+        }
+    });
+    if (!read) return tl::unexpected{read.error()};
+    if (next) entries.push_back({.at = *next, .requests = 0.0});
     return workload;
 }
 

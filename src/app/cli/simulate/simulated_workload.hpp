@@ -9,6 +9,7 @@
 #include "core/result.hpp"
 #include "core/units.hpp"
 #include "sim/arrivals.hpp"
+#include "wire/trace/request_options.hpp"
 
 namespace dynaplan::app {
 
@@ -26,6 +27,7 @@ struct WorkloadOptions {
     double scale = 1.0;  // so many times as many requests
     double speed = 1.0;  // so many times as fast
     double kv_hit_rate = 0.0;
+    wire::RequestTraceOptions reader{};
 };
 
 struct Workload {
@@ -33,6 +35,7 @@ struct Workload {
     Seconds length{0.0};
     std::string about;                  // "conversation.jsonl (Mooncake JSONL)"
     std::vector<std::string> warnings;  // what of the trace is not used
+    std::vector<std::string> assumptions;
 };
 
 inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step, spike, onoff";

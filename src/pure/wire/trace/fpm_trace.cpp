@@ -14,7 +14,9 @@ namespace {
 namespace dom = simdjson::dom;
 using Cause = TraceLineCause;
 
-tl::unexpected<TraceLineError> refused(Cause cause) { return tl::unexpected{TraceLineError{cause, {}}}; }
+tl::unexpected<TraceLineError> refused(Cause cause, std::string_view detail = {}) {
+    return tl::unexpected{TraceLineError{cause, {}, detail}};
+}
 
 // What a line's members are, before anything is said about their types: of a repeated one the last.
 struct Line {
@@ -44,12 +46,13 @@ void collect_event(dom::object object, Line& line) {
     }
 }
 
-TraceLineResult read_time(const std::optional<dom::element>& element, std::int64_t& out) {
+TraceLineResult read_time(const std::optional<dom::element>& element, std::int64_t& out,
+                          std::string_view rule) {
     out = 0;
     if (!element) return {};
-    if (element->type() == dom::element_type::UINT64) return refused(Cause::out_of_range);
-    if (element->type() != dom::element_type::INT64) return refused(Cause::wrong_type);
-    if (element->get(out) != simdjson::SUCCESS) return refused(Cause::wrong_type);
+    if (element->type() == dom::element_type::UINT64) return refused(Cause::out_of_range, rule);
+    if (element->type() != dom::element_type::INT64) return refused(Cause::wrong_type, rule);
+    if (element->get(out) != simdjson::SUCCESS) return refused(Cause::wrong_type, rule);
     return {};
 }
 
@@ -60,17 +63,19 @@ bool read_text(dom::element element, std::string& out) {
     return true;
 }
 
-bool read_source(dom::element element, TraceRecord& out) {
+TraceLineResult read_source(dom::element element, TraceRecord& out) {
     dom::object source;
-    if (element.get(source) != simdjson::SUCCESS) return false;
+    if (element.get(source) != simdjson::SUCCESS)
+        return refused(Cause::wrong_type, "source must be an object");
     for (const dom::key_value_pair member : source) {
-        bool taken = true;
-        if (member.key == "namespace") taken = read_text(member.value, out.name_space);
-        if (member.key == "component") taken = read_text(member.value, out.component);
-        if (member.key == "producer_id") taken = read_text(member.value, out.producer_id);
-        if (!taken) return false;
+        if (member.key == "namespace" && !read_text(member.value, out.name_space))
+            return refused(Cause::wrong_type, "source.namespace must be a string");
+        if (member.key == "component" && !read_text(member.value, out.component))
+            return refused(Cause::wrong_type, "source.component must be a string");
+        if (member.key == "producer_id" && !read_text(member.value, out.producer_id))
+            return refused(Cause::wrong_type, "source.producer_id must be a string");
     }
-    return true;
+    return {};
 }
 
 TraceLineResult read_line(dom::element root, TraceRecord& out) {
@@ -86,19 +91,49 @@ TraceLineResult read_line(dom::element root, TraceRecord& out) {
         return refused(Cause::other_line);
     }
 
-    if (const auto read = read_time(line.timestamp, out.timestamp_ms); !read) return read;
+    if (const auto read = read_time(line.timestamp, out.timestamp_ms, "timestamp must be a 64-bit integer");
+        !read)
+        return read;
     out.name_space.clear();
     out.component.clear();
     out.producer_id.clear();
     out.capture_mode.clear();
-    if (line.source && !read_source(*line.source, out)) return refused(Cause::wrong_type);
-    if (line.capture_mode && !read_text(*line.capture_mode, out.capture_mode)) {
-        return refused(Cause::wrong_type);
+    if (line.source) {
+        if (const auto read = read_source(*line.source, out); !read) return read;
     }
-    if (!line.observed_at || !line.fpm) return refused(Cause::missing_field);
-    if (const auto read = read_time(line.observed_at, out.observed_at_unix_ms); !read) return read;
+    if (line.capture_mode && !read_text(*line.capture_mode, out.capture_mode)) {
+        return refused(Cause::wrong_type, "capture_mode must be a string");
+    }
+    if (!line.observed_at || !line.fpm)
+        return refused(Cause::missing_field,
+                       line.fpm ? "observed_at_unix_ms is required" : "fpm is required");
+    if (const auto read = read_time(line.observed_at, out.observed_at_unix_ms,
+                                    "observed_at_unix_ms must be a 64-bit integer");
+        !read)
+        return read;
     if (const auto read = read_fpm_json(*line.fpm, out.fpm); !read) {
         return tl::unexpected{TraceLineError{Cause::bad_fpm, read.error()}};
+    }
+    return {};
+}
+
+// Finds the member that causes `error` in an otherwise valid FPM. `opening` is that FPM up to the member.
+std::string find_invalid_member(dom::object object, FpmError error, const std::string& opening, bool nested) {
+    DomParser parser;
+    Fpm ignored;
+    for (const dom::key_value_pair member : object) {
+        std::string key;
+        append_json_text(key, member.key);
+        const std::string start = opening + key + ':';
+        const std::string value = simdjson::minify(member.value);
+        dom::element probe;
+        if (parser.parse(start + value + (nested ? "}}" : "}")).get(probe) != simdjson::SUCCESS) continue;
+        if (const auto read = read_fpm_json(probe, ignored); read || read.error() != error) continue;
+        dom::object block;
+        std::string inner;
+        if (!nested && member.value.get(block) == simdjson::SUCCESS)
+            inner = find_invalid_member(block, error, start + '{', true);
+        return std::string{"."}.append(member.key).append(inner.empty() ? ": invalid value " + value : inner);
     }
     return {};
 }
@@ -127,6 +162,18 @@ std::string describe(TraceLineError error) {
     std::string text{to_string(error.cause)};
     if (error.cause == Cause::bad_fpm) text.append(": ").append(to_string(error.fpm));
     return text;
+}
+
+std::string explain_trace_line(TraceLineError error, std::string_view line) {
+    if (!error.detail.empty()) return std::string{error.detail};
+    DomParser parser;
+    dom::object fpm;
+    if (error.cause == Cause::bad_fpm &&
+        parser.parse(line).at_pointer("/event/fpm").get(fpm) == simdjson::SUCCESS) {
+        const std::string member = find_invalid_member(fpm, error.fpm, R"({"worker_id":"0",)", false);
+        if (!member.empty()) return "fpm" + member;
+    }
+    return std::string{line};
 }
 
 struct TraceLineParser::Parser {

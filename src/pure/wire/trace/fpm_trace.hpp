@@ -43,12 +43,15 @@ std::string_view to_string(TraceLineCause);
 
 struct TraceLineError {
     TraceLineCause cause{};
-    FpmError fpm{};  // meaningful when the cause is bad_fpm
+    FpmError fpm{};             // meaningful when the cause is bad_fpm
+    std::string_view detail{};  // names the field outside the FPM; static text
     bool operator==(const TraceLineError&) const = default;
 };
 
 // "bad_fpm: negative", "missing_field".
 std::string describe(TraceLineError);
+// Names the field that made the line invalid. Returns the line if no single field did.
+std::string explain_trace_line(TraceLineError error, std::string_view line);
 
 using TraceLineResult = tl::expected<void, TraceLineError>;
 

@@ -1,166 +1,274 @@
 #include "wire/trace/request_json.hpp"
 
-#include <array>
-#include <charconv>
-#include <cmath>
+#include <algorithm>
+#include <utility>
 
 #include "wire/base/dom_parser.hpp"
+#include "wire/trace/cell_text.hpp"
 
 namespace dynaplan::wire {
 
 namespace {
 
 namespace dom = simdjson::dom;
-using Cause = RequestLineCause;
+using KeyPath = std::vector<std::string>;
+using MaybeElement = std::optional<dom::element>;
 
-tl::unexpected<RequestLineError> refused(Cause cause, std::string_view field = {}) {
-    return tl::unexpected{RequestLineError{cause, field}};
-}
-
-// Formats whose lines are one flat object.
-struct FlatFormat {
-    RequestFormat format;
-    std::string_view time;
-    std::string_view isl;
-    std::string_view osl;
-    double ticks_per_second;
-    bool time_is_text;
-};
-constexpr std::array<FlatFormat, 3> flat_formats{{
-    {RequestFormat::mooncake, "timestamp", "input_length", "output_length", 1e3, false},
-    {RequestFormat::ragpulse, "timestamp", "input_length", "output_length", 1.0, true},
-    {RequestFormat::llmservingsim, "arrival_time_ns", "input_toks", "output_toks", 1e9, false},
-}};
-
-std::optional<dom::element> member_of(dom::element parent, std::string_view name) {
-    dom::object object;
+MaybeElement child_at(MaybeElement parent, std::string_view key) {
     dom::element found;
-    if (parent.get(object) != simdjson::SUCCESS || object.at_key(name).get(found) != simdjson::SUCCESS)
-        return std::nullopt;
+    if (!parent || parent->at_key(key).get(found) != simdjson::SUCCESS) return std::nullopt;
     return found;
 }
 
-bool has_schema(dom::element object) {
-    const auto schema = member_of(object, "schema");
+MaybeElement descendant_at(MaybeElement element, const KeyPath& path) {
+    for (const std::string& key : path) element = child_at(element, key);
+    return element;
+}
+
+std::string_view string_at(MaybeElement parent, std::string_view key) {
     std::string_view text;
-    return schema && schema->get(text) == simdjson::SUCCESS && text == request_trace_schema;
+    const auto child = child_at(parent, key);
+    return child && child->get(text) == simdjson::SUCCESS ? text : std::string_view{};
 }
 
-// Dynamo's record: the line itself or its member `event`.
-std::optional<dom::element> dynamo_event(dom::element root) {
-    if (has_schema(root)) return root;
-    const auto event = member_of(root, "event");
-    return event && has_schema(*event) ? event : std::nullopt;
+std::vector<dom::element> array_items(MaybeElement element) {
+    std::vector<dom::element> items;
+    dom::array array;
+    if (!element || element->get(array) != simdjson::SUCCESS) return items;
+    for (const dom::element item : array) items.push_back(item);
+    return items;
 }
 
-tl::expected<double, RequestLineError> read_number(const std::optional<dom::element>& element,
-                                                   std::string_view name, bool as_text) {
-    if (!element) return refused(Cause::missing_field, name);
-    double value = 0.0;
-    std::string_view text;
-    if (as_text) {
-        if (element->get(text) != simdjson::SUCCESS) return refused(Cause::wrong_type, name);
-        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-        if (error != std::errc{} || end != text.data() + text.size()) return refused(Cause::wrong_type, name);
-    } else if (element->get(value) != simdjson::SUCCESS) {  // takes any number, and no bool
-        return refused(Cause::wrong_type, name);
-    }
-    return value;
-}
-
-// Nothing but whole numbers are lengths, as Dynamo's planner has it.
-tl::expected<double, RequestLineError> read_length(const std::optional<dom::element>& element,
-                                                   std::string_view name) {
-    if (!element) return refused(Cause::missing_field, name);
-    if (element->type() == dom::element_type::UINT64) return refused(Cause::out_of_range, name);
-    std::int64_t length = 0;
-    if (element->type() != dom::element_type::INT64 || element->get(length) != simdjson::SUCCESS)
-        return refused(Cause::wrong_type, name);
-    if (length < 0) return refused(Cause::negative, name);
-    if (static_cast<double>(length) > request_length_max) return refused(Cause::out_of_range, name);
-    return static_cast<double>(length);
-}
-
-struct Fields {
-    std::optional<dom::element> time;
-    std::optional<dom::element> isl;
-    std::optional<dom::element> osl;
-};
-
-RequestLineResult read_fields(const Fields& fields, const FlatFormat& names, Arrivals& out) {
-    const auto time = read_number(fields.time, names.time, names.time_is_text);
-    if (!time) return tl::unexpected{time.error()};
-    const double seconds = *time / names.ticks_per_second;
-    if (!(std::abs(seconds) <= request_time_max_s)) return refused(Cause::out_of_range, names.time);
-    const auto isl = read_length(fields.isl, names.isl);
-    if (!isl) return tl::unexpected{isl.error()};
-    const auto osl = read_length(fields.osl, names.osl);
-    if (!osl) return tl::unexpected{osl.error()};
-    out = Arrivals{at_seconds(seconds), Seconds{0.0}, 1.0, *isl, *osl};
-    return true;
-}
-
-RequestLineResult read_flat(dom::element root, const FlatFormat& names, Arrivals& out) {
-    if (!root.is_object()) return refused(Cause::other_line);
-    const Fields fields{member_of(root, names.time), member_of(root, names.isl), member_of(root, names.osl)};
-    if (!fields.time && !fields.isl && !fields.osl) return refused(Cause::other_line);
-    return read_fields(fields, names, out);
-}
-
-// The prompt's length stands beside the hashes that serve to replay the request; where those are not written,
-// input_tokens is the same number.
-RequestLineResult read_dynamo(dom::element root, Arrivals& out) {
-    const auto event = dynamo_event(root);
-    if (!event) return refused(Cause::other_line);
-    const auto type = member_of(*event, "event_type");
-    std::string_view type_text;
-    if (!type) return refused(Cause::missing_field, "event_type");
-    if (type->get(type_text) != simdjson::SUCCESS) return refused(Cause::wrong_type, "event_type");
-    if (type_text != "request_end") return false;
-
-    const auto request = member_of(*event, "request");
-    if (!request) return refused(Cause::missing_field, "request");
-    if (!request->is_object()) return refused(Cause::wrong_type, "request");
-    const auto replay = member_of(*request, "replay");
-    const auto replayed = replay ? member_of(*replay, "input_length") : std::nullopt;
-    const Fields fields{member_of(*request, "request_received_ms"),
-                        replayed ? replayed : member_of(*request, "input_tokens"),
-                        member_of(*request, "output_tokens")};
-    constexpr FlatFormat names{
-        RequestFormat::dynamo, "request_received_ms", "input_length", "output_tokens", 1e3, false};
-    return read_fields(fields, names, out);
-}
-
-}  // namespace
-
-struct RequestJsonParser::Parser {
-    DomParser dom;
-};
-
-RequestJsonParser::RequestJsonParser() : parser_{std::make_unique<Parser>()} {}
-RequestJsonParser::~RequestJsonParser() = default;
-RequestJsonParser::RequestJsonParser(RequestJsonParser&&) noexcept = default;
-RequestJsonParser& RequestJsonParser::operator=(RequestJsonParser&&) noexcept = default;
-
-std::optional<RequestFormat> RequestJsonParser::format_of(std::string_view line) {
-    dom::element root;
-    if (parser_->dom.parse(line).get(root) != simdjson::SUCCESS) return std::nullopt;
-    if (dynamo_event(root)) return RequestFormat::dynamo;
-    for (const FlatFormat& f : flat_formats) {
-        const auto time = member_of(root, f.time);
-        if (time && member_of(root, f.isl) && member_of(root, f.osl) && time->is_string() == f.time_is_text)
-            return f.format;
+// Dynamo writes events bare or inside an envelope.
+MaybeElement dynamo_event(dom::element root) {
+    for (const MaybeElement& event : {MaybeElement{root}, child_at(root, "event")}) {
+        if (string_at(event, "schema") == request_trace_schema) return event;
     }
     return std::nullopt;
 }
 
-RequestLineResult RequestJsonParser::parse(std::string_view line, RequestFormat format, Arrivals& out) {
-    dom::element root;
-    if (parser_->dom.parse(line).get(root) != simdjson::SUCCESS) return refused(Cause::other_line);
-    for (const FlatFormat& f : flat_formats) {
-        if (f.format == format) return read_flat(root, f, out);
+void collect_leaves(dom::element element, KeyPath& path, std::vector<KeyPath>& leaves) {
+    constexpr std::size_t depth_max = 5;
+    constexpr std::size_t leaves_max = 4096;
+    constexpr std::size_t key_bytes_max = 256;
+    dom::object object;
+    if (element.get(object) != simdjson::SUCCESS) {
+        if (!path.empty()) leaves.push_back(path);
+        return;
     }
-    return read_dynamo(root, out);
+    for (const dom::key_value_pair member : object) {
+        if (path.size() == depth_max || (leaves.size() >= leaves_max && !path.empty())) return;
+        if (member.key.size() > key_bytes_max || leaves.size() >= 2 * leaves_max) continue;
+        path.emplace_back(member.key);
+        collect_leaves(member.value, path, leaves);
+        path.pop_back();
+    }
 }
+
+std::vector<KeyPath> leaves_of(dom::element element) {
+    KeyPath path;
+    std::vector<KeyPath> leaves;
+    collect_leaves(element, path, leaves);
+    return leaves;
+}
+
+std::string dotted_name(const KeyPath& path) {
+    std::string name;
+    for (const std::string& key : path) name.append(name.empty() ? "" : ".").append(key);
+    return name;
+}
+
+RawCell raw_cell(MaybeElement element) {
+    double number = 0.0;
+    std::string_view text;
+    if (!element) return {};
+    if (element->get(number) == simdjson::SUCCESS) return {{}, number};
+    if (element->get(text) == simdjson::SUCCESS) return {std::string{trim_cell(text)}, {}};
+    return {simdjson::minify(*element), {}};
+}
+
+// Python writes NaN and Infinity, which JSON does not have.
+std::string quote_non_finite(std::string_view text) {
+    std::string out;
+    for (bool in_string = false; !text.empty();) {
+        std::size_t size = text.front() == '\\' ? 2 : 1;
+        if (text.front() == '"') in_string = !in_string;
+        for (const std::string_view word : {"NaN", "Infinity", "-Infinity"}) {
+            if (!in_string && text.starts_with(word)) size = word.size();
+        }
+        const char* quote = size > 2 ? "\"" : "";
+        out.append(quote).append(text.substr(0, size)).append(quote);
+        text.remove_prefix(std::min(size, text.size()));
+    }
+    return out;
+}
+
+// Explains files that are often mistaken for a request trace. Empty for others.
+std::string_view explain_other_json(dom::element root) {
+    if (child_at(child_at(root, "data"), "resultType") || child_at(root, "resultType"))
+        return "this is a Prometheus query result, which does not have request counts and token lengths "
+               "together; export the request rate and the mean input and output lengths as one CSV with the "
+               "columns time,rate,isl,osl (queries: docs/reference/traces.md)";
+    if (child_at(root, "experiments"))
+        return "this is a GenAI-Perf export, which has texts but no token counts; use AIPerf's "
+               "profile_export.jsonl, or tokenize the texts and write a CSV with the columns time,isl,osl";
+    if (child_at(root, "total_input_tokens") && child_at(root, "completed"))
+        return "this is a benchmark result without per-request start_times, input_lens and output_lens; run "
+               "a current `vllm bench serve` with --save-result --save-detailed";
+    if (string_at(child_at(root, "event"), "schema").starts_with("dynamo.fpm."))
+        return "this is an FPM trace, which has forward passes but no requests; use `dynaplan replay` or "
+               "`dynaplan simulate --engine-trace`";
+    return {};
+}
+
+}  // namespace
+
+struct RequestJson::State {
+    LayoutMatch match_record(dom::element record, const RequestTraceOptions& options);
+    LayoutMatch match_array(const KeyPath& path, const RequestTraceOptions& options);
+    void emit_record(dom::element record, std::uint64_t line) const;
+    void emit_parallel_arrays();
+
+    TakeRawRow take;
+    DomParser parser;
+    dom::element root;
+    RequestFormat format{};
+    PerColumn<KeyPath> paths;
+    std::optional<KeyPath> array_path;  // of the array of records
+    bool parallel_arrays = false;
+    std::uint64_t records = 0;
+};
+
+LayoutMatch RequestJson::State::match_record(dom::element record, const RequestTraceOptions& options) {
+    // The first record of these formats may lack the fields: a tool event, or a failed request.
+    std::optional<RequestFormat> fixed;
+    std::vector<KeyPath> leaves;
+    if (const auto event = dynamo_event(record)) {
+        record = *event;
+        fixed = RequestFormat::dynamo;
+        leaves = {{"request", "request_received_ms"},
+                  {"request", "replay", "input_length"},
+                  {"request", "output_tokens"}};
+    } else if (child_at(child_at(record, "metadata"), "request_start_ns") && child_at(record, "metrics")) {
+        fixed = RequestFormat::aiperf;
+        leaves = {{"metadata", "request_start_ns"},
+                  {"metrics", "input_sequence_length", "value"},
+                  {"metrics", "output_sequence_length", "value"}};
+    }
+    if (!fixed || options.columns) {
+        for (KeyPath& leaf : leaves_of(record)) {
+            if (!fixed || std::ranges::count(leaves, leaf) == 0) leaves.push_back(std::move(leaf));
+        }
+    }
+    std::vector<std::string> names(leaves.size());
+    std::ranges::transform(leaves, names.begin(), [](KeyPath path) {
+        if (path.size() > 1 && path.back() == "value") path.pop_back();
+        return dotted_name(path);
+    });
+    LayoutMatch layout = match_columns(names, true, options);
+    if (!layout) return layout;
+    for (const TraceColumn c : trace_columns) {
+        if (const auto index = layout->index[c]) paths[c] = leaves[*index];
+    }
+    const MaybeElement time = descendant_at(record, paths[time_column]);
+    parallel_arrays = time && time->is_array();
+    if (layout->format == RequestFormat::mooncake && time && time->is_string())
+        layout->format =
+            parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
+    format = layout->format = fixed.value_or(layout->format);
+    return layout;
+}
+
+LayoutMatch RequestJson::State::match_array(const KeyPath& path, const RequestTraceOptions& options) {
+    constexpr std::size_t records_tried = 100;
+    const auto items = array_items(descendant_at(root, path));
+    LayoutMatch layout = tl::unexpected{LayoutMismatch{
+        1,
+        "this JSON array has no objects; expected records such as {\"time\": 0, \"isl\": 900, \"osl\": 90}"}};
+    for (std::size_t i = 0; i < std::min(items.size(), records_tried) && !layout; ++i) {
+        if (items[i].is_object()) layout = match_record(items[i], options);
+    }
+    if (layout) array_path = path;
+    return layout;
+}
+
+void RequestJson::State::emit_record(dom::element record, std::uint64_t line) const {
+    const MaybeElement fields = format == RequestFormat::dynamo ? dynamo_event(record) : record;
+    RawRow row{.line = line, .lengths_optional = !paths[count_column].empty()};
+    for (const TraceColumn c : trace_columns) {
+        if (!paths[c].empty()) row.cells[c] = raw_cell(descendant_at(fields, paths[c]));
+    }
+    RawCell& isl = row.cells[isl_column];
+    if (format == RequestFormat::dynamo) {
+        const std::string_view type = string_at(fields, "event_type");
+        if (!type.empty() && type != "request_end") return;
+        if (type.empty()) row.error = "not a Dynamo request event";
+        if (!isl.number) isl = raw_cell(child_at(child_at(fields, "request"), "input_tokens"));
+    } else if (format == RequestFormat::aiperf) {
+        const MaybeElement error = child_at(record, "error");
+        row.lengths_optional = error && !error->is_null();
+        if (!isl.number) isl = raw_cell(descendant_at(record, {"metrics", "error_isl", "value"}));
+    }
+    take(row);
+}
+
+void RequestJson::State::emit_parallel_arrays() {
+    PerColumn<std::vector<dom::element>> columns;
+    std::size_t size = 1;
+    for (const TraceColumn c : trace_columns) {
+        columns[c] = array_items(descendant_at(root, paths[c]));
+        size = std::max(size, columns[c].size());
+    }
+    for (std::size_t i = 0; i < size; ++i) {
+        RawRow row{.line = ++records, .lengths_optional = !paths[count_column].empty()};
+        for (const TraceColumn c : trace_columns) {
+            if (columns[c].size() == size) {
+                row.cells[c] = raw_cell(columns[c][i]);
+            } else if (!paths[c].empty()) {
+                row.error =
+                    quote_cell(dotted_name(paths[c])) + " is not an array of length " + std::to_string(size);
+            }
+        }
+        take(row);
+    }
+}
+
+RequestJson::RequestJson(TakeRawRow take) : state_{std::make_unique<State>()} {
+    state_->take = std::move(take);
+}
+RequestJson::~RequestJson() = default;
+
+bool RequestJson::parse(std::string_view text) {
+    if (state_->parser.parse(text).get(state_->root) == simdjson::SUCCESS) return true;
+    if (text.find("NaN") == std::string_view::npos && text.find("Infinity") == std::string_view::npos)
+        return false;
+    return state_->parser.parse(quote_non_finite(text)).get(state_->root) == simdjson::SUCCESS;
+}
+
+LayoutMatch RequestJson::open(const RequestTraceOptions& options) {
+    State& s = *state_;
+    if (s.root.is_array()) return s.match_array({}, options);
+    LayoutMatch layout = s.match_record(s.root, options);
+    if (layout) return layout;
+    constexpr int certain = 100;
+    if (const std::string_view other = explain_other_json(s.root); !other.empty())
+        return tl::unexpected{LayoutMismatch{certain, std::string{other}}};
+    for (const KeyPath& path : leaves_of(s.root)) {
+        LayoutMatch inner = s.match_array(path, options);
+        if (inner) return inner;
+        if (inner.error().score > std::max(layout.error().score, 1)) layout = inner;
+    }
+    return layout;
+}
+
+void RequestJson::emit(std::uint64_t line) {
+    State& s = *state_;
+    if (!s.array_path) return s.parallel_arrays ? s.emit_parallel_arrays() : s.emit_record(s.root, line);
+    const MaybeElement array = descendant_at(s.root, *s.array_path);
+    if (!array || !array->is_array()) s.take({.line = ++s.records, .error = "expected an array of records"});
+    for (const dom::element record : array_items(array)) s.emit_record(record, ++s.records);
+}
+
+bool RequestJson::has_arrays() const { return state_->array_path || state_->parallel_arrays; }
 
 }  // namespace dynaplan::wire

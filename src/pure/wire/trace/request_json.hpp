@@ -1,33 +1,34 @@
-// Lines of the request traces that are JSON. Internal to RequestTraceReader.
+// Extracts rows from JSON: a record, an array of records, or an object of parallel arrays. Internal to
+// RequestTraceReader.
 #pragma once
 
+#include <cstdint>
 #include <memory>
-#include <optional>
 #include <string_view>
 
-#include "wire/trace/request_trace.hpp"
+#include "wire/trace/request_columns.hpp"
 
 namespace dynaplan::wire {
 
 inline constexpr std::string_view request_trace_schema = "dynamo.request.trace.v1";
 
-// Keeps its buffers. Not shared between threads.
-class RequestJsonParser {
+class RequestJson {
 public:
-    RequestJsonParser();
-    ~RequestJsonParser();
-    RequestJsonParser(RequestJsonParser&&) noexcept;
-    RequestJsonParser& operator=(RequestJsonParser&&) noexcept;
+    explicit RequestJson(TakeRawRow take);
+    ~RequestJson();
+    RequestJson(const RequestJson&) = delete;
+    RequestJson& operator=(const RequestJson&) = delete;
 
-    // By the names that the line has, whatever their values are. Empty: another line, or no JSON.
-    std::optional<RequestFormat> format_of(std::string_view line);
-
-    // After an error or `false`, `out` must not be used.
-    RequestLineResult parse(std::string_view line, RequestFormat format, Arrivals& out);
+    // False for invalid JSON. The other functions work on the value that was parsed last.
+    bool parse(std::string_view text);
+    LayoutMatch open(const RequestTraceOptions& options);
+    void emit(std::uint64_t line);
+    // Rows are numbered by their position in an array, not by line.
+    [[nodiscard]] bool has_arrays() const;
 
 private:
-    struct Parser;
-    std::unique_ptr<Parser> parser_;
+    struct State;
+    std::unique_ptr<State> state_;
 };
 
 }  // namespace dynaplan::wire

@@ -1,133 +1,130 @@
 #include "wire/trace/request_table.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 
-#include "wire/base/date_time.hpp"
+#include "wire/trace/cell_text.hpp"
 
 namespace dynaplan::wire {
 
-namespace {
-
-using Cause = RequestLineCause;
-
-struct TableFormat {
-    RequestFormat format;
-    std::array<std::string_view, 4> columns;  // time, count, ISL, OSL; without a count each line is a request
-};
-constexpr std::array<TableFormat, 4> table_formats{{
-    {RequestFormat::azure, {"TIMESTAMP", "", "ContextTokens", "GeneratedTokens"}},
-    {RequestFormat::burstgpt, {"Timestamp", "", "Request tokens", "Response tokens"}},
-    {RequestFormat::servegen, {"t_s", "rate_rps", "isl_mean", "osl_mean"}},
-    {RequestFormat::plain, {"time", "requests", "isl", "osl"}},
-}};
-
-std::string_view trimmed(std::string_view text) {
-    const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\r'; };
-    while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
-    while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
-    return text;
+void RequestTable::split(std::string_view line) {
+    cells_.assign(1, {});
+    in_quotes_ = text_after_quote_ = false;
+    continue_split(line);
 }
 
-// The first cell of a line, without its quotes; the line goes on behind it.
-std::string_view take_cell(std::string_view& line) {
-    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
-    if (!line.starts_with('"')) {
-        const std::size_t end = std::min(line.find(','), line.size());
-        const std::string_view cell = trimmed(line.substr(0, end));
-        line.remove_prefix(std::min(end + 1, line.size()));
-        return cell;
-    }
-    std::size_t end = line.find('"', 1);  // two together stand for one inside the cell
-    while (end != std::string_view::npos && line.substr(end).starts_with("\"\""))
-        end = line.find('"', end + 2);
-    const std::string_view cell = trimmed(line.substr(1, end == std::string_view::npos ? end : end - 1));
-    const std::size_t comma = line.find(',', std::min(end, line.size()));
-    line.remove_prefix(std::min(comma == std::string_view::npos ? comma : comma + 1, line.size()));
-    return cell;
-}
-
-bool same_name(std::string_view a, std::string_view b) {
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-    return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                      [lower](char x, char y) { return lower(x) == lower(y); });
-}
-
-std::optional<double> number_of(std::string_view text) {
-    double value = 0.0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return value;
-}
-
-std::optional<RequestLineError> read_amount(std::string_view text, std::string_view name, double most,
-                                            double& out) {
-    if (text.empty()) return RequestLineError{Cause::missing_field, name};
-    const std::optional<double> value = number_of(text);
-    if (!value) return RequestLineError{Cause::wrong_type, name};
-    if (*value < 0.0) return RequestLineError{Cause::negative, name};
-    if (!(*value <= most)) return RequestLineError{Cause::out_of_range, name};
-    out = *value;
-    return std::nullopt;
-}
-
-}  // namespace
-
-std::optional<RequestTable> RequestTable::open(std::string_view header) {
-    for (const TableFormat& known : table_formats) {
-        RequestTable table;
-        table.format_ = known.format;
-        table.name_ = known.columns;
-        std::string_view rest = header;
-        for (std::size_t column = 0; !rest.empty(); ++column) {
-            const std::string_view cell = take_cell(rest);
-            for (std::size_t i = 0; i < cells; ++i) {
-                if (!known.columns[i].empty() && same_name(cell, known.columns[i])) table.column_[i] = column;
-            }
+void RequestTable::continue_split(std::string_view line) {
+    constexpr std::size_t cells_max = 16'384;
+    for (bool after_quote = false; cells_.size() <= cells_max;) {
+        if (!in_quotes_ && !after_quote) {
+            const std::size_t start = line.find_first_not_of(layout_.separator == '\t' ? " " : " \t");
+            line.remove_prefix(std::min(start, line.size()));
+            in_quotes_ = line.starts_with('"');
+            if (in_quotes_) line.remove_prefix(1);
         }
-        const auto complete = [&](std::size_t i) { return known.columns[i].empty() || table.column_[i]; };
-        if (complete(time) && complete(count) && complete(isl) && complete(osl)) return table;
-    }
-    return std::nullopt;
-}
-
-// A number of seconds, or a date.
-std::optional<RequestLineError> RequestTable::read_time(std::string_view text, TimePoint& out) {
-    if (text.empty()) return RequestLineError{Cause::missing_field, name_[time]};
-    const std::optional<double> seconds = number_of(text);
-    const std::optional<TimePoint> date = seconds ? std::nullopt : read_date_time(text);
-    if (!seconds && !date) return RequestLineError{Cause::wrong_type, name_[time]};
-    const TimePoint at = seconds ? at_seconds(*seconds) : *date;
-    if (!(std::abs(seconds_of(at)) <= request_time_max_s))
-        return RequestLineError{Cause::out_of_range, name_[time]};
-    if (!dated_) dated_ = date.has_value();
-    if (*dated_ != date.has_value()) return RequestLineError{Cause::wrong_type, name_[time]};
-    out = at;
-    return std::nullopt;
-}
-
-RequestLineResult RequestTable::parse(std::string_view line, Arrivals& out) {
-    std::array<std::string_view, cells> found{};
-    for (std::size_t column = 0; !line.empty(); ++column) {
-        const std::string_view cell = take_cell(line);
-        for (std::size_t i = 0; i < cells; ++i) {
-            if (column_[i] == column) found[i] = cell;
+        const std::size_t end = line.find(in_quotes_ ? '"' : layout_.separator);
+        const std::string_view text = in_quotes_ ? line.substr(0, end) : trim_cell(line.substr(0, end));
+        text_after_quote_ = text_after_quote_ || (after_quote && !text.empty());
+        cells_.back() += text;
+        if (end == std::string_view::npos) return;
+        line.remove_prefix(end + 1);
+        if (!in_quotes_) {
+            cells_.emplace_back();
+            after_quote = false;
+        } else if (line.starts_with('"')) {
+            cells_.back() += '"';
+            line.remove_prefix(1);
+        } else {
+            in_quotes_ = false;
+            after_quote = true;
         }
     }
-    out = Arrivals{};
-    constexpr double requests_max = 1e12;  // of a window
-    if (const auto wrong = read_time(found[time], out.at)) return tl::unexpected{*wrong};
-    if (!single()) {
-        if (const auto wrong = read_amount(found[count], name_[count], requests_max, out.requests))
-            return tl::unexpected{*wrong};
+}
+
+LayoutMatch RequestTable::open(std::string_view line, const RequestTraceOptions& options) {
+    if (line.starts_with("sep=") && line.size() > 4) separators_ = line.substr(4, 1);
+    if (options.separator) separators_ = options.separator == "tab" ? "\t" : *options.separator;
+    LayoutMismatch closest{-1, {}};
+    for (const char separator : separators_) {
+        layout_.separator = separator;
+        split(line);
+        for (std::size_t i = 0; options.header_line == 0 && i < cells_.size(); ++i)
+            cells_[i] = std::to_string(i + 1);
+        LayoutMatch match = match_columns(cells_, false, options);
+        if (match) {
+            match->separator = separator;
+            layout_ = *match;
+            header_cells_ = cells_.size();
+            return match;
+        }
+        if (match.error().score > closest.score) closest = match.error();
     }
-    if (out.requests == 0.0) return true;  // nobody came, so there are no lengths
-    if (const auto wrong = read_amount(found[isl], name_[isl], request_length_max, out.isl))
-        return tl::unexpected{*wrong};
-    if (const auto wrong = read_amount(found[osl], name_[osl], request_length_max, out.osl))
-        return tl::unexpected{*wrong};
-    return true;
+    return tl::unexpected{closest};
+}
+
+void RequestTable::add_line(std::string_view line, std::uint64_t number) {
+    if (open_lines_.empty()) {
+        split(line);
+        if (!in_quotes_) return emit(number);
+        open_bytes_ = 0;
+    } else {
+        cells_.back() += '\n';
+        continue_split(line);
+    }
+    open_lines_.emplace_back(number, line);
+    open_bytes_ += line.size() + sizeof(open_lines_.front());
+    if (text_after_quote_ || open_bytes_ > row_bytes_max_) return flush();
+    if (in_quotes_) return;
+    if (cells_.size() != header_cells_ && cells_.size() != first_row_cells_) return flush();
+    emit(open_lines_.front().first);
+    open_lines_.clear();
+}
+
+void RequestTable::flush() {
+    for (const auto& [number, line] : open_lines_) {
+        split(line);
+        emit(number);
+    }
+    open_lines_.clear();
+}
+
+// Empty rows, comments, repeated headers and totals.
+bool RequestTable::is_decoration() const {
+    const std::string& first = cells_.front();
+    if (first.starts_with('#') && (cells_.size() < header_cells_ || layout_.index[time_column] == 0U)) {
+        const bool spreadsheet_error = first.size() > 1 && first[1] != ' ' && cells_.size() == header_cells_;
+        if (!spreadsheet_error) return true;
+    }
+    const std::string& time = row_.cells[time_column].text;
+    if (!time.empty() && time.front() >= '0' && time.front() <= '9') return false;
+    if (first.starts_with("```") || std::ranges::all_of(cells_, &std::string::empty)) return true;
+    return fold_name(time) == fold_name(layout_.columns[time_column].name) ||
+           std::ranges::any_of(cells_, [](const std::string& cell) {
+               const std::string label = fold_name(cell);
+               return label == "total" || label == "totals" || label == "grandtotal" || label == "sum";
+           });
+}
+
+void RequestTable::emit(std::uint64_t number) {
+    row_.line = number;
+    row_.error.clear();
+    row_.lengths_optional = layout_.has_count() && cells_.size() >= header_cells_;
+    for (const TraceColumn c : trace_columns) {
+        const std::size_t i = layout_.index[c].value_or(cells_.size());
+        row_.cells[c].text = i < cells_.size() ? trim_cell(cells_[i]) : "";
+    }
+    if (is_decoration()) return;
+    if (first_row_cells_ == 0) first_row_cells_ = cells_.size();
+    // Some writers end every row, but not the header, with a separator.
+    std::size_t used = cells_.size();
+    while (cells_.size() == first_row_cells_ && used > header_cells_ && cells_[used - 1].empty()) --used;
+    if (in_quotes_) {
+        row_.error = "unclosed quote before " + quote_cell(cells_.back());
+    } else if (used > header_cells_) {
+        row_.error = std::to_string(cells_.size()) + " fields, header has " + std::to_string(header_cells_) +
+                     " (extra: " + quote_cell(cells_[header_cells_]) +
+                     "); quote values that contain the separator";
+    }
+    take_(row_);
 }
 
 }  // namespace dynaplan::wire

@@ -1,44 +1,46 @@
-// Request traces that are tables: lines of cells with commas between, the first of them the columns' names.
-// Internal to RequestTraceReader.
+// Splits delimited text (RFC 4180, with any separator) into rows. Internal to RequestTraceReader.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <optional>
+#include <cstdint>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
-#include "wire/trace/request_trace.hpp"
+#include "wire/trace/request_columns.hpp"
 
 namespace dynaplan::wire {
 
-// What is known of a table by its header. Names count whatever their case, columns in any order; others are
-// passed over.
 class RequestTable {
 public:
-    // Empty when the header is of no known table.
-    static std::optional<RequestTable> open(std::string_view header);
+    RequestTable(TakeRawRow take, std::size_t row_bytes_max)
+        : take_{std::move(take)}, row_bytes_max_{row_bytes_max} {}
 
-    [[nodiscard]] RequestFormat format() const { return format_; }
-    // One request a line; else the requests of a window, whose length the table does not tell.
-    [[nodiscard]] bool single() const { return !column_[count]; }
-    // Windows tell requests a second, not requests.
-    [[nodiscard]] bool rates() const { return format_ == RequestFormat::servegen; }
-    // Times are dates, and not seconds from wherever: as the first line has it that has a time, so all must.
-    [[nodiscard]] bool dated() const { return dated_.value_or(false); }
-
-    // `requests` is what the table says: a number or a rate. After an error `out` must not be used.
-    RequestLineResult parse(std::string_view line, Arrivals& out);
+    // Tries a line as the header. Without a header, columns are named by their position, from 1.
+    LayoutMatch open(std::string_view line, const RequestTraceOptions& options);
+    void add_line(std::string_view line, std::uint64_t number);
+    // Ends a row whose quote was never closed, and reads its later lines as rows.
+    void flush();
 
 private:
-    enum Cell : std::uint8_t { time, count, isl, osl };
-    static constexpr std::size_t cells = 4;
+    void split(std::string_view line);
+    void continue_split(std::string_view line);
+    [[nodiscard]] bool is_decoration() const;
+    void emit(std::uint64_t number);
 
-    std::optional<RequestLineError> read_time(std::string_view text, TimePoint& out);
+    TakeRawRow take_;
+    std::size_t row_bytes_max_;
+    std::string separators_ = ",;\t|";
+    RequestLayout layout_;
+    std::size_t header_cells_ = 0;
+    std::size_t first_row_cells_ = 0;
 
-    RequestFormat format_{};
-    std::array<std::string_view, cells> name_{};  // as the format has it
-    std::array<std::optional<std::size_t>, cells> column_{};
-    std::optional<bool> dated_;
+    std::vector<std::string> cells_;
+    bool in_quotes_ = false;
+    bool text_after_quote_ = false;
+    std::vector<std::pair<std::uint64_t, std::string>> open_lines_;  // of a row with a line break in a cell
+    std::size_t open_bytes_ = 0;
+    RawRow row_;
 };
 
 }  // namespace dynaplan::wire

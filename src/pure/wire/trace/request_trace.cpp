@@ -12,21 +12,12 @@ std::string_view to_string(RequestFormat format) {
         case RequestFormat::burstgpt: return "BurstGPT CSV";
         case RequestFormat::servegen: return "ServeGen CSV";
         case RequestFormat::plain: return "plain CSV";
+        case RequestFormat::bailian: return "Qwen-Bailian JSONL";
+        case RequestFormat::aiperf: return "AIPerf JSONL";
+        case RequestFormat::vllm_bench: return "vLLM benchmark JSON";
+        case RequestFormat::json: return "plain JSON";
     }
     return "unknown";
-}
-
-std::string describe(RequestLineError error) {
-    const std::string field{error.field};
-    switch (error.cause) {
-        case RequestLineCause::other_line: return "is not a line of the format";
-        case RequestLineCause::missing_field: return field + " is missing";
-        case RequestLineCause::wrong_type: return field + " has the wrong type";
-        case RequestLineCause::negative: return field + " is negative";
-        case RequestLineCause::out_of_range: return field + " is out of range";
-        case RequestLineCause::too_long: return "is too long";
-    }
-    return "cannot be read";
 }
 
 }  // namespace dynaplan::wire

@@ -1,19 +1,22 @@
-// Traces of requests, as many projects publish and record them (docs/traces.md): when each request arrived,
-// how long its prompt was and how long the answer. Files are read by wire/trace/request_trace_reader.hpp and
-// become windows of traffic by wire/trace/traffic_windows.hpp.
+// Traces of requests, as many projects publish and record them (docs/reference/traces.md): when each request
+// arrived, how long its prompt was and how long the answer. Files are read by
+// wire/trace/request_trace_reader.hpp and become windows of traffic by wire/trace/traffic_windows.hpp.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <tl/expected.hpp>
 
 #include "core/units.hpp"
+#include "wire/trace/trace_damage.hpp"
 
 namespace dynaplan::wire {
 
-// Told apart by the first line. The tables tell of requests by their column names.
+// Recognized by column or field names.
 enum class RequestFormat : std::uint8_t {
     mooncake,       // JSON lines: timestamp in ms, input_length, output_length
     ragpulse,       // the same names, but the timestamp is a text and counts seconds
@@ -22,7 +25,11 @@ enum class RequestFormat : std::uint8_t {
     azure,          // table: TIMESTAMP, ContextTokens, GeneratedTokens
     burstgpt,       // table: Timestamp, Request tokens, Response tokens
     servegen,       // table of windows: t_s, rate_rps, isl_mean, osl_mean
-    plain,          // table of windows or requests: time, requests, isl, osl
+    plain,          // table of windows or requests: time, requests, isl, osl, or other usual names
+    bailian,        // Mooncake's names with chat_id and parent_chat_id; the timestamp is in seconds
+    aiperf,         // profile_export.jsonl
+    vllm_bench,     // parallel arrays: start_times, input_lens, output_lens
+    json,           // other JSON with usual names
 };
 std::string_view to_string(RequestFormat format);  // as it is shown: "Mooncake JSONL"
 
@@ -36,26 +43,46 @@ struct Arrivals {
     bool operator==(const Arrivals&) const = default;
 };
 
-enum class RequestLineCause : std::uint8_t {
-    other_line,     // not a line of the trace's format
-    missing_field,  // of the format, but a field that is needed is not there
-    wrong_type,     // a text where a number belongs, a fraction where a count does, a bool
-    negative,
-    out_of_range,  // no time or length that can be meant
-    too_long,      // longer than the reader's limit
+enum class TraceClock : std::uint8_t {
+    relative,  // numbers that count from the start of the trace
+    absolute,  // numbers with another origin, such as Unix time
+    dates,
 };
 
-struct RequestLineError {
-    RequestLineCause cause{};
-    std::string_view field{};  // of the format, as it is named there; empty where none is to blame
-    bool operator==(const RequestLineError&) const = default;
+struct RowProblem {
+    std::uint64_t line = 0;
+    std::string message{};
+    bool outlier = false;  // the time is well-formed, but cannot belong to this trace
+    bool operator==(const RowProblem&) const = default;
 };
 
-// "input_length is negative", "is not a line of the format".
-std::string describe(RequestLineError error);
+struct RowProblems {
+    static constexpr std::size_t kept = 3;
+    std::uint64_t count = 0;
+    std::vector<RowProblem> first{};
 
-// True: the line told of requests. False: it is of the format, but tells of something else.
-using RequestLineResult = tl::expected<bool, RequestLineError>;
+    void add(const RowProblem& problem) {
+        if (++count <= kept) first.push_back(problem);
+    }
+    bool operator==(const RowProblems&) const = default;
+};
+
+// How a file was read, and what was wrong with it.
+struct RequestTraceInfo {
+    std::optional<RequestFormat> format;
+    std::optional<RowProblem> failure;  // the file is unrecognized or ambiguous
+    TraceClock clock = TraceClock::relative;
+    std::string time_unit;            // empty for dates
+    bool numbered_by_record = false;  // "lines" are positions in a JSON array
+    std::vector<std::string> assumptions;
+    std::vector<std::string> warnings;
+    RowProblems invalid;
+    RowProblems outliers;
+    RowProblems carried;              // used, with the lengths of an earlier row
+    std::vector<TraceDamage> damage;  // the first few
+    std::uint64_t damages = 0;
+    bool operator==(const RequestTraceInfo&) const = default;
+};
 
 // Bounds of what is taken for a time or a length. Times beyond the first are those of another unit, such as
 // milliseconds since 1970 in a column of seconds; no engine has a context as long as the second.

@@ -1,154 +1,244 @@
 #include "wire/trace/request_trace_reader.hpp"
 
-#include <algorithm>
+#include <utility>
 
+#include "wire/trace/cell_text.hpp"
 #include "wire/trace/request_json.hpp"
 #include "wire/trace/request_table.hpp"
+#include "wire/trace/request_values.hpp"
 #include "wire/trace/trace_lines.hpp"
 
 namespace dynaplan::wire {
 
 namespace {
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+constexpr std::size_t preamble_lines_max = 100;
+constexpr std::size_t sample_rows = 1000;
+constexpr std::size_t sample_cell_bytes = 256;
 
-// A table of windows does not say how long they are: as long as most of the first ones are apart. The
-// smallest distance would be wrong for a table that ends with an odd row, the mean for one with gaps.
-constexpr std::size_t windows_looked_at = 256;
-constexpr Seconds servegen_window{600.0};  // its files have ten minutes a row, should there be one only
+bool is_comment_line(std::string_view line) {
+    return line.starts_with('#') || line.starts_with("//") || line.starts_with("```");
+}
 
-Seconds distance_of(std::vector<Arrivals> windows) {
-    std::sort(windows.begin(), windows.end(),
-              [](const Arrivals& a, const Arrivals& b) { return a.at < b.at; });
-    std::vector<Seconds> distances;
-    for (std::size_t i = 1; i < windows.size(); ++i) {
-        if (windows[i].at > windows[i - 1].at) distances.push_back(windows[i].at - windows[i - 1].at);
-    }
-    if (distances.empty()) return Seconds{0.0};
-    const auto middle = distances.begin() + static_cast<std::ptrdiff_t>((distances.size() - 1) / 2);
-    std::nth_element(distances.begin(), middle, distances.end());
-    return *middle;
+std::string_view binary_kind(std::string_view start) {
+    if (start.starts_with("PK\x03\x04")) return "an Excel workbook or ZIP archive";
+    if (start.starts_with("PAR1")) return "a Parquet file";
+    if (start.starts_with("\x28\xb5\x2f\xfd")) return "compressed with zstd";
+    return start.find('\0') != std::string_view::npos ? "binary or UTF-32" : "";
 }
 
 }  // namespace
 
-struct RequestTraceReader::State {
-    explicit State(const TraceReaderLimits& limits) : lines{limits} {}
+class RequestTraceReader::State {
+public:
+    State(RequestTraceOptions options, Take take, const TraceReaderLimits& limits)
+        : options_{std::move(options)},
+          take_{std::move(take)},
+          bytes_max_{limits.line_bytes_max},
+          lines_{limits, TextNormalizer{}},
+          table_{[this](const RawRow& row) { add_row(row); }, limits.line_bytes_max},
+          json_{[this](const RawRow& row) { add_row(row); }} {}
 
-    Step next();
-    bool open(std::string_view first_line);
-    std::optional<Step> take_line();
-    Step refuse(RequestLineError why);
-    void settle_windows();
-    void complete_window(Arrivals& window) const;
+    bool feed(std::string_view bytes) {
+        if (!info_.failure) lines_.feed(bytes);
+        read_lines();
+        return !info_.failure;
+    }
 
-    TraceLines lines;
-    RequestJsonParser json;
-    std::optional<RequestFormat> format;
-    std::optional<RequestTable> table;
-    bool is_unknown = false;
+    RequestTraceInfo finish() {
+        lines_.finish();
+        read_lines();
+        table_.flush();
+        if (!info_.failure && !document_.empty()) read_document();
+        if (!info_.failure && !values_ && closest_line_ > 0) reject();
+        if (!sample_.empty()) settle();
+        info_.damage = lines_.damage();
+        info_.damages = lines_.damages();
+        if (cut_line_) {
+            info_.damage.push_back({TraceDamageKind::cut_line, unterminated_offset_});
+            ++info_.damages;
+        }
+        return info_;
+    }
 
-    Arrivals arrivals;
-    RequestLineError error;
+private:
+    void read_lines() {
+        while (!info_.failure) {
+            const TraceLines::Got got = lines_.next();
+            if (got == TraceLines::Got::need_more || got == TraceLines::Got::end) return;
+            if (got == TraceLines::Got::line) {
+                add_line(lines_.text());
+            } else if (values_) {
+                add_row({.line = lines_.number(), .error = "the line is too long"});
+            } else {
+                reject_size();
+            }
+        }
+    }
 
-    // Of a table of windows: those that wait until their length is known, from `next_window` on.
-    std::vector<Arrivals> windows;
-    std::size_t next_window = 0;
-    std::optional<Seconds> window_length;
+    void add_line(std::string_view line) {
+        if (line.starts_with("\xef\xbb\xbf")) line.remove_prefix(3);
+        if (!lines_.has_end()) {
+            unterminated_line_ = lines_.number();
+            unterminated_offset_ = lines_.offset();
+        }
+        const std::string_view text = trim_cell(line);
+        if (text.empty()) return;
+        if (is_table_) return table_.add_line(line, lines_.number());
+        if (!values_ && document_.empty()) return search(line);
+        if (is_comment_line(text)) return;
+        if (!values_) {
+            document_.append(text).push_back('\n');
+            if (document_.size() > bytes_max_) reject_size();
+        } else if (json_.parse(text)) {
+            json_.emit(lines_.number());
+        } else {
+            add_row(invalid_json(text));
+        }
+    }
+
+    [[nodiscard]] RawRow invalid_json(std::string_view text) const {
+        return {.line = lines_.number(), .error = "invalid JSON: " + quote_cell(text)};
+    }
+
+    // Titles, comments and export details may precede the header or the first record.
+    void search(std::string_view line) {
+        const std::uint64_t number = lines_.number();
+        if (std::cmp_less(number, options_.header_line.value_or(0))) return;
+        const std::string_view text = trim_cell(line);
+        if (options_.header_line == 0 && is_comment_line(text)) return;
+        const bool bracket = text.starts_with('{') || text.starts_with('[');
+        if (bracket && json_.parse(text)) {
+            if (accept(json_.open(options_), number)) return json_.emit(number);
+            preamble_.push_back({.line = number, .error = "no time or token counts in " + quote_cell(text)});
+        } else if (bracket && (text.ends_with(',') || text.ends_with('{') || text.ends_with('['))) {
+            document_ = text;
+            document_line_ = number;
+            return;
+        } else if (LayoutMatch header = table_.open(line, options_); header || !bracket) {
+            if (const auto kind = binary_kind(line); !header && number == 1 && !kind.empty())
+                return reject(number,
+                              "the file is " + std::string{kind} + "; convert it to CSV or JSONL in UTF-8");
+            if (accept(std::move(header), number)) {
+                if (options_.header_line == 0) table_.add_line(line, number);
+                return;
+            }
+            if (!is_comment_line(text)) preamble_.push_back(invalid_json(text));
+        } else {
+            preamble_.push_back(invalid_json(text));
+            accept(tl::unexpected{LayoutMismatch{1, preamble_.back().error}}, number);
+        }
+        if (++searched_ == preamble_lines_max || options_.header_line) reject();
+    }
+
+    void read_document() {
+        if (!json_.parse(document_))
+            return reject(
+                document_line_,
+                "invalid JSON; expected one document, or one object per line without trailing commas");
+        if (accept(json_.open(options_), document_line_)) json_.emit(document_line_);
+    }
+
+    bool accept(LayoutMatch layout, std::uint64_t line) {
+        if (!layout) {
+            if (layout.error().score > closest_.score) {
+                closest_ = layout.error();
+                closest_line_ = line;
+            }
+            return false;
+        }
+        is_table_ = layout->separator != '\0';
+        info_.format = layout->format;
+        info_.numbered_by_record = json_.has_arrays();
+        info_.assumptions.push_back("columns " + layout->mapping());
+        if (is_table_) {
+            info_.assumptions.push_back(
+                "separator " + (layout->separator == '\t' ? "tab" : quote_cell({&layout->separator, 1})));
+            if (line > 1 && options_.header_line != 0)
+                info_.assumptions.push_back("header on line " + std::to_string(line));
+        } else {
+            if (options_.separator)
+                info_.warnings.push_back(options_.name("separator") + " has no effect on JSON");
+            if (!json_.has_arrays()) sample_ = std::exchange(preamble_, {});
+        }
+        if (!layout->duplicate.empty())
+            info_.failure = {line,
+                             "duplicate column " + quote_cell(layout->duplicate) + "; rename or remove one"};
+        values_ = std::make_unique<RequestValues>(std::move(*layout), options_, info_);
+        return true;
+    }
+
+    void reject(std::uint64_t line, const std::string& why) {
+        info_.failure = {line, "unrecognized trace format: " + why};
+    }
+    void reject() { reject(closest_line_, closest_.message); }
+    void reject_size() {
+        reject(lines_.number(), "the line or JSON document exceeds " + std::to_string(bytes_max_ >> 20U) +
+                                    " MiB; write one request per line, or remove unused fields");
+    }
+
+    void add_row(const RawRow& row) {
+        if (info_.failure) return;
+        if (settled_) return convert(row);
+        RawRow& kept = sample_.emplace_back(row);
+        for (RawCell& cell : kept.cells) {
+            if (cell.text.size() > sample_cell_bytes)
+                cell.text = cell.text.substr(0, sample_cell_bytes) + "...";
+        }
+        if (sample_.size() >= sample_rows) settle();
+    }
+
+    void settle() {
+        settled_ = true;
+        const RequestValues::Sample sample = std::exchange(sample_, {});
+        if (const auto inferred = values_->infer(sample); !inferred) info_.failure = inferred.error();
+        if (info_.failure) return;
+        for (const RawRow& row : sample) convert(row);
+    }
+
+    void convert(const RawRow& row) {
+        const auto arrivals = values_->convert(row);
+        if (arrivals) return take_(*arrivals, row.line);
+        const bool incomplete =
+            is_table_ ? row.error.empty() && row.cells[osl_column].text.empty() : !row.error.empty();
+        if (incomplete && row.line == unterminated_line_ && !info_.numbered_by_record) {
+            cut_line_ = true;  // the file is still being written, or its writer was killed
+        } else {
+            (arrivals.error().outlier ? info_.outliers : info_.invalid).add(arrivals.error());
+        }
+    }
+
+    RequestTraceOptions options_;
+    Take take_;
+    std::size_t bytes_max_;
+    TraceLines lines_;
+    RequestTable table_;
+    RequestJson json_;
+    RequestTraceInfo info_;
+
+    std::size_t searched_ = 0;
+    std::vector<RawRow> preamble_;  // invalid rows, if the file turns out to be JSON lines
+    LayoutMismatch closest_{-1, {}};
+    std::uint64_t closest_line_ = 0;
+    std::string document_;  // JSON that spans lines
+    std::uint64_t document_line_ = 0;
+
+    std::unique_ptr<RequestValues> values_;  // set once the layout is known
+    bool is_table_ = false;
+    RequestValues::Sample sample_;
+    bool settled_ = false;
+
+    std::uint64_t unterminated_line_ = 0;
+    std::uint64_t unterminated_offset_ = 0;
+    bool cut_line_ = false;
 };
 
-RequestTraceReader::Step RequestTraceReader::State::next() {
-    if (is_unknown) return Step::unknown;
-    for (;;) {
-        if (window_length && next_window < windows.size()) {
-            arrivals = windows[next_window++];
-            complete_window(arrivals);
-            return Step::arrivals;
-        }
-        switch (lines.next()) {
-            case TraceLines::Got::need_more: return Step::need_more;
-            case TraceLines::Got::too_long: return refuse({RequestLineCause::too_long, {}});
-            case TraceLines::Got::end:
-                if (windows.empty() || window_length) return Step::end;
-                settle_windows();
-                continue;
-            case TraceLines::Got::line: break;
-        }
-        if (const auto step = take_line()) return *step;
-    }
-}
-
-bool RequestTraceReader::State::open(std::string_view first_line) {
-    format = json.format_of(first_line);
-    if (format) return true;
-    table = RequestTable::open(first_line);
-    if (table) format = table->format();
-    return table.has_value();
-}
-
-// Empty: the line tells nothing, or not yet.
-std::optional<RequestTraceReader::Step> RequestTraceReader::State::take_line() {
-    std::string_view line = lines.text();
-    if (!format) {
-        if (line.starts_with(byte_order_mark)) line.remove_prefix(byte_order_mark.size());
-        if (!open(line)) return refuse({RequestLineCause::other_line, {}});
-        if (table) return std::nullopt;  // that was its header
-    }
-    const RequestLineResult told = table ? table->parse(line, arrivals) : json.parse(line, *format, arrivals);
-    if (!told) {
-        if (lines.has_end()) return refuse(told.error());
-        lines.take_for_cut();
-        return std::nullopt;
-    }
-    if (!*told) return std::nullopt;
-    if (!table || table->single()) return Step::arrivals;
-    if (window_length) {
-        complete_window(arrivals);
-        return Step::arrivals;
-    }
-    windows.push_back(arrivals);
-    if (windows.size() == windows_looked_at) settle_windows();
-    return std::nullopt;
-}
-
-// A file without a first line of a known format is not read any further.
-RequestTraceReader::Step RequestTraceReader::State::refuse(RequestLineError why) {
-    error = why;
-    is_unknown = !format.has_value();
-    return is_unknown ? Step::unknown : Step::refused;
-}
-
-void RequestTraceReader::State::settle_windows() {
-    window_length = distance_of(windows);
-    if (table->rates() && *window_length == Seconds{0.0}) window_length = servegen_window;
-}
-
-// A row of one request is that request: a log with a line for each has no windows.
-void RequestTraceReader::State::complete_window(Arrivals& window) const {
-    if (table->rates()) {
-        window.requests *= window_length->count();
-    } else if (window.requests == 1.0) {
-        return;
-    }
-    window.length = *window_length;
-}
-
-RequestTraceReader::RequestTraceReader(TraceReaderLimits limits) : state_{std::make_unique<State>(limits)} {}
+RequestTraceReader::RequestTraceReader(const RequestTraceOptions& options, Take take,
+                                       TraceReaderLimits limits)
+    : state_{std::make_unique<State>(options, std::move(take), limits)} {}
 RequestTraceReader::~RequestTraceReader() = default;
-RequestTraceReader::RequestTraceReader(RequestTraceReader&&) noexcept = default;
-RequestTraceReader& RequestTraceReader::operator=(RequestTraceReader&&) noexcept = default;
 
-void RequestTraceReader::feed(std::string_view bytes) { state_->lines.feed(bytes); }
-void RequestTraceReader::finish() { state_->lines.finish(); }
-RequestTraceReader::Step RequestTraceReader::next() { return state_->next(); }
-const Arrivals& RequestTraceReader::arrivals() const { return state_->arrivals; }
-RequestLineError RequestTraceReader::error() const { return state_->error; }
-std::uint64_t RequestTraceReader::line_number() const { return state_->lines.number(); }
-std::optional<RequestFormat> RequestTraceReader::format() const { return state_->format; }
-bool RequestTraceReader::dated() const {
-    return state_->table ? state_->table->dated() : state_->format == RequestFormat::dynamo;
-}
-const std::vector<TraceDamage>& RequestTraceReader::damage() const { return state_->lines.damage(); }
-std::uint64_t RequestTraceReader::damages() const { return state_->lines.damages(); }
+bool RequestTraceReader::feed(std::string_view bytes) { return state_->feed(bytes); }
+RequestTraceInfo RequestTraceReader::finish() { return state_->finish(); }
 
 }  // namespace dynaplan::wire

@@ -1,21 +1,15 @@
-// Reads a trace of requests whose bytes are handed in piece by piece, plain or gzip, of any known format: the
-// first line that is not blank tells which, and all that follow have to be of it. Opens no file itself.
+// Reads one request trace file (docs/reference/traces.md), plain or gzip, from pieces of any size.
 //
-//     reader.feed(bytes)...
-//     for (;;) switch (reader.next()) { case arrivals: use reader.arrivals(); ...
-//                                       case need_more: feed again, or finish() at the end of the file;
-//                                       case end: done; look at damage() }
-//
-// Memory is bounded as that of TraceReader: one line, 64 KiB of text, what was fed and is not yet used. Lines
-// that are not used are counted and reported one by one.
+// The reader finds the header or first record, infers units and formats from the first rows, and then
+// streams. It holds that sample and one line, or one JSON document of at most the line limit.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
-#include <optional>
 #include <string_view>
-#include <vector>
 
+#include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/trace_damage.hpp"
 
@@ -26,38 +20,21 @@ inline constexpr TraceReaderLimits request_trace_limits{std::size_t{16} << 20U};
 
 class RequestTraceReader {
 public:
-    enum class Step : std::uint8_t {
-        arrivals,   // arrivals() holds what a line tells
-        refused,    // error() says why the line is not used
-        unknown,    // the first line is of no known format: the rest is not read
-        need_more,  // feed more bytes, or call finish()
-        end,        // everything was read
-    };
+    using Take = std::function<void(const Arrivals&, std::uint64_t line)>;
 
-    explicit RequestTraceReader(TraceReaderLimits limits = request_trace_limits);
+    // `options` must be valid.
+    RequestTraceReader(const RequestTraceOptions& options, Take take,
+                       TraceReaderLimits limits = request_trace_limits);
     ~RequestTraceReader();
-    RequestTraceReader(RequestTraceReader&&) noexcept;
-    RequestTraceReader& operator=(RequestTraceReader&&) noexcept;
+    RequestTraceReader(const RequestTraceReader&) = delete;
+    RequestTraceReader& operator=(const RequestTraceReader&) = delete;
 
-    void feed(std::string_view bytes);  // copies them
-    void finish();                      // there are no more
-    Step next();
-
-    // Of the last step.
-    [[nodiscard]] const Arrivals& arrivals() const;
-    [[nodiscard]] RequestLineError error() const;
-    [[nodiscard]] std::uint64_t line_number() const;  // from 1, blank lines counted
-
-    // Empty before the first line.
-    [[nodiscard]] std::optional<RequestFormat> format() const;
-    // Times count from 1970: the trace begins at the earliest of them, not at 0. Known with the first
-    // arrivals.
-    [[nodiscard]] bool dated() const;
-    [[nodiscard]] const std::vector<TraceDamage>& damage() const;  // the first of them
-    [[nodiscard]] std::uint64_t damages() const;                   // all
+    // False once the file is known to be unusable.
+    bool feed(std::string_view bytes);
+    RequestTraceInfo finish();
 
 private:
-    struct State;
+    class State;
     std::unique_ptr<State> state_;
 };
 

@@ -25,6 +25,7 @@ TraceLines::Got TraceLines::next() {
         drop_if_too_long();
         forget_used_text();
         const Source got = source_.read(text_);
+        if (normalizer_) normalizer_->convert(text_, searched_);
         if (const auto found = source_.take_damage()) keep_damage(*found);
         switch (got) {
             case Source::text: break;

@@ -6,8 +6,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "wire/trace/text_normalizer.hpp"
 #include "wire/trace/trace_damage.hpp"
 #include "wire/trace/trace_text_source.hpp"
 
@@ -23,7 +25,8 @@ public:
     };
     static constexpr std::size_t damages_kept = 16;
 
-    explicit TraceLines(const TraceReaderLimits& limits) : limits_{limits}, source_{limits} {}
+    explicit TraceLines(const TraceReaderLimits& limits, std::optional<TextNormalizer> normalizer = {})
+        : limits_{limits}, source_{limits}, normalizer_{std::move(normalizer)} {}
 
     void feed(std::string_view bytes) { source_.feed(bytes); }  // copies them
     void finish() { source_.finish(); }
@@ -56,6 +59,7 @@ private:
 
     TraceReaderLimits limits_;
     TraceTextSource source_;
+    std::optional<TextNormalizer> normalizer_;
 
     std::string text_;                // not yet used from `start_` on
     std::size_t start_ = 0;           // of the current line

@@ -42,7 +42,7 @@ std::string steady(double from_s, double until_s, std::string (*line)(double)) {
     return text;
 }
 
-std::vector<double> counts(const Result<TrafficHistory>& history) {
+std::vector<double> counts(const TraceResult<TrafficHistory>& history) {
     REQUIRE_MESSAGE(history, (history ? "" : history.error().message));
     std::vector<double> all;
     for (const Traffic& t : history->traffic.windows) all.push_back(t.num_req);
@@ -50,7 +50,7 @@ std::vector<double> counts(const Result<TrafficHistory>& history) {
 }
 using Counts = std::vector<double>;
 
-std::string problem(const Result<TrafficHistory>& history, const TestFolder& folder) {
+std::string problem(const TraceResult<TrafficHistory>& history, const TestFolder& folder) {
     return history ? "none" : bare({history.error().message}, folder).front();
 }
 
@@ -69,7 +69,8 @@ public:
         for (const std::string& p : paths) all.push_back(p.substr(path().size() + 1));
         return all;
     }
-    [[nodiscard]] Result<TrafficHistory> read(const std::string& source, wire::WindowRules rules = {}) const {
+    [[nodiscard]] TraceResult<TrafficHistory> read(const std::string& source,
+                                                   wire::WindowRules rules = {}) const {
         return read_traffic_history(path() + "/" + source, interval, rules);
     }
 };
@@ -131,7 +132,7 @@ TEST_CASE("traffic history: shards in any order are one trace, plain and compres
     CHECK(history->isl.mean() == 750.0);
     CHECK(bare(history->remarks(), folder) == Lines{"c.jsonl: is empty"});
     CHECK(bare({history->summary()}, folder) ==
-          Lines{"3 windows of 180 s, 36 requests, from a.jsonl and 2 files more (Mooncake JSONL)"});
+          Lines{"3 windows of 180 s, 36 requests, from a.jsonl and 2 more files (Mooncake JSONL)"});
 }
 
 TEST_CASE("traffic history: dated traces begin with their earliest request, wherever it stands") {
@@ -142,7 +143,7 @@ TEST_CASE("traffic history: dated traces begin with their earliest request, wher
     CHECK(counts(folder.read("*.jsonl")) == Counts{18, 18, 18, 18});
 }
 
-TEST_CASE("traffic history: a pipe is read once, and says when once is not enough") {
+TEST_CASE("traffic history: rows from a pipe may come in any order") {
     const Folder folder;
     const std::string pipe = folder.path() + "/pipe";
     const auto through_pipe = [&](const std::string& text) {
@@ -155,40 +156,37 @@ TEST_CASE("traffic history: a pipe is read once, and says when once is not enoug
         return history;
     };
     CHECK(counts(through_pipe(steady(0, 360, dynamo))) == Counts{18, 18});
-    CHECK(problem(through_pipe(dynamo(500) + steady(0, 360, dynamo)), folder).find("give a file") !=
-          std::string::npos);
+    CHECK(counts(through_pipe(steady(180, 360, dynamo) + steady(0, 180, dynamo))) == Counts{18, 18});
 }
 
-TEST_CASE("traffic history: lines that are none are counted, the first five are shown") {
+TEST_CASE("traffic history: invalid rows are an error unless they may be skipped") {
     const Folder folder;
     std::string text = steady(0, 180, [](double at) { return mooncake(at); });
     for (int i = 0; i < 7; ++i) text += "{\"timestamp\": 1, \"input_length\": -1, \"output_length\": 1}\n";
     folder.put("t.jsonl", text);
-    const auto history = folder.read("t.jsonl");
+    CHECK(problem(folder.read("t.jsonl"), folder).starts_with("more than 1 % of 25 rows are unusable"));
+    const auto history =
+        read_traffic_history(folder.path() + "/t.jsonl", interval, {}, {.skip_bad_rows = true});
     CHECK(counts(history) == Counts{18});
-    CHECK(history->unused_lines == 7);
-    REQUIRE(history->first_unused_lines.size() == 5);
-    CHECK(history->first_unused_lines[4].line == 23);
-    CHECK(history->first_unused_lines[4].why == "input_length is negative");
     REQUIRE(history->remarks().size() == 1);
-    CHECK(history->remarks().front().starts_with("lines not used: 7 ("));
-    CHECK(history->remarks().front().ends_with("t.jsonl:23: input_length is negative; ...)"));
+    CHECK(history->remarks().front().starts_with("skipped 7 invalid rows ("));
+    CHECK(history->remarks().front().ends_with("t.jsonl:21: column \"input_length\": -1 is negative; ...)"));
 }
 
 TEST_CASE("traffic history: what cannot be used at all says why") {
     const Folder folder;
     folder.put("note.txt", "\nno trace\n");
-    CHECK(problem(folder.read("note.txt"), folder).starts_with("note.txt:2: is no known trace of requests"));
+    CHECK(problem(folder.read("note.txt"), folder).starts_with("note.txt:2: unrecognized trace format"));
     folder.put("a.jsonl", mooncake(0));
     folder.put("b.jsonl", dynamo(0));
-    CHECK(
-        problem(folder.read("*.jsonl"), folder).starts_with("b.jsonl: is of format Dynamo request trace, "));
+    CHECK(problem(folder.read("*.jsonl"), folder)
+              .starts_with("cannot mix formats: b.jsonl is Dynamo request trace, "));
     folder.put("header.csv", "time,requests,isl,osl\n0,0,0,0\n0,-1,2,3\n");
     CHECK(problem(folder.read("header.csv"), folder)
-              .starts_with("header.csv: tells of no request; lines not used: 1 ("));
+              .starts_with("header.csv: contains no valid requests; skipped 1 invalid row ("));
     folder.put("1.csv", "time,requests,isl,osl\n0,1,2,3\n");
     folder.put("2.csv", "time,requests,isl,osl\n2026-04-21 08:00:00,1,2,3\n");
-    CHECK(problem(folder.read("[12].csv"), folder).starts_with("2.csv: one of it and "));
+    CHECK(problem(folder.read("[12].csv"), folder).starts_with("cannot mix dates and relative times"));
 }
 
 TEST_CASE("traffic history: a table of means has no distribution of lengths") {

@@ -10,7 +10,6 @@
 namespace dynaplan::wire {
 namespace {
 
-using Step = RequestTraceReader::Step;
 using Lines = std::vector<std::string>;
 using Requests = std::vector<Arrivals>;
 
@@ -19,7 +18,7 @@ struct Story {
     std::string format;
     bool dated = false;
     Requests requests;
-    Lines refused;  // "3: input_length is negative"
+    Lines refused;
     Lines damage;
     bool operator==(const Story&) const = default;
 };
@@ -27,21 +26,17 @@ struct Story {
 Story read(std::string_view bytes, std::size_t piece = 1 << 16,
            TraceReaderLimits limits = request_trace_limits) {
     Story story;
-    RequestTraceReader reader{limits};
-    for (Step step{}; step != Step::end && step != Step::unknown;) {
-        step = reader.next();
-        if (step == Step::arrivals) story.requests.push_back(reader.arrivals());
-        if (step == Step::refused || step == Step::unknown)
-            story.refused.push_back(std::to_string(reader.line_number()) + ": " + describe(reader.error()));
-        if (step == Step::need_more) {
-            if (bytes.empty()) reader.finish();
-            reader.feed(bytes.substr(0, piece));
-            bytes.remove_prefix(std::min(piece, bytes.size()));
-        }
-    }
-    if (reader.format()) story.format = to_string(*reader.format());
-    story.dated = reader.dated();
-    for (const TraceDamage& damage : reader.damage()) story.damage.emplace_back(to_string(damage.kind));
+    RequestTraceReader reader{
+        {}, [&](const Arrivals& row, std::uint64_t) { story.requests.push_back(row); }, limits};
+    for (std::size_t at = 0; at < bytes.size(); at += piece) reader.feed(bytes.substr(at, piece));
+    const RequestTraceInfo info = reader.finish();
+    std::vector<RowProblem> problems = info.outliers.first;
+    problems.insert(problems.end(), info.invalid.first.begin(), info.invalid.first.end());
+    if (info.failure) problems.push_back(*info.failure);
+    for (const RowProblem& p : problems) story.refused.push_back(std::to_string(p.line) + ": " + p.message);
+    if (info.format) story.format = to_string(*info.format);
+    story.dated = info.clock == TraceClock::dates;
+    for (const TraceDamage& damage : info.damage) story.damage.emplace_back(to_string(damage.kind));
     return story;
 }
 
@@ -72,27 +67,28 @@ TEST_CASE("request traces: what is no request of Mooncake is told with its line 
         return story.refused.size() == 1 ? story.refused.front() : "none";
     };
     CHECK(refusal("{\"timestamp\": 1, \"input_length\": -5, \"output_length\": 6}") ==
-          "2: input_length is negative");
-    CHECK(refusal("{\"timestamp\": 1, \"input_length\": 5, \"output_length\": 6.0}") ==
-          "2: output_length has the wrong type");
+          "2: column \"input_length\": -5 is negative");
+    CHECK(refusal("{\"timestamp\": 1, \"input_length\": 5, \"output_length\": 6.5}") ==
+          "2: column \"output_length\": 6.5 is not a whole number; mean lengths require a requests or rate "
+          "column");
     CHECK(refusal("{\"timestamp\": 1, \"input_length\": true, \"output_length\": 6}") ==
-          "2: input_length has the wrong type");
+          "2: column \"input_length\": \"true\" is not a number");
     CHECK(refusal("{\"timestamp\": 1, \"input_length\": null, \"output_length\": 6}") ==
-          "2: input_length has the wrong type");
-    CHECK(refusal("{\"timestamp\": 1, \"input_length\": 5}") == "2: output_length is missing");
+          "2: column \"input_length\": \"null\" is not a number");
+    CHECK(refusal("{\"timestamp\": 1, \"input_length\": 5}") == "2: column \"output_length\" has no value");
     CHECK(refusal("{\"timestamp\": true, \"input_length\": 5, \"output_length\": 6}") ==
-          "2: timestamp has the wrong type");
-    CHECK(refusal("{\"timestamp\": \"1\", \"input_length\": 5, \"output_length\": 6}") ==
-          "2: timestamp has the wrong type");
+          "2: column \"timestamp\": \"true\" is not a number");
+    CHECK(refusal("{\"timestamp\": \"x\", \"input_length\": 5, \"output_length\": 6}") ==
+          "2: column \"timestamp\": \"x\" is not a number");
     CHECK(refusal("{\"timestamp\": 1e300, \"input_length\": 5, \"output_length\": 6}") ==
-          "2: timestamp is out of range");
+          "2: column \"timestamp\": 1e+300 is out of range");
     CHECK(refusal("{\"timestamp\": 1, \"input_length\": 18446744073709551615, \"output_length\": 6}") ==
-          "2: input_length is out of range");
+          "2: column \"input_length\": 1.84467440737096e+19 is out of range");
     CHECK(refusal("{\"timestamp\": 1, \"input_length\": 5, \"output_length\": 1000000001}") ==
-          "2: output_length is out of range");
-    CHECK(refusal("{\"other\": 1}") == "2: is not a line of the format");
-    CHECK(refusal("[1, 2]") == "2: is not a line of the format");
-    CHECK(refusal("no json") == "2: is not a line of the format");
+          "2: column \"output_length\": 1000000001 is out of range");
+    CHECK(refusal("{\"other\": 1}") == "2: column \"timestamp\" has no value");
+    CHECK(refusal("[1, 2]") == "2: column \"timestamp\" has no value");
+    CHECK(refusal("no json") == "2: invalid JSON: \"no json\"");
 }
 
 TEST_CASE("request traces: a byte order mark is no part of the first line, compressed or not") {
@@ -110,9 +106,9 @@ TEST_CASE("request traces: RAGPulse has the same names, but its times are texts 
         "{\"timestamp\": \"nan\", \"input_length\": 1, \"output_length\": 2}\n"
         "{\"timestamp\": \"7s\", \"input_length\": 1, \"output_length\": 2}\n");
     CHECK(story.format == "RAGPulse JSONL");
-    CHECK(story.requests == Requests{request(82, 3112, 192), request(7.5, 1, 2)});
-    CHECK(story.refused == Lines{"3: timestamp has the wrong type", "4: timestamp is out of range",
-                                 "5: timestamp has the wrong type"});
+    CHECK(story.requests == Requests{request(82, 3112, 192), request(7.5, 1, 2), request(7, 1, 2)});
+    CHECK(story.refused == Lines{"4: column \"timestamp\": \"nan\" is not a number",
+                                 "5: column \"timestamp\": \"7s\" is not a number"});
 }
 
 TEST_CASE("request traces: LLMServingSim's workloads, in nanoseconds") {
@@ -140,8 +136,9 @@ TEST_CASE("request traces: of Dynamo's records only the end of a request counts,
     CHECK(story.dated);
     const Arrivals first = request(1779163080.006, 4736, 709);
     CHECK(story.requests == Requests{first, first, request(1779163080.007, 9, 1)});
-    CHECK(story.refused == Lines{"5: request_received_ms is missing", "6: request is missing",
-                                 "7: is not a line of the format"});
+    CHECK(story.refused == Lines{"5: column \"request.request_received_ms\" has no value",
+                                 "6: column \"request.request_received_ms\" has no value",
+                                 "7: not a Dynamo request event"});
 }
 
 TEST_CASE("request traces: Azure's table of dates, whose last line has no end") {
@@ -154,7 +151,9 @@ TEST_CASE("request traces: Azure's table of dates, whose last line has no end") 
     CHECK(story.format == "Azure CSV");
     CHECK(story.dated);
     CHECK(story.requests == Requests{request(1700158546.5, 374, 44), request(1700158550.25, 396, 109)});
-    CHECK(story.refused == Lines{"3: TIMESTAMP has the wrong type", "4: ContextTokens is missing"});
+    CHECK(story.refused ==
+          Lines{"3: column \"TIMESTAMP\": \"1700158547\" is not a date such as 2026-04-21T08:00:00Z",
+                "4: column \"ContextTokens\" has no value"});
 }
 
 TEST_CASE("request traces: BurstGPT's tables of both releases") {
@@ -220,28 +219,27 @@ TEST_CASE("request traces: numbers of a table are checked by column") {
         const Story story = read(header + row + "\n0,1,2,3\n");
         return story.refused.size() == 1 ? story.refused.front() : "none";
     };
-    CHECK(refusal(",1,2,3") == "2: time is missing");
-    CHECK(refusal("soon,1,2,3") == "2: time has the wrong type");
-    CHECK(refusal("1776800000000,1,2,3") == "2: time is out of range");  // milliseconds
-    CHECK(refusal("0,-1,2,3") == "2: requests is negative");
-    CHECK(refusal("0,inf,2,3") == "2: requests is out of range");
-    CHECK(refusal("0,1,many,3") == "2: isl has the wrong type");
-    CHECK(refusal("0,1,2") == "2: osl is missing");
-    CHECK(refusal("0,1,2,1e12") == "2: osl is out of range");
+    CHECK(refusal(",1,2,3") == "2: column \"time\" has no value");
+    CHECK(refusal("soon,1,2,3") == "2: column \"time\": \"soon\" is not a number");
+    CHECK(refusal("1e14,1,2,3") == "2: column \"time\": \"1e14\" is out of range");
+    CHECK(refusal("0,-1,2,3") == "2: column \"requests\": \"-1\" is negative");
+    CHECK(refusal("0,inf,2,3") == "2: column \"requests\": \"inf\" is not a number");
+    CHECK(refusal("0,1,many,3") == "2: column \"isl\": \"many\" is not a number");
+    CHECK(refusal("0,1,2") == "2: column \"osl\" has no value");
+    CHECK(refusal("0,1,2,1e12") == "2: column \"osl\": \"1e12\" is out of range");
     CHECK(refusal("0,0,,") == "none");
-    CHECK(refusal("time,requests,isl,osl") == "2: time has the wrong type");
+    CHECK(refusal("time,requests,isl,osl") == "none");
 }
 
-TEST_CASE("request traces: a file of no known format is left at its first line") {
+TEST_CASE("request traces: a file of no known format is rejected") {
     for (const char* text :
-         {"\n{\"t\":0,\"event\":\"tick\"}\n{\"timestamp\": 1, \"input_length\": 5, \"output_length\": 6}\n",
-          "\n0,0,0,,0,0\n600,0,0,,0,0\n", "\ntime,requests,isl\n0,1,2\n", "\nPK\x03\x04\n",
-          "\nt_s,burstgpt_request_tokens,prompt_tokens_sent,event_id\n0,472,476,0\n"}) {
+         {"\n{\"t\":0,\"event\":\"tick\"}\n", "\n0,0,0,,0,0\n600,0,0,,0,0\n", "\ntime,requests,isl\n0,1,2\n",
+          "\nPK\x03\x04\n", "\nt_s,burstgpt_request_tokens,prompt_tokens_sent,event_id\n0,472,476,0\n"}) {
         CAPTURE(text);
         const Story story = read(text);
         CHECK(story.format.empty());
         CHECK(story.requests.empty());
-        CHECK(story.refused == Lines{"2: is not a line of the format"});
+        CHECK(story.refused.at(0).starts_with("2: unrecognized trace format: found "));
     }
     CHECK(read("") == Story{});
 }
@@ -251,7 +249,7 @@ TEST_CASE("request traces: compressed or not, in whatever pieces, it is the same
     for (int i = 0; i < 300; ++i) text += std::to_string(30 * i) + (i == 70 ? ",x,1,1\n" : ",4,100,20\n");
     const Story whole = read(text);
     CHECK(whole.requests.size() == 299);
-    CHECK(whole.refused == Lines{"72: requests has the wrong type"});
+    CHECK(whole.refused == Lines{"72: column \"requests\": \"x\" is not a number"});
     for (const std::size_t piece : {1, 7, 4096}) {
         CAPTURE(piece);
         CHECK(read(text, piece) == whole);
@@ -274,8 +272,10 @@ TEST_CASE("request traces: a line beyond the limit is refused, and costs no memo
     const std::string good = "{\"timestamp\": 1, \"input_length\": 5, \"output_length\": 6}\n";
     const Story story = read(good + std::string(5000, 'x') + "\n" + good, 64, {1000});
     CHECK(story.requests.size() == 2);
-    CHECK(story.refused == Lines{"2: is too long"});
-    CHECK(read(std::string(5000, 'x') + "\n" + good, 64, {1000}).refused == Lines{"1: is too long"});
+    CHECK(story.refused == Lines{"2: the line is too long"});
+    CHECK(read(std::string(5000, 'x') + "\n" + good, 64, {1000})
+              .refused.at(0)
+              .starts_with("1: unrecognized trace format: the line or JSON document exceeds"));
 }
 
 }  // namespace dynaplan::wire

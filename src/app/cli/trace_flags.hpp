@@ -1,0 +1,14 @@
+// Flags that override what the request trace reader detects.
+#pragma once
+
+#include "wire/trace/request_options.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace dynaplan::app {
+
+void add_trace_flags(CLI::App& command, wire::RequestTraceOptions& options);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,77 @@
+// Finds the time, count and length columns among the names of a table header or a JSON record.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "wire/trace/request_options.hpp"
+#include "wire/trace/request_trace.hpp"
+
+namespace dynaplan::wire {
+
+enum TraceColumn : std::uint8_t { time_column, count_column, isl_column, osl_column };
+inline constexpr std::array trace_columns{time_column, count_column, isl_column, osl_column};
+template <class T>
+using PerColumn = std::array<T, trace_columns.size()>;
+
+struct TimeUnit {
+    std::string_view symbol;
+    std::string_view name;
+    double ticks;  // this many ticks last `seconds`; two numbers keep conversions exact
+    double seconds;
+};
+// By symbol or name. Null if there is none.
+const TimeUnit* find_time_unit(std::string_view text);
+
+struct ColumnChoice {
+    std::string name{};    // empty: the trace has no such column
+    bool derived = false;  // a rate instead of a count, or a total instead of a mean length
+};
+using ColumnChoices = PerColumn<std::optional<ColumnChoice>>;
+std::optional<ColumnChoices> parse_column_choices(std::string_view text);
+
+struct RequestLayout {
+    RequestFormat format{};
+    PerColumn<ColumnChoice> columns{};
+    PerColumn<std::optional<std::size_t>> index{};
+    const TimeUnit* unit = nullptr;  // stated by the column's name
+    char separator = '\0';           // none in JSON
+    std::string duplicate{};         // a selected name that occurs twice
+    std::string possible_count{};    // an unused column whose name suggests a request count
+    bool possible_totals = false;    // the names do not say whether lengths are means
+
+    [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
+    // "time=ts,isl=in,osl=out", as the `columns` option takes it.
+    [[nodiscard]] std::string mapping() const;
+};
+
+struct LayoutMismatch {
+    int score = 0;  // the closest miss is the one to report
+    std::string message{};
+};
+using LayoutMatch = tl::expected<RequestLayout, LayoutMismatch>;
+
+// Nested JSON fields are named "outer.inner".
+LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
+                          const RequestTraceOptions& options);
+
+struct RawCell {
+    std::string text{};
+    std::optional<double> number{};  // a JSON number, which has no text
+};
+
+// The selected cells of one row, before units and number formats are applied.
+struct RawRow {
+    std::uint64_t line = 0;  // in a JSON array, the position of the record
+    PerColumn<RawCell> cells{};
+    std::string error{};            // set if the row is malformed
+    bool lengths_optional = false;  // missing lengths are carried over
+};
+using TakeRawRow = std::function<void(const RawRow&)>;
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,339 @@
+#include "wire/trace/request_values.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include "wire/trace/cell_text.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+// Spreadsheets count days from 1899-12-30.
+constexpr double serial_day_1970 = 25'569.0;
+constexpr double serial_day_2010 = 40'179.0;
+constexpr double serial_day_2050 = 54'789.0;
+
+std::string significant_digits(double value, int digits = 6) {
+    std::array<char, 32> text{};
+    return {
+        text.data(),
+        std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, digits).ptr};
+}
+
+// Compares two ways to read the same cells.
+struct ReadingVotes {
+    int first = 0;  // cells that only this reading accepts
+    int second = 0;
+    const RawRow* disputed = nullptr;  // both accept it, with different results
+    TraceColumn column{};
+    int disputes = 0;
+
+    // A single typo must not decide how many other cells are read.
+    [[nodiscard]] bool undecided() const {
+        return disputed != nullptr && (first == second || (first + second == 1 && disputes > 4));
+    }
+
+    void add(const RawRow& row, TraceColumn c, std::optional<double> a, std::optional<double> b) {
+        if (a && !b) ++first;
+        if (b && !a) ++second;
+        if (!a || !b || a == b || ++disputes > 1) return;
+        disputed = &row;
+        column = c;
+    }
+};
+
+}  // namespace
+
+// Quartiles and the median gap, which a few outliers do not move.
+struct RequestValues::Spacing {
+    explicit Spacing(std::vector<double> times) : count{times.size()} {
+        if (times.empty()) return;
+        std::ranges::sort(times);
+        low = times[count / 4];
+        high = times[count - 1 - count / 4];
+        fractional =
+            2 * std::ranges::count_if(times, [](double t) { return t != std::floor(t); }) > std::ssize(times);
+        std::vector<double> gaps;
+        for (std::size_t i = 1; i < count; ++i) {
+            if (times[i] > times[i - 1]) gaps.push_back(times[i] - times[i - 1]);
+        }
+        if (gaps.empty()) return;
+        std::ranges::sort(gaps);
+        gap = gaps[(gaps.size() - 1) / 2];
+        regular = gaps.size() >= 4 && gaps[gaps.size() * 3 / 4] == gaps.front();
+    }
+
+    // The unit in which the times are Unix times of this century, or null.
+    [[nodiscard]] const TimeUnit* unix_unit() const {
+        for (const char* symbol : {"s", "ms", "us", "ns"}) {
+            const TimeUnit* unit = find_time_unit(symbol);
+            if (low >= 1e9 * unit->ticks && high < 4e9 * unit->ticks && high < 1.1 * low) return unit;
+        }
+        return nullptr;
+    }
+
+    std::size_t count;
+    double low = 0.0;
+    double high = 0.0;
+    double gap = 0.0;
+    bool fractional = false;
+    bool regular = false;
+};
+
+RequestValues::Inferred RequestValues::infer(const Sample& sample) {
+    if (auto done = infer_decimal(sample); !done) return done;
+    int dates = 0;
+    int numbers = 0;
+    for (const RawRow& row : sample) {
+        if (number(row, time_column))
+            ++numbers;
+        else if (parse_cell_date(row.cells[time_column].text, true) ||
+                 parse_cell_date(row.cells[time_column].text, false))
+            ++dates;
+    }
+    if (auto done = dates >= numbers ? infer_date_order(sample) : infer_unit(sample); !done) return done;
+    return infer_rows(sample);
+}
+
+RequestValues::Inferred RequestValues::infer_decimal(const Sample& sample) {
+    ReadingVotes votes;
+    PerColumn<ReadingVotes> by_column;
+    bool commas = false;
+    const bool point_is_usual = layout_.separator == ',' || layout_.separator == '\0';
+    for (const RawRow& row : sample) {
+        for (const TraceColumn c : trace_columns) {
+            const std::string& text = row.cells[c].text;
+            if (!row.error.empty() || text.find_first_of(".,") == std::string::npos) continue;
+            // The lengths of a single request are whole numbers.
+            const auto read = [&](char decimal) {
+                const auto value = parse_cell_number(text, decimal);
+                const bool whole = c >= isl_column && !layout_.has_count() && !point_is_usual;
+                return value && whole && *value != std::floor(*value) ? std::nullopt : value;
+            };
+            votes.add(row, c, read('.'), read(','));
+            by_column[c].add(row, c, read('.'), read(','));
+            commas = commas || (text.find(',') != std::string::npos && read('.'));
+        }
+    }
+    if (!options_.decimal && votes.undecided() && (!point_is_usual || votes.second > votes.first))
+        return problem(*votes.disputed, votes.column,
+                       "is ambiguous: the mark may separate decimals or thousands; set " +
+                           options_.name("decimal") + " to point or comma");
+    for (const TraceColumn c : trace_columns) {
+        const ReadingVotes& own = by_column[c];
+        const ReadingVotes& deciding = own.first + own.second > 1 ? own : votes;
+        const bool comma = options_.decimal ? options_.decimal == "comma" : deciding.second > deciding.first;
+        decimal_[c] = comma ? ',' : '.';
+    }
+    const bool comma = std::ranges::count(decimal_, ',') > 0;
+    if (comma || commas)
+        info_.assumptions.emplace_back(comma ? "decimal comma" : "commas separate thousands");
+    return {};
+}
+
+RequestValues::Inferred RequestValues::infer_date_order(const Sample& sample) {
+    ReadingVotes votes;
+    for (const RawRow& row : sample) {
+        const std::string& text = row.cells[time_column].text;
+        votes.add(row, time_column, parse_cell_date(text, true), parse_cell_date(text, false));
+    }
+    if (!options_.date_order && votes.undecided())
+        return problem(*votes.disputed, time_column,
+                       "is ambiguous; set " + options_.name("date-order") +
+                           " to dmy or mdy, or write dates as 2026-04-21T08:00:00Z");
+    day_first_ = options_.date_order ? options_.date_order == "dmy" : votes.first > votes.second;
+    info_.clock = TraceClock::dates;
+    info_.assumptions.emplace_back("dates in UTC unless they have an offset");
+    if (votes.first + votes.second > 0 || votes.disputed != nullptr)
+        info_.assumptions.emplace_back(day_first_ ? "day before month" : "month before day");
+    if (options_.time_unit) info_.warnings.push_back(options_.name("time-unit") + " has no effect on dates");
+    return {};
+}
+
+RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
+    using enum RequestFormat;
+    std::vector<double> values;
+    for (const RawRow& row : sample) {
+        if (const auto value = number(row, time_column)) values.push_back(*value);
+    }
+    const Spacing times{std::move(values)};
+    const TimeUnit* const by_magnitude = times.unix_unit();
+    const TimeUnit* const days = find_time_unit("days");
+    const RequestFormat format = layout_.format;
+    const bool in_serial_range = times.low > serial_day_2010 && times.high < serial_day_2050;
+    constexpr double over_an_hour = 0.05;  // in days
+    if (options_.time_unit) {
+        unit_ = find_time_unit(*options_.time_unit);
+    } else if (layout_.unit != nullptr) {
+        unit_ = layout_.unit;
+        if (by_magnitude != nullptr && by_magnitude != unit_ && times.count > 4)
+            info_.warnings.push_back("the column name says " + std::string{unit_->name} +
+                                     ", but the values look like Unix " + std::string{by_magnitude->name} +
+                                     "; set the unit with " + options_.name("time-unit"));
+    } else if (by_magnitude != nullptr) {
+        unit_ = by_magnitude;
+    } else if (format == bailian || format == vllm_bench || format == burstgpt) {
+        unit_ = find_time_unit("s");
+    } else if (in_serial_range && times.fractional && times.gap > 0.0 && times.gap < over_an_hour) {
+        if (format != azure && !layout_.has_count() && times.high - times.low > 0.25)
+            return problem(sample.front(), time_column,
+                           "is ambiguous: it may be seconds or a spreadsheet date; set " +
+                               options_.name("time-unit") + " to s or days");
+        unit_ = days;
+    } else {
+        assume_default_unit(times);
+    }
+    serial_dates_ = unit_ == days && in_serial_range;
+    if (unit_ == by_magnitude || serial_dates_ || format == vllm_bench || format == aiperf)
+        info_.clock = TraceClock::absolute;
+    if (format == dynamo) info_.clock = TraceClock::dates;
+    info_.time_unit = unit_->symbol;
+    info_.assumptions.push_back(serial_dates_ ? "time in spreadsheet days"
+                                              : (unit_ == by_magnitude ? "time in Unix " : "time in ") +
+                                                    std::string{unit_->name});
+    if (options_.date_order)
+        info_.warnings.push_back(options_.name("date-order") + " has no effect on numeric times");
+    return {};
+}
+
+// Nothing states the unit of these relative times, so warn if the default gives an unlikely pace.
+void RequestValues::assume_default_unit(const Spacing& times) {
+    const bool milliseconds = layout_.format == RequestFormat::mooncake;
+    unit_ = find_time_unit(milliseconds ? "ms" : "s");
+    bool unlikely = times.count >= 10 && times.gap >= 100.0;
+    if (milliseconds) {
+        unlikely = times.count >= 20 && (times.fractional || times.high - times.low < 5000.0);
+    } else if (layout_.has_count()) {
+        unlikely = times.gap >= 1000.0 &&
+                   (std::fmod(times.gap, 300.0) != 0.0 || std::fmod(times.gap, 1000.0) == 0.0);
+    }
+    if (unlikely) {
+        info_.warnings.push_back("assuming time in " + std::string{unit_->name} + ", rows are " +
+                                 significant_digits(times.gap / unit_->ticks) + " s apart; if the unit is " +
+                                 (milliseconds ? "seconds" : "milliseconds") + ", set " +
+                                 options_.name("time-unit") + (milliseconds ? " s" : " ms"));
+    }
+}
+
+RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
+    std::vector<double> values;
+    for (const RawRow& row : sample) {
+        if (const auto at = seconds(row)) values.push_back(*at);
+    }
+    const Spacing times{std::move(values)};
+    constexpr double servegen_seconds = 600.0;
+    row_seconds_ = options_.row_seconds.value_or(
+        times.gap == 0.0 && layout_.format == RequestFormat::servegen ? servegen_seconds : times.gap);
+    if (layout_.columns[count_column].derived && row_seconds_ == 0.0 && times.count > 0)
+        return problem(sample.front(), count_column,
+                       "is a rate, but the row has no duration; set " + options_.name("row-seconds"));
+    bool aggregated = false;
+    for (const RawRow& row : sample) {
+        const double count = row.error.empty() ? requests(row).value_or(0.0) : 0.0;
+        if (count == 0.0) continue;
+        aggregated = aggregated || count != 1.0;
+        for (const TraceColumn c : {isl_column, osl_column}) {
+            if (const auto value = length(row, c, count); value && !last_length_[c]) last_length_[c] = *value;
+        }
+    }
+    info_.assumptions.push_back(aggregated ? significant_digits(row_seconds_) + " s per row"
+                                           : "one request per row");
+    if (aggregated && layout_.possible_totals)
+        info_.warnings.push_back(
+            "assuming that token counts are means per request; if they are totals per row, set " +
+            options_.name("columns") + " isl_total=NAME,osl_total=NAME");
+    if (times.regular && !layout_.possible_count.empty())
+        info_.warnings.push_back("assuming one request per row; if " + quote_cell(layout_.possible_count) +
+                                 " counts requests, set " + options_.name("columns") +
+                                 " requests=NAME or rate=NAME");
+    if (options_.row_seconds && !layout_.has_count())
+        info_.warnings.push_back(options_.name("row-seconds") +
+                                 " has no effect without a count or rate column");
+    return {};
+}
+
+tl::unexpected<RowProblem> RequestValues::problem(const RawRow& row, TraceColumn column,
+                                                  const std::string& what, bool outlier) const {
+    const RawCell& cell = row.cells[column];
+    const std::string shown = cell.number ? significant_digits(*cell.number, 15) : quote_cell(cell.text);
+    const std::string detail =
+        cell.number || !cell.text.empty() ? ": " + shown + " " + what : " has no value";
+    return tl::unexpected{
+        RowProblem{row.line, "column " + quote_cell(layout_.columns[column].name) + detail, outlier}};
+}
+
+std::optional<double> RequestValues::number(const RawRow& row, TraceColumn column) const {
+    const RawCell& cell = row.cells[column];
+    return cell.number ? cell.number : parse_cell_number(cell.text, decimal_[column]);
+}
+
+tl::expected<double, RowProblem> RequestValues::seconds(const RawRow& row) const {
+    const RawCell& cell = row.cells[time_column];
+    const auto value = unit_ != nullptr ? number(row, time_column) : parse_cell_date(cell.text, day_first_);
+    if (!value && unit_ != nullptr) return problem(row, time_column, "is not a number");
+    if (!value)
+        return problem(row, time_column, "is not a date such as 2026-04-21T08:00:00Z",
+                       number(row, time_column).has_value());
+    double at = *value;
+    if (unit_ != nullptr) at = (at - (serial_dates_ ? serial_day_1970 : 0.0)) * unit_->seconds / unit_->ticks;
+    // Day numbers are exported with few digits, which would make even intervals uneven.
+    if (serial_dates_) at = layout_.has_count() ? std::round(at) : std::round(at * 100.0) / 100.0;
+    if (!(std::abs(at) <= request_time_max_s)) return problem(row, time_column, "is out of range", true);
+    return at;
+}
+
+tl::expected<double, RowProblem> RequestValues::amount(const RawRow& row, TraceColumn column) const {
+    constexpr double amount_max = 1e12;
+    const auto value = number(row, column);
+    if (!value) return problem(row, column, "is not a number");
+    if (*value < 0.0) return problem(row, column, "is negative");
+    if (*value > amount_max) return problem(row, column, "is out of range");
+    return *value;
+}
+
+tl::expected<double, RowProblem> RequestValues::requests(const RawRow& row) const {
+    if (!layout_.has_count()) return 1.0;
+    auto count = amount(row, count_column);
+    if (count && layout_.columns[count_column].derived) *count *= row_seconds_;
+    return count;
+}
+
+tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceColumn column,
+                                                       double count) const {
+    auto value = amount(row, column);
+    if (!value) return value;
+    if (layout_.columns[column].derived) *value /= count;
+    if (*value > request_length_max) return problem(row, column, "is out of range");
+    if (!layout_.has_count() && *value != std::floor(*value))
+        return problem(row, column, "is not a whole number; mean lengths require a requests or rate column");
+    return value;
+}
+
+tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
+    if (!row.error.empty()) return tl::unexpected{RowProblem{row.line, row.error}};
+    const auto at = seconds(row);
+    if (!at) return tl::unexpected{at.error()};
+    const auto count = requests(row);
+    if (!count) return tl::unexpected{count.error()};
+    const bool single = *count == 1.0 && !layout_.columns[count_column].derived;
+    Arrivals out{at_seconds(*at), Seconds{single ? 0.0 : row_seconds_}, *count, 0.0, 0.0};
+    if (*count == 0.0) return out;
+    std::optional<RowProblem> carried;
+    for (const TraceColumn c : {isl_column, osl_column}) {
+        const auto value = length(row, c, *count);
+        if (!value) {
+            const bool missing = !row.cells[c].number && is_missing_value(row.cells[c].text);
+            if (!missing || !row.lengths_optional || !last_length_[c]) return tl::unexpected{value.error()};
+            carried = value.error();
+        }
+        (c == isl_column ? out.isl : out.osl) = value.value_or(last_length_[c].value_or(0.0));
+    }
+    last_length_[isl_column] = out.isl;
+    last_length_[osl_column] = out.osl;
+    if (carried) info_.carried.add(*carried);
+    return out;
+}
+
+}  // namespace dynaplan::wire

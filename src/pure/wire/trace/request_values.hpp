@@ -1,0 +1,56 @@
+// Converts raw rows to arrivals. The number format, date order, time unit and row duration are inferred once,
+// from a sample, so that one odd row cannot change them. Internal to RequestTraceReader.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "wire/trace/request_columns.hpp"
+
+namespace dynaplan::wire {
+
+class RequestValues {
+public:
+    using Sample = std::vector<RawRow>;
+    using Inferred = tl::expected<void, RowProblem>;
+
+    // Records its assumptions and warnings in `info`. Both references must outlive this object.
+    RequestValues(RequestLayout layout, const RequestTraceOptions& options, RequestTraceInfo& info)
+        : layout_{std::move(layout)}, options_{options}, info_{info} {}
+
+    // Fails if the sample is ambiguous.
+    Inferred infer(const Sample& sample);
+    tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
+
+private:
+    struct Spacing;
+
+    Inferred infer_decimal(const Sample& sample);
+    Inferred infer_date_order(const Sample& sample);
+    Inferred infer_unit(const Sample& sample);
+    void assume_default_unit(const Spacing& times);
+    Inferred infer_rows(const Sample& sample);
+
+    [[nodiscard]] std::optional<double> number(const RawRow& row, TraceColumn column) const;
+    [[nodiscard]] tl::expected<double, RowProblem> seconds(const RawRow& row) const;
+    [[nodiscard]] tl::expected<double, RowProblem> amount(const RawRow& row, TraceColumn column) const;
+    [[nodiscard]] tl::expected<double, RowProblem> requests(const RawRow& row) const;
+    [[nodiscard]] tl::expected<double, RowProblem> length(const RawRow& row, TraceColumn column,
+                                                          double count) const;
+    [[nodiscard]] tl::unexpected<RowProblem> problem(const RawRow& row, TraceColumn column,
+                                                     const std::string& what, bool outlier = false) const;
+
+    RequestLayout layout_;
+    const RequestTraceOptions& options_;
+    RequestTraceInfo& info_;
+    PerColumn<char> decimal_{};
+    bool day_first_ = false;
+    const TimeUnit* unit_ = nullptr;  // null: times are dates
+    bool serial_dates_ = false;
+    double row_seconds_ = 0.0;
+    PerColumn<std::optional<double>> last_length_{};
+};
+
+}  // namespace dynaplan::wire

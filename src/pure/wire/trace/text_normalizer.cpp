@@ -1,0 +1,61 @@
+#include "wire/trace/text_normalizer.hpp"
+
+#include <utility>
+
+namespace dynaplan::wire {
+
+void TextNormalizer::convert(std::string& text, std::size_t from) {
+    if (encoding_ != Encoding::utf8) {
+        undecoded_.append(text, from);
+        text.resize(from);
+        if (undecoded_.size() >= 2) decode(text);
+    }
+    convert_line_ends(text, from);
+}
+
+void TextNormalizer::decode(std::string& text) {
+    if (encoding_ == Encoding::unknown) {
+        if (undecoded_.starts_with("\xff\xfe") || undecoded_[1] == '\0') {
+            encoding_ = Encoding::utf16_little;
+        } else if (undecoded_.starts_with("\xfe\xff") || undecoded_[0] == '\0') {
+            encoding_ = Encoding::utf16_big;
+        } else {
+            encoding_ = Encoding::utf8;
+            text += std::exchange(undecoded_, {});
+        }
+    }
+    const std::size_t high = encoding_ == Encoding::utf16_little ? 1 : 0;
+    const auto byte = [this](std::size_t i) -> unsigned { return static_cast<unsigned char>(undecoded_[i]); };
+    const auto put = [&text](unsigned value) { text += static_cast<char>(value); };
+    std::size_t at = 0;
+    for (; at + 1 < undecoded_.size(); at += 2) {
+        unsigned unit = byte(at + high) << 8U | byte(at + 1 - high);
+        if (unit >= 0xd800 && unit < 0xe000) unit = 0xfffd;  // no number or date needs a surrogate pair
+        if (unit >= 0x800) {
+            put(0xe0U | unit >> 12U);
+            put(0x80U | (unit >> 6U & 0x3fU));
+        } else if (unit >= 0x80) {
+            put(0xc0U | unit >> 6U);
+        }
+        put(unit < 0x80 ? unit : 0x80U | (unit & 0x3fU));
+    }
+    undecoded_.erase(0, at);
+}
+
+// The first line end decides for the whole stream.
+void TextNormalizer::convert_line_ends(std::string& text, std::size_t from) {
+    for (std::size_t i = from; i < text.size() && line_end_ != LineEnd::lf; ++i) {
+        if (line_end_ == LineEnd::cr) {
+            if (text[i] == '\r') text[i] = '\n';
+        } else if (text[i] == '\n') {
+            line_end_ = LineEnd::lf;
+        } else if (text[i] == '\r') {
+            line_end_ = LineEnd::after_cr;
+        } else if (line_end_ == LineEnd::after_cr) {
+            line_end_ = LineEnd::cr;
+            text.insert(i, 1, '\n');
+        }
+    }
+}
+
+}  // namespace dynaplan::wire

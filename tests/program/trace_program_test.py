@@ -1,0 +1,146 @@
+"""Request traces as simulate, forecast and the warm-up read them. Usage: trace_program_test.py DYNAPLAN SOURCE_ROOT"""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+PROGRAM, ROOT = (pathlib.Path(path).resolve() for path in sys.argv[1:3])
+sys.path.insert(0, str(ROOT / "tests" / "lint"))
+sys.argv = sys.argv[:1]
+
+import case_runner  # noqa: E402
+
+EPOCH = 1_776_758_400
+MINUTES = range(20)
+SIMULATE = ("simulate", "trace", "--seeds", "1", "--no-baselines", "--json")
+FORECAST = ("forecast", "trace", "--interval", "60", "--predictor", "constant", "--json")
+WARM_UP = ("replay", "steps.jsonl", "--set", "mode=decode", "--set", "decode_engine_num_gpu=1",
+           "--set", "throughput_adjustment_interval=60", "--set", "load_predictor_warmup_trace=trace")
+
+
+def table(header: str, row: str, minutes: range = MINUTES) -> str:
+    rows = [row.format(m=m, s=60 * m, ms=60_000 * m, unix=EPOCH + 60 * m, day=46133 + m / 1440) for m in minutes]
+    return "\n".join([header, *rows, ""])
+
+
+def jsonl(records) -> str:
+    return "".join(json.dumps(record) + "\n" for record in records)
+
+
+PLAIN = table("time,isl,osl", "{unix},900,9")
+
+
+class Traces(unittest.TestCase):
+    def setUp(self) -> None:
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.folder = pathlib.Path(scratch.name)
+        (self.folder / "steps.jsonl").write_text('{"t":0,"event":"bus","connected":true}\n')
+
+    def run_on(self, text: str, *words: str, code: int = 0) -> subprocess.CompletedProcess:
+        (self.folder / "trace").write_text(text)
+        done = subprocess.run([PROGRAM, *words], cwd=self.folder, capture_output=True, text=True, timeout=100)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def assert_read(self, text: str, says: str, requests: int = 20, **options: str) -> None:
+        """All three commands find 20 minutes of traffic, and print `says`."""
+        flags = [f"--{name.replace('_', '-')}={value}" for name, value in options.items()]
+        simulated = self.run_on(text, *SIMULATE, "--speed", "20", *flags)
+        self.assertAlmostEqual(json.loads(simulated.stdout)["length_s"], 69, delta=2)
+        self.assertIn(says, simulated.stderr)
+        forecast = self.run_on(text, *FORECAST, *flags)
+        self.assertGreater(json.loads(forecast.stdout)["evaluated"], 0)
+        warmed = self.run_on(text, *WARM_UP, *(f"--set=warmup.{name}={value}" for name, value in options.items()))
+        for output in (forecast.stderr, warmed.stdout + warmed.stderr):
+            self.assertIn(f"20 windows of 60 s, {requests} requests", output)
+            self.assertIn(says, output)
+
+    def assert_refused(self, text: str, says: str, warm_up_code: int = 0) -> None:
+        for command, code in ((SIMULATE, 2), (FORECAST, 1), (WARM_UP, warm_up_code)):
+            self.assertIn(says, self.run_on(text, *command, code=code).stderr)
+
+    def test_formats_of_other_tools(self) -> None:
+        lengths = {"input_length": 900.0, "output_length": 9}
+        self.assert_read(jsonl({"timestamp": EPOCH + 60 * m, **lengths} for m in MINUTES), "Unix seconds")
+        self.assert_read(jsonl({"chat_id": m, "parent_chat_id": -1, "timestamp": 60 * m, **lengths} for m in MINUTES), "Bailian")
+        self.assert_read(json.dumps({"request_rate": float("inf"), "start_times": [81234.5 + 60 * m for m in MINUTES],
+                                     "input_lens": [900] * 20, "output_lens": [9] * 20}, indent=1), "vLLM")
+        served = {"metrics": {"input_sequence_length": {"value": 900}, "output_sequence_length": {"value": 9}}, "error": None}
+        failed = {"metrics": {"error_isl": {"value": 900}}, "error": {"code": 499}}
+        self.assert_read(jsonl({"metadata": {"request_start_ns": (EPOCH + 60 * m) * 10**9}, **(served if m else failed)}
+                               for m in MINUTES), "AIPerf")
+        self.assert_read(json.dumps({"data": [{"created": EPOCH + 60 * m, "usage": lengths} for m in MINUTES]}), "usage.input_length")
+        self.assert_read(table("time,isl,osl", "{day:.8f},900,9"), "spreadsheet days")
+        self.assert_read(table("time,rate,isl,osl", "{s},0.05,1.2 K,9").replace(",9", ",NaN", 2), "lengths in 2 rows", requests=60)
+
+    def test_each_guess_has_an_override(self) -> None:
+        self.assert_read(table("", "{m}~900~9"), 'separator "~"',
+                         separator="~", header_line="0", columns="time=1,isl=2,osl=3", time_unit="min")
+        self.assert_read("time,rate,isl,osl\n0,0.05,900,9\n", "1200 s per row", requests=60, row_seconds="1200")
+        dates = table("time,isl,osl", "04/05/2026 8:{m:02},900,9")
+        self.assert_refused(dates, 'trace:2: column "time": "04/05/2026 8:00" is ambiguous')
+        self.assert_read(dates, "day before month", date_order="dmy")
+        numbers = table("time;requests;isl;osl", "{s};2;1.234;9")
+        self.assert_refused(numbers, '"1.234" is ambiguous')
+        self.assert_read(numbers, "decimal comma", requests=40, decimal="comma")
+        self.assertIn("--time-unit: must be", self.run_on(PLAIN, *FORECAST, "--time-unit", "weeks", code=2).stderr)
+        self.assertIn("warmup.decimal: must be", self.run_on(PLAIN, *WARM_UP, "--set=warmup.decimal=x", code=2).stderr)
+        self.assertIn("require a request trace", self.run_on("", "simulate", "sine", "--time-unit", "s", code=2).stderr)
+
+    def test_the_decimal_mark_is_found_per_column_and_not_from_one_typo(self) -> None:
+        self.assert_read(table("time;requests;isl;osl", "{s};2.000e+00;900,5;9,5"), "decimal comma", requests=40)
+        self.assert_refused(table("time,requests,isl,osl", '{s},2,"1,234",9').replace("234", "23", 1), "is ambiguous")
+
+    def test_token_totals_equal_their_means(self) -> None:
+        totals = table("time,requests,input_tokens,output_tokens", "{s},10,9000,90", range(2))
+        self.assertIn("if they are totals", self.run_on(totals, *SIMULATE).stderr)
+        self.assertEqual(self.run_on(totals, *SIMULATE, "--columns", "isl_total=input_tokens,osl_total=output_tokens").stdout,
+                         self.run_on(table("time,requests,isl,osl", "{s},10,900,9", range(2)), *SIMULATE).stdout)
+
+    def test_doubtful_guesses_get_a_warning(self) -> None:
+        for text, says in ((table("time,requests,isl,osl", "{ms},1,900,9"), "--time-unit ms"),
+                           (jsonl({"timestamp": 60 * m, "input_length": 9, "output_length": 9} for m in MINUTES), "--time-unit s"),
+                           (table("time,api_calls,isl,osl", "{s},5,900,9"), '"api_calls" counts requests')):
+            self.assertIn(says, self.run_on(text, *SIMULATE, "--minutes", "1").stderr)
+
+    def test_more_than_one_percent_of_invalid_rows_needs_the_flag(self) -> None:
+        for row, says in (("0,2,950,9", "4 fields, header has 3"), ('0,"9,9', "unclosed quote"), ("0,many,9", 'column "isl": "many"')):
+            text = PLAIN.replace("\n", f"\n{row}\n", 1)
+            self.assert_refused(text, f"trace:2: {says}")
+            self.assertIn("20 requests", self.run_on(text, *FORECAST, "--skip-bad-rows").stderr)
+        for valid, code in ((98, 1), (99, 0)):
+            self.run_on(table("time,isl,osl", "{s},900,9", range(valid)) + "x,1,1\n", *FORECAST, code=code)
+
+    def test_a_stray_time_affects_only_its_row(self) -> None:
+        for time in (0, EPOCH - 30_000_000, EPOCH + 7200, EPOCH * 1000):
+            self.assert_read(PLAIN.replace("\n", f"\n{time},900,9\n", 1), "skipped 1 outlier row (trace:2: ")
+        self.assertIn("121 windows", self.run_on(PLAIN + f"{EPOCH + 7200},900,9\n", *FORECAST, "--keep-outliers").stderr)
+
+    def test_errors_name_the_cause(self) -> None:
+        for text, says in (('{"data": {"resultType": "matrix"}}', "Prometheus"), ('{"experiments": []}', "GenAI-Perf"),
+                           ("[1, 2]", "JSON array"), ("PK\x03\x04", "Excel"), ("Title\ntime,isl,out\n", 'found "time", "isl", "out"')):
+            self.assert_refused(text, says, warm_up_code=2)
+        self.assert_refused(table("time,isl,osl,osl", "{s},1,2,3"), 'duplicate column "osl"')
+        self.assert_refused(table("time,requests,isl,osl", "{s},5,2,950,9"), "contains no valid requests")
+
+    @unittest.skipIf(b"__asan_init" in PROGRAM.read_bytes(), "AddressSanitizer retains freed memory")
+    def test_memory_does_not_grow_with_rows_beyond_the_simulated_minutes(self) -> None:
+        peaks = []
+        for rows in (30_000, 300_000):
+            (self.folder / "trace").write_text(table("time,isl,osl", "{m},900,9", range(rows)))
+            # The program blocks on its report, which is larger than a pipe's buffer, so its peak can be read.
+            with subprocess.Popen([PROGRAM, *SIMULATE, "--minutes", "1", "--html", "/dev/stdout"], cwd=self.folder,
+                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, pipesize=4096) as process:
+                os.read(process.stdout.fileno(), 1)
+                peaks.append(int(pathlib.Path(f"/proc/{process.pid}/status").read_text().split("VmHWM:")[1].split()[0]))
+                process.communicate(timeout=100)
+        self.assertLess(peaks[1], 1.4 * peaks[0])
+
+
+if __name__ == "__main__":
+    case_runner.run()
