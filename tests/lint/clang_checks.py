@@ -14,6 +14,8 @@ import shutil
 import subprocess
 import sys
 
+import lint_units
+
 VERSION = 14
 SKIPPED = 77
 
@@ -38,26 +40,25 @@ def findings(batch: list[pathlib.Path], root: pathlib.Path, output: str) -> dict
         # clang-tidy names files from the build folder, clang-format from the root of the file system.
         place = place.removeprefix(f"{root}/").removeprefix("../")
         by_file.setdefault(place.partition(":")[0], []).append(f"{place}: {text}")
-    name = str(batch[0].relative_to(root))
+    name = os.path.relpath(batch[0], root)
     return by_file or {name: [f"{name}: {output.strip() or 'the tool failed without a word'}"]}
 
 
-def run_over(files: list[pathlib.Path], command: list[str], root: pathlib.Path, at_once: int, shown: int) -> int:
-    """Runs the command on so many files at a time and shows the first findings of each."""
+def run_over(batches: list[list], command: list[str], root: pathlib.Path, shown: int) -> int:
+    """Runs the command with each list of arguments and shows the first findings of each file."""
 
     def check(batch: list[pathlib.Path]) -> subprocess.CompletedProcess:
         return subprocess.run([*command, *map(str, batch)], capture_output=True, text=True, cwd=root, check=False)
 
     failed = 0
-    batches = [files[at:at + at_once] for at in range(0, len(files), at_once)]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for batch, answer in zip(batches, pool.map(check, batches)):
             if answer.returncode != 0:
                 for lines in findings(batch, root, answer.stdout + answer.stderr).values():
                     failed += 1
                     print(*lines[:shown], sep="\n")
-    print(f"{len(files)} files, {failed} with findings")
-    return 1 if failed or not files else 0
+    print(f"{len(batches)} runs, {failed} files with findings")
+    return 1 if failed or not batches else 0
 
 
 def main(kind: str, root: pathlib.Path, build: pathlib.Path) -> int:
@@ -68,10 +69,11 @@ def main(kind: str, root: pathlib.Path, build: pathlib.Path) -> int:
     if not re.search(rf"version {VERSION}\.", version):
         return skip(f"{program} {VERSION} judges, this is {version.strip().splitlines()[:1]}")
     if kind == "format":
-        return run_over(sources(root, ("src", "tests"), (".cpp", ".hpp")), [program, "--dry-run", "-Werror"], root, at_once=30, shown=1)
+        files = sources(root, ("src", "tests"), (".cpp", ".hpp"))
+        return run_over([files[at:at + 30] for at in range(0, len(files), 30)], [program, "--dry-run", "-Werror"], root, shown=1)
     # clang reads the commands written for another compiler: it may not know its warnings.
-    command = [program, "--quiet", f"-p={build}", "--extra-arg=-Wno-unknown-warning-option"]
-    return run_over(sources(root, ("src/pure",), (".cpp",)), command, root, at_once=1, shown=20)
+    command = [program, "--quiet", f"--config-file={root / '.clang-tidy'}", "--extra-arg=-Wno-unknown-warning-option"]
+    return run_over(lint_units.arguments_for(sources(root, ("src/pure",), (".cpp",)), build, "pure"), command, root, shown=20)
 
 
 if __name__ == "__main__":

@@ -17,7 +17,9 @@ ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "tools"))
 
 import clang_checks  # noqa: E402
+import lint_units  # noqa: E402
 import tidy  # noqa: E402
+import unity  # noqa: E402
 
 LANGUAGE_OF_TOOL = {"clang-tidy": "c++", "flake8": "python", "mypy": "python", "shellcheck": "shell", "eslint": "javascript"}
 LANGUAGE_OF_SUFFIX = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell", ".js": "javascript",
@@ -101,14 +103,16 @@ class Linters:
         return [result.stdout.strip() or f"{tool} exited with {result.returncode}" for result in results if result.returncode]
 
     def check_cpp(self, files: list[str]) -> list[str]:
-        # A header is checked through its .cpp file where that is checked too, and otherwise on its own.
-        units = [file for file in files if file.endswith(".cpp") or file.removesuffix(".hpp") + ".cpp" not in files]
+        # A header is checked through a checked .cpp file that includes it, and otherwise on its own.
+        paths = [self.root / file for file in files]
+        included = {header.path for path in paths if path.suffix == ".cpp" for header in unity.read(path).visible}
+        units = lint_units.arguments_for([path for path in paths if path.suffix == ".cpp" or path not in included], self.build, "new")
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             results = list(pool.map(self.clang_tidy, units))
         findings = set()
         for unit, result in zip(units, results):
             if result.returncode:
-                findings.add(f"{unit}: clang-tidy failed:\n{result.stdout.strip()}")
+                findings.add(f"{unit[0]}: clang-tidy failed:\n{result.stdout.strip()}")
                 continue
             for name, line, message in DIAGNOSTIC.findall(result.stdout):
                 path = os.path.relpath((self.build / name).resolve(), self.root)
@@ -116,13 +120,14 @@ class Linters:
                     findings.add(f"{path}:{line}: {message}")
         return sorted(findings)
 
-    def clang_tidy(self, unit: str) -> subprocess.CompletedProcess:
-        nodes = ANALYZER_NODES_IN_TESTS if unit.startswith("tests/") else ANALYZER_NODES
+    def clang_tidy(self, unit: list[str]) -> subprocess.CompletedProcess:
+        is_test = unit[0].startswith((f"{self.root}/tests/", f"{self.build}/tests/"))
+        nodes = ANALYZER_NODES_IN_TESTS if is_test else ANALYZER_NODES
         # Compiler warnings are left to the build. A header borrows the flags of a nearby file, which may lack a root.
         flags = ["-w", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}",
                  *(f"-I{self.root / folder}" for folder in ("src/pure", "src/edge", "src", "tests"))]
-        return self.run("clang-tidy", "--quiet", f"-p={self.build}", f"--config-file={HERE / 'clang-tidy.yaml'}",
-                        "--header-filter=.*", *(f"--extra-arg={flag}" for flag in flags), unit)
+        return self.run("clang-tidy", "--quiet", f"--config-file={HERE / 'clang-tidy.yaml'}",
+                        "--header-filter=.*", *(f"--extra-arg={flag}" for flag in flags), *unit)
 
 
 def main() -> int:

@@ -54,8 +54,9 @@ class PlantedFaults(unittest.TestCase):
         text = INTEGER_DIVISION + ("struct Big { Big(const Big&); int size() const; };\n"
                                    "int size(Big big) { return big.size(); }\n"
                                    "int read() { int* p = nullptr; return *p; }\n")
-        for path in ("src/pure/core/planted.cpp", "tests/planted_test.cpp"):
-            self.expect("clang-tidy", {path: text}, "bugprone-integer-division", "performance-unnecessary-value-param",
+        in_a_unit = {"src/planted.cpp": text, "build/src/unit-1.cpp": '#include "../../src/planted.cpp"\n'}
+        for files in ({"src/pure/core/planted.cpp": text}, {"tests/planted_test.cpp": text}, in_a_unit):
+            self.expect("clang-tidy", files, "bugprone-integer-division", "performance-unnecessary-value-param",
                         "clang-analyzer-core.NullDereference")
 
     def test_a_new_header_is_checked_whichever_file_includes_it(self):
