@@ -1,5 +1,3 @@
-# Under sanitizers the others are built without optimisation; these searches would then take minutes each.
-forecast_options = get_option('b_sanitize') == 'none' ? [] : ['optimization=1']
 forecast_units = custom_target(command: unify, output: units.format('forecast').split(),
   input: files('arima/arima.cpp', 'arima/arima_fit.cpp', 'arima/arima_kpss.cpp', 'arima/arima_likelihood.cpp',
     'arima/arima_parameters.cpp', 'arima/arima_search.cpp', 'arima/arima_series.cpp', 'arima/arima_starts.cpp',
@@ -8,5 +6,5 @@ forecast_units = custom_target(command: unify, output: units.format('forecast').
     'prophet/prophet_terms.cpp', 'trend.cpp'))
 forecast_lib = static_library('forecast', forecast_units,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, eigen_dep],
-  override_options: forecast_options)
+  override_options: numeric_options)
 forecast_dep = declare_dependency(link_with: forecast_lib, include_directories: pure, dependencies: [core_dep])

@@ -18,7 +18,7 @@ plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/de
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)
-plan_lib = static_library('plan', plan_units,
+plan_lib = static_library('plan', plan_units, override_options: numeric_options,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
 plan_dep = declare_dependency(link_with: plan_lib, include_directories: pure,
   dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
