@@ -55,7 +55,7 @@ TEST_CASE("data: a measured run, read through its pages, gives the means of its 
         read_page(std::stoi(row[1]));
         const port::TrafficAnswer answer = history.read(at_seconds(std::stod(row[1])), Seconds{10.0});
         if (row[2] == "0") {
-            CHECK(answer.reason == "requests run, and none has finished in the window");
+            CHECK(answer.reason == "requests are in flight, but none finished in the window");
             continue;
         }
         REQUIRE_MESSAGE(answer.traffic.is_known(), answer.reason);

@@ -198,7 +198,7 @@ class Disk(unittest.TestCase):
         engines.breach()
         heard = planner.metric("dynaplan_fpm_observed_total")
         state = planner.state_when("the hold is shown", lambda s: "store_unavailable" in [h["reason"] for h in s["holds"]])
-        self.assertRegex(state["store"]["reason"], "decisions: the disk does not answer")
+        self.assertRegex(state["store"]["reason"], "decisions: disk is not responding")
         self.assertGreater(planner.metric("dynaplan_fpm_observed_total"), heard + 1000, "reports are read all the while")
         self.assertEqual(planner.metric("dynaplan_stalls_total"), 0)
         thaw()

@@ -29,7 +29,7 @@ def late_round(folder: pathlib.Path, store: EtcdStore, engines: Engines, buses: 
             Planner(program, folder, buses, *SETTINGS, *store.settings, f"etcd.endpoints={valve.url}", journal=f"{name}-old") as old:
         old.state_when("the first planner leads", lambda s: s["leader"] and s["ready"])
         with Planner(program, folder, buses, *SETTINGS, *store.settings, journal=f"{name}-new") as new:
-            new.state_when("the second stands by", lambda s: s["store"]["reason"].startswith("led by") and len(s["engines"]) > 0)
+            new.state_when("the second stands by", lambda s: s["store"]["reason"].startswith("the leader is") and len(s["engines"]) > 0)
             until("nothing is open", lambda: all_ended(old))
             valve.open.clear()
             shut = time.monotonic()
@@ -47,7 +47,7 @@ def late_round(folder: pathlib.Path, store: EtcdStore, engines: Engines, buses: 
             refused = [answer for answer in valve.answers if b'"responses"' in answer and answer not in accepted]
             if accepted or not refused:
                 raise Fault(f"what came late was answered {valve.answers}")
-            old.state_when("the first planner stands by", lambda s: not s["leader"] and s["store"]["reason"].startswith("led by"))
+            old.state_when("the first planner stands by", lambda s: not s["leader"] and s["store"]["reason"].startswith("the leader is"))
             until("all decisions have ended", lambda: all_ended(new))
             for planner in (old, new):
                 if planner.end() != 0:

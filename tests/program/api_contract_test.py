@@ -213,7 +213,7 @@ class Contract(LiveCase):
                 waiting.append(client)
             until(lambda: planner.metric("dynaplan_waiters") == 128, "all wait")
             answer = self.expect(503, planner, "GET", "/v1/decisions/next?after=-1&wait=60s")
-            self.assertIn("too many clients wait", answer["error"])
+            self.assertIn("too many clients are waiting", answer["error"])
             self.expect(409, planner, "POST", "/v1/decisions/0/complete")
             planner.process.send_signal(signal.SIGTERM)
             stopped = http.client.HTTPResponse(waiting[0])
@@ -229,7 +229,7 @@ class Contract(LiveCase):
                 client = sockets.enter_context(socket.create_connection(planner.listen.split(":")))
                 client.sendall(b"GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n")
             until(lambda: planner.metric("dynaplan_listeners") == 64, "all listen")
-            self.assertIn("too many clients listen", self.expect(503, planner, "GET", "/v1/events")["error"])
+            self.assertIn("subscriber limit reached", self.expect(503, planner, "GET", "/v1/events")["error"])
 
     def test_0_too_many_requests(self) -> None:
         planner = self.planner(NOWHERE)

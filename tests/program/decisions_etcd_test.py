@@ -83,11 +83,11 @@ class DecisionsInEtcd(unittest.TestCase):
         self.publish(4, 1, 2)
         failed = self.decisions("fail", "4")
         self.assertEqual(failed.wait(), 1)
-        self.assertIn("cannot say that a decision failed", failed.err.text)
-        self.assertIn("--url http://HOST:9086 in place of --etcd", failed.err.text)
+        self.assertIn("cannot record a failed decision", failed.err.text)
+        self.assertIn("--url http://HOST:9086 instead of --etcd", failed.err.text)
         watch = self.decisions("watch", "--exec", "exit 3", "--count", "1")
         self.assertEqual(watch.wait(), 1)
-        self.assertRegex(watch.err.text, "decision 4 stays open .* --url can")
+        self.assertRegex(watch.err.text, "decision 4 stays open .* use --url")
         self.assertIsNone(self.acknowledged())
 
     def test_an_etcd_that_restarts_loses_nothing(self) -> None:
@@ -95,7 +95,7 @@ class DecisionsInEtcd(unittest.TestCase):
         watch = self.decisions("watch")
         self.assertEqual(json.loads(watch.out.line(0))["decision_id"], 4)
         self.etcd.stop()
-        watch.err.until("trying again")
+        watch.err.until("retrying")
         self.etcd.start()
         self.publish(5, 1, 3)
         self.assertEqual(json.loads(watch.out.line(1))["decision_id"], 5)
@@ -114,7 +114,7 @@ class DecisionsInEtcd(unittest.TestCase):
         self.etcd.put(PLANNER + "num_decode_workers", "many")
         shown = self.decisions("show")
         self.assertEqual(shown.wait(), 1)
-        self.assertIn("num_decode_workers holds no number", shown.err.text)
+        self.assertIn("num_decode_workers is not a non-negative integer", shown.err.text)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ class OneQuestion(LiveCase):
     def test_an_unknown_or_future_id_is_refused_with_the_planners_message(self) -> None:
         planner = self.planner(NOWHERE)
         for words, said in ((("complete", "77"), "decision 77 was never published"), (("fail", "77"), "never published"),
-                            (("show", "77"), "decision 77 is not known"), (("show",), "no decision has been published")):
+                            (("show", "77"), "decision 77 is unknown"), (("show",), "no decision has been published")):
             done = self.decisions(*words, "--url", planner.url)
             self.assertEqual((done.wait(), done.out.text), (1, ""), words)
             self.assertIn(said, done.err.text)
@@ -98,7 +98,7 @@ class OneQuestion(LiveCase):
                             (("wait", "--after", "-2"), "--after"), (("watch", "--exec-timeout", "3"), "--exec"),
                             (("show", "3", "--all"), "--all"), ((), "subcommand"),
                             (("show", "--config", self.folder / "planner.yaml"), "planner.yaml:2"),
-                            (("show", "--config", self.folder / "free.yaml"), "give --url"),
+                            (("show", "--config", self.folder / "free.yaml"), "use --url"),
                             (("show", "--token-file", self.folder / "empty"), "no token"),
                             (("show", "--token-file", self.folder / "none"), "none")):
             done = self.decisions(*words)
@@ -112,7 +112,7 @@ class OneQuestion(LiveCase):
         planner.decision(0)
         refused = self.decisions("complete", "0", "--url", planner.url)
         self.assertEqual(refused.wait(), 1)
-        self.assertIn("give --token-file", refused.err.text)
+        self.assertIn("use --token-file", refused.err.text)
         config = self.folder / "planner.yaml"
         config.write_text(f'mode: decode\ndecode_engine_num_gpu: 1\nhttp: {{listen: "{planner.listen}", token_file: {token}}}\n')
         completed = self.decisions("complete", "0", "--config", config)
@@ -125,7 +125,7 @@ class OneQuestion(LiveCase):
         second = self.planner(NOWHERE, "--set", f"journal.dir={self.folder}/journal2")
         done = self.decisions("complete", "0", "--url", second.url, "--timeout", "0.4")
         self.assertEqual(done.wait(), 4)
-        self.assertIn("503, this planner stands by", done.err.text)
+        self.assertIn("503, not the leader", done.err.text)
 
     def test_help_has_examples(self) -> None:
         for name in ("watch", "wait", "show", "complete", "fail"):
@@ -152,15 +152,15 @@ class Watch(LiveCase):
         watch = self.decisions("watch", "--url", planner.url)
         self.assertEqual(json.loads(watch.out.line(0))["decision_id"], 0)
         planner.stop(signal.SIGKILL)
-        watch.err.until("trying again")
+        watch.err.until("retrying")
         planner = self.planner(listen=planner.listen)
-        watch.err.until("the planner answers again")
+        watch.err.until("the planner is available again")
         planner.decision(0)
         self.assertEqual(planner.call("POST", "/v1/decisions/0/fail")[0], 200)
         self.assertEqual(json.loads(watch.out.line(1))["decision_id"], 1)
         self.assertEqual(watch.stop(signal.SIGINT), 130)
         self.assertEqual(len(watch.out.lines), 2, watch.out.text)
-        self.assertEqual(watch.err.text.count("trying again"), 1, watch.err.text)
+        self.assertEqual(watch.err.text.count("retrying"), 1, watch.err.text)
 
     def test_it_begins_with_an_open_decision_and_with_no_other(self) -> None:
         planner = self.planner()
@@ -181,7 +181,7 @@ class Watch(LiveCase):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             listen = f"127.0.0.1:{taken.getsockname()[1]}"
         watch = self.decisions("watch", "--url", f"http://{listen}", "--count", "1")
-        watch.err.until("Connection refused.*trying again")
+        watch.err.until("Connection refused.*retrying")
         self.planner(listen=listen)
         self.assertEqual(watch.wait(), 0)
         self.assertEqual(json.loads(watch.out.text)["decision_id"], 0)
@@ -194,7 +194,7 @@ class Watch(LiveCase):
         (self.folder / "journal").rename(self.folder / "journal-of-before")
         self.planner(NOWHERE, "--set", "decisions.store=memory", listen=planner.listen)
         self.assertEqual(watch.wait(), 1)
-        self.assertIn("newest decision is -1 after 0 was seen", watch.err.text)
+        self.assertIn("latest decision is -1 after 0 was seen", watch.err.text)
 
 
 class Carrying(LiveCase):
@@ -232,8 +232,8 @@ class Carrying(LiveCase):
         watch = self.decisions("watch", "--url", planner.url, "--exec", "exec " + command, "--exec-timeout", "0.5", "--count", "4", "--json")
         self.assertEqual(watch.wait(), 1, watch.err.text)
         self.assertEqual([json.loads(line)["state"] for line in watch.out.lines], ["failed", "failed", "failed", "acknowledged"])
-        for said in ("decision 0: the command ended with 3", "decision 1: the command was killed by signal 9",
-                     "decision 2: the command took longer than 0.5 s", "decision 3 is acknowledged"):
+        for said in ("decision 0: the command exited with status 3", "decision 1: the command was killed by signal 9",
+                     "decision 2: the command timed out after 0.5 s", "decision 3 is acknowledged"):
             self.assertIn(said, watch.err.text)
 
     def test_a_command_that_does_not_exist_fails_the_decision(self) -> None:
@@ -279,7 +279,7 @@ class Carrying(LiveCase):
         command = self.script("echo run >> runs\nwhile [ ! -e go ]; do sleep 0.05; done\n")
         without = self.decisions("watch", "--url", planner.url, "--exec", command)
         self.assertEqual(without.wait(), 1)
-        self.assertIn("give --token-file", without.err.text)
+        self.assertIn("use --token-file", without.err.text)
         self.assertFalse((self.folder / "runs").exists())
         ours = self.folder / "ours"  # a copy, which is replaced later
         ours.write_text("first")
@@ -287,7 +287,7 @@ class Carrying(LiveCase):
         self.file("runs")
         token.write_text("second")
         (self.folder / "go").touch()
-        watch.err.until("401.*trying again")
+        watch.err.until("401.*retrying")
         ours.write_text("second")
         self.assertEqual(watch.wait(), 0, watch.err.text)
         self.assertEqual(self.file("runs"), "run\n")
@@ -310,7 +310,7 @@ class Carrying(LiveCase):
         self.file("runs")
         planner.stop(signal.SIGKILL)
         (self.folder / "go").touch()
-        watch.err.until("trying again")
+        watch.err.until("retrying")
         planner = self.planner(NOWHERE, listen=planner.listen)
         self.assertEqual(watch.wait(), 0, watch.err.text)
         self.assertEqual(planner.decision(0)["state"], "acknowledged")
@@ -325,7 +325,7 @@ class Carrying(LiveCase):
         (self.folder / "go").touch()
         self.assertEqual(watch.wait(), 0, watch.err.text)
         self.assertIn(f"decision {first} is timed_out", watch.err.text)
-        self.assertIn(f"decision {first + 1} is timed_out already: left out", watch.err.text)
+        self.assertIn(f"decision {first + 1} is timed_out already; skipping", watch.err.text)
         runs = [int(line) for line in self.file("runs").splitlines()]
         self.assertEqual(len(runs), 2)
         self.assertGreater(runs[1], first + 1)
@@ -336,12 +336,12 @@ class Carrying(LiveCase):
         first.decision(0)
         second = self.planner(bus, "--set", f"journal.dir={self.folder}/journal2")
         watch = self.decisions("watch", "--url", second.url, "--exec", "true", "--count", "1")
-        watch.err.until("stands by.*trying again")
+        watch.err.until("on standby.*retrying")
         self.assertEqual(first.decision(0)["state"], "published")
         first.stop(signal.SIGKILL)
         self.assertEqual(watch.wait(), 0, watch.err.text)
         self.assertEqual(second.decision(0)["state"], "acknowledged")
-        self.assertEqual(watch.err.text.count("trying again"), 1, watch.err.text)
+        self.assertEqual(watch.err.text.count("retrying"), 1, watch.err.text)
 
 
 if __name__ == "__main__":

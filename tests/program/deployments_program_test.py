@@ -92,17 +92,17 @@ class SeveralDeployments(LiveCase):
             self.assertEqual(planner.call("GET", path)[0], wanted, path)
         shown = subprocess.run([self.dynaplan, "decisions", "show", "--url", planner.root, "--deployment", "chat"],
                                capture_output=True, text=True, timeout=BOUND_S)
-        self.assertNotIn("no such", shown.stderr)
+        self.assertNotIn("unknown field", shown.stderr)
         self.assertEqual(planner.stop(), 0)
 
     def test_the_budget_may_change_while_running(self) -> None:
         planner = self.both()
         self.config(budget=9)
         planner.process.send_signal(signal.SIGHUP)
-        planner.err.until("the deployments now share 9 GPUs")
+        planner.err.until("shared GPU budget set to 9")
         self.config(budget=1)
         planner.process.send_signal(signal.SIGHUP)
-        planner.err.until(r"the minimums of the deployments do not fit: 1 \(chat\) \+ 1 \(code\) = 2 GPUs, budget 1")
+        planner.err.until(r"deployment minimums exceed the GPU budget: 1 \(chat\) \+ 1 \(code\) = 2 GPUs, budget 1")
         self.assertEqual(planner.call("GET", "/v1/deployments")[1]["budget"]["max_gpu_budget"], 9)
         self.assertEqual(planner.stop(), 0)
 

@@ -109,14 +109,14 @@ class DynamoConfig(LiveCase):
         cases: list[tuple[dict, str, int]] = [
             ({"mode": "disagg"}, "needs role", 2),
             ({"bus.endpoints": ["inproc://a"]}, "cannot reach an engine", 1),
-            ({"traffic.scrape_urls": ["frontend"]}, "does not begin with http", 2),
+            ({"traffic.scrape_urls": ["frontend"]}, "must start with http", 2),
             ({"throughput_method": "interpolation", "profile_results_dir": "absent"}, "needs a profile", 2),
             ({"profile_results_dir": "."}, "has no decode profile", 2),
             ({"load_predictor_warmup_trace": "absent.jsonl"}, "absent.jsonl", 2),
             ({"enable_power_awareness": True, "total_gpu_power_limit": 900}, "needs environment: kubernetes", 2),
             ({"http.token_file": "absent.token"}, "absent.token", 1),
             ({"traffic.scrape_urls": ["https://" + self.record_requests(queue.Queue())],
-              "metric_pulling_prometheus_ca_bundle": "junk.pem"}, "junk.pem cannot be used", 1),
+              "metric_pulling_prometheus_ca_bundle": "junk.pem"}, "junk.pem failed to load", 1),
         ]
         for fields, message, code in cases:
             with self.subTest(message):
@@ -128,7 +128,7 @@ class DynamoConfig(LiveCase):
     def test_outside_the_pod_only_what_the_pod_can_supply_is_a_warning(self) -> None:
         config = str(CONFIGS / "example-vllm-disagg.json")
         warnings = self.command("config", "check", config).stderr
-        for missing in ("DYN_PARENT_DGD_K8S_NAME", "no credentials", "bus.endpoints"):
+        for missing in ("DYN_PARENT_DGD_K8S_NAME", "no Kubernetes credentials", "bus.endpoints"):
             self.assertRegex(warnings, f"warning: serve would not start here: .*{missing}")
         self.command("config", "check", "--strict", config, code=2)
         for mistake in ("traffic.scrape_urls=frontend", "bus.plane=engine", "live_dashboard_port=9086"):
@@ -138,7 +138,7 @@ class DynamoConfig(LiveCase):
         check = ("config", "check", str(CONFIGS / "example-global-prefill.json"))
         warnings = self.command(*check, env=POD).stderr
         self.assertIn("serve would not start here: global_planner.url", warnings)
-        self.assertIn("must be a Dynaplan too", warnings)
+        self.assertIn("must be Dynaplan with", warnings)
         self.command(*check, "--set", "global_planner.url=planner", env=POD, code=2)
 
     def overloaded_fleet(self) -> Etcd:

@@ -78,7 +78,7 @@ class Listeners(ListenerCase):
                                ("DYN_SYSTEM_PORT", {"enable_runtime_reconfiguration": True})):
             planner = self.launch({"DYN_SYSTEM_PORT": str(port)}, **settings)
             self.assertEqual(planner.wait(), 1)
-            self.assertIn(f"{name} :{port}: cannot listen", planner.err.text)
+            self.assertIn(f"{name} :{port}: failed to listen", planner.err.text)
 
     def test_a_foreign_host_is_refused_on_loopback_only(self) -> None:
         for more, prefix in (({}, ""), ({"deployments": self.two_deployments()}, "/deployments/chat")):

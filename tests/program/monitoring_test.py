@@ -90,7 +90,7 @@ class Monitoring(LiveCase):
         planner = self.planner("", "--set", "log.format=json")
         decision = planner.decision(0)
         entry = json.loads(planner.err.until(r"^(.*decision 0:.*)$"))
-        self.assertEqual(entry["message"], f"decision 0: decode {decision['decode']} ({decision['reason']})")
+        self.assertEqual(entry["message"], f"decision 0: decode 2 -> {decision['decode']} ({decision['reason']})")
         self.assertEqual((entry["level"], entry["decision"]["why"]), ("info", decision["why"]))
 
 

@@ -55,9 +55,9 @@ class Show(Profile):
     def test_people_get_ranges_units_and_a_table_by_load(self) -> None:
         profile_files.write_sweep(self.sweep)
         text = self.run_profile("show", self.sweep).stdout
-        for part in ("6 points; most throughput, 18182 prompt tokens/s/GPU, at ISL 2000", "TTFT ms", "1300.0",
-                     "16 points, context 350 to 6000 tokens; the KV cache holds 100000 tokens", "ITL in ms, by KV usage",
-                     "output tokens/s/GPU, by KV usage", "* nothing was measured around this load"):
+        for part in ("6 points; peak throughput 18182 prompt tokens/s/GPU at ISL 2000", "TTFT ms", "1300.0",
+                     "16 points, context 350 to 6000 tokens; KV cache capacity 100000 tokens", "ITL in ms, by KV usage",
+                     "output tokens/s/GPU, by KV usage", "* outside the measured range"):
             self.assertIn(part, text)
         self.assertIn("    1000", text)
 
@@ -89,7 +89,7 @@ class Query(Profile):
         self.assertEqual(a["prefill"]["replicas"], 1)
         self.assertTrue(a["decode"]["target_met"] and a["decode"]["measured"] and a["prefill"]["target_met"])
         text = self.run_profile("query", self.sweep, *QUERY, "--rate", "30").stdout
-        for part in ("ITL          9.9 ms, target 10 ms met", "KV usage 22 %, 22 requests at once", "30 requests/s need",
+        for part in ("ITL          9.9 ms, target 10 ms met", "KV usage 22%, concurrency 22", "30 requests/s need",
                      "prefill      2 replicas, 2 GPUs", "decode       3 replicas, 3 GPUs"):
             self.assertIn(part, text)
 
@@ -100,14 +100,14 @@ class Query(Profile):
         self.assertEqual(a["prefill"]["ttft_ms"], 1300)
         self.assertFalse(a["prefill"]["measured"] or a["decode"]["measured"] or a["prefill"]["target_met"])
         text = self.run_profile("query", self.sweep, *far).stdout
-        self.assertIn("100 to 16000 tokens were measured: these are the values of the nearest", text)
-        self.assertIn("nothing was measured around this load", text)
+        self.assertIn("100 to 16000 tokens; using the nearest point", text)
+        self.assertIn("outside the measured range; using", text)
 
     def test_a_target_that_no_engine_can_keep_is_said(self) -> None:
         profile_files.write_sweep(self.sweep)
         text = self.run_profile("query", self.sweep, "--isl", "900", "--osl", "200", "--itl", "2").stdout
         self.assertIn("target 2 ms missed", text)
-        self.assertIn("even an empty engine misses the target", text)
+        self.assertIn("even an idle engine misses the target", text)
 
     def test_wrong_usage_ends_with_2(self) -> None:
         profile_files.write_sweep(self.sweep)
@@ -136,7 +136,7 @@ class PreSwept(Profile):
                 self.assertIn(f"  {DEPLOYMENT}:0.10.1:{tp}:1:1:16:256:1\n", told)
         told = self.refusal("show", "use-pre-swept-results:h100:meta/llama-8b:vllm")
         self.assertIn(f"  {DEPLOYMENT}\n", told)
-        self.assertIn("gpu_type '..' is not a name", self.refusal("show", "use-pre-swept-results:..:a:b"))
+        self.assertIn("gpu_type '..' is not a valid name", self.refusal("show", "use-pre-swept-results:..:a:b"))
 
 
 class Trouble(Profile):
@@ -151,8 +151,8 @@ class Trouble(Profile):
                                     {k: profile_files.npy(v) for k, v in columns.items()})
         told = self.refusal("show", self.sweep).splitlines()
         self.assertEqual([line.split("raw_data.npz: ")[1] for line in told],
-                         ["prefill_isl has 100 more than once", "prefill_ttft has no number at point 4",
-                          "prefill_thpt_per_gpu is missing", "max_kv_tokens holds something else than numbers"])
+                         ["prefill_isl has 100 more than once", "prefill_ttft has a missing or non-finite value at point 4",
+                          "prefill_thpt_per_gpu is missing", "max_kv_tokens must contain only numbers"])
 
     def test_one_readable_file_is_shown_beside_a_broken_one(self) -> None:
         profile_files.write_sweep(self.sweep)
@@ -165,7 +165,7 @@ class Trouble(Profile):
 
     def test_a_folder_without_a_profile_is_told_what_was_looked_for(self) -> None:
         self.assertIn("selected_prefill_interpolation/raw_data.npz", self.refusal("show", self.path))
-        self.assertIn("is no folder", self.refusal("show", "nowhere"))
+        self.assertIn("not a directory", self.refusal("show", "nowhere"))
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ class Record(unittest.TestCase):
         self.assertEqual(publisher.wait(timeout=BOUND_S), 0)
         publisher.stdout.close()
         self.assertEqual(recorded.returncode, 0, recorded.stderr)
-        self.assertIn(f"{reports} of them reports (0 messages refused, 0 lost on the way)", recorded.stdout)
+        self.assertIn(f"{reports} FPMs (0 messages rejected, 0 lost)", recorded.stdout)
         verified = subprocess.run([PROGRAM, "replay", journal, "--json"], capture_output=True, text=True, timeout=BOUND_S)
         self.assertEqual(verified.returncode, 0, verified.stderr)
         other = subprocess.run([PROGRAM, "replay", journal, "--set", "itl=30"], capture_output=True, text=True, timeout=BOUND_S)
@@ -62,8 +62,8 @@ class Record(unittest.TestCase):
         recorder.send_signal(signal.SIGTERM)
         said, log = recorder.communicate(timeout=BOUND_S)
         self.assertEqual(recorder.returncode, 0)
-        self.assertIn("no report came", log)
-        self.assertIn("0 of them reports", said)
+        self.assertIn("no FPMs received", log)
+        self.assertIn(", 0 FPMs", said)
         self.assertEqual(subprocess.run([PROGRAM, "replay", journal], capture_output=True, timeout=BOUND_S).returncode, 0)
 
     def test_what_cannot_be_recorded_is_said_at_once(self) -> None:

@@ -69,12 +69,12 @@ class CommandLine(Case):
     def test_explain_tells_why_a_past_tick_concluded_what_it_did(self) -> None:
         trace = self.write("trace.jsonl", decode_trace())
         text = self.run_program("replay", trace, "--explain", "12").stdout
-        self.assertRegex(text, r"The last tick by then, at 00:00:1[0-2]")
+        self.assertRegex(text, r"Explanation of the tick at 00:00:1[0-2]")
         self.assertRegex(text, r"decode: \d+ ready.* ITL is estimated at .* Demand: .* Recommend: ")
         explained = json.loads(self.run_program("replay", trace, "--explain", "12", "--json").stdout)["explained"]
         self.assertLessEqual(explained["t"], 12)
         self.assertIn("target_ms", explained["roles"]["decode"]["why"])
-        self.assertIn("no tick had run by", self.run_program("replay", trace, "--explain", "1970-01-01T00:00:01").stdout)
+        self.assertIn("no tick at or before", self.run_program("replay", trace, "--explain", "1970-01-01T00:00:01").stdout)
         self.assertIn("--explain 'soon': expected seconds", self.run_program("replay", trace, "--explain", "soon", code=2).stderr)
 
     def test_help_and_version(self) -> None:
@@ -179,7 +179,7 @@ class BadTraces(Case):
                 told = self.run_program("replay", path, code=1).stderr
                 self.assertIn(path, told)
                 self.assertEqual(self.replay(trace, path, code=1)["summary"]["fpm"]["taken"], 300)
-        self.assertIn("nothing is replayed", self.run_program("replay", self.write("bomb.gz", bomb), code=1).stderr)
+        self.assertIn("nothing to replay", self.run_program("replay", self.write("bomb.gz", bomb), code=1).stderr)
 
     def test_binary_rubbish_is_refused_and_counted(self) -> None:
         rubbish = bytes(range(256)) * 64
@@ -255,7 +255,7 @@ class Journals(Case):
         self.assertEqual(said["kind"], "journal")
         self.assertGreater(said["summary"]["effects_verified"], 5)
         self.assertEqual(said["decisions"], self.replay(self.path("t.jsonl"), "--set", "itl=30")["decisions"])
-        self.assertIn("all the same", self.run_program("replay", path).stdout)
+        self.assertIn("all identical", self.run_program("replay", path).stdout)
 
     def test_effects_of_a_journal_have_their_fate(self) -> None:
         self.run_program("replay", self.journal("--effects", self.path("a")), "--effects", self.path("b"))
@@ -285,7 +285,7 @@ class Journals(Case):
         broken[len(data) // 2] ^= 0xFF
         damaged = self.replay(self.write("broken", bytes(broken)), code=1)
         self.assertIn("offset", damaged["problems"][0])
-        self.assertIn("cut off", self.run_program("replay", self.write("head", data[:12]), code=1).stderr)
+        self.assertIn("truncated header", self.run_program("replay", self.write("head", data[:12]), code=1).stderr)
 
     def test_another_policy_on_the_same_events(self) -> None:
         path = self.journal()
@@ -372,7 +372,7 @@ class Scenarios(Case):
             f'{path}: ticks[3].in.now_s: must be a number, "NaN", "Infinity" or "-Infinity", not "soon"'])
         self.assertEqual(said["summary"]["ticks"], 3)
         cut = self.run_program("replay", self.write("cut.json", json.dumps(scenario)[:5000]), code=1).stderr
-        self.assertRegex(cut, r"cut\.json: not JSON: parse error at line 1, column \d+")
+        self.assertRegex(cut, r"cut\.json: invalid JSON: parse error at line 1, column \d+")
 
 
 if __name__ == "__main__":

@@ -278,13 +278,13 @@ class Serve(unittest.TestCase):
         wrong = problems("mode=disagg", "discovery.backend=static", listed,
                          'bus.endpoints=[{"url": "tcp://127.0.0.1:1", "worker_id": "8"}, {"url": "tcp://127.0.0.1:2", "worker_id": "7"}]')
         self.assertIn("discovery.workers: 7: mode disagg needs role", wrong)
-        self.assertIn('worker_id "x" is not the decimal number', wrong)
+        self.assertIn('worker_id "x" must be the decimal id', wrong)
         self.assertIn("bus.endpoints: tcp://127.0.0.1:1: worker_id 8 is not in discovery.workers", wrong)
         self.assertNotIn("tcp://127.0.0.1:2", wrong)
-        self.assertIn("discovery.components.decode: \"a/b/c\" names no component",
+        self.assertIn("discovery.components.decode: \"a/b/c\" is not a valid component",
                       problems("mode=decode", "discovery.components.decode=a/b/c", 'bus.endpoints=["tcp://127.0.0.1:1"]'))
         both = problems("mode=decode", "bus.transport=nats", "bus.server=http://127.0.0.1:1", 'bus.endpoints=["tcp://127.0.0.1:1"]')
-        self.assertIn("bus.endpoints: are not used with nats", both)
+        self.assertIn("bus.endpoints: is not used with nats", both)
         self.assertRegex(both, "nats://")
         self.assertIn("bus.endpoints: plane event needs", problems("mode=decode", "bus.plane=event"))
         self.assertIn("xpub", problems("mode=decode", "bus.plane=event", "bus.broker=xsub=tcp://127.0.0.1:1"))

@@ -134,7 +134,7 @@ class Program(unittest.TestCase):
         errors = [a["message"] for a in answers if a["effect"] == "error"]
         # The samples hold the two answers of the coordinator, a decision that this run never published, and a field
         # that needs a restart.
-        expected = ["coordinator of this program", "coordinator of this program", "never published", "while running"]
+        expected = ["generated internally", "generated internally", "never published", "while running"]
         self.assertEqual(len(errors), len(expected), errors)
         for message, part in zip(errors, expected):
             self.assertIn(part, message)

@@ -101,7 +101,7 @@ class TrafficSource(LiveCase):
         self.assertGreater(planner.metric('dynaplan_traffic_requests_total{result="answered"}'), 0)
         self.assertGreater(planner.metric("dynaplan_traffic_reading_seconds_count"), 0)
         prometheus.stop()
-        planner.err.until("traffic: unknown: .*cannot be reached")
+        planner.err.until("traffic: unknown: .*failed to connect")
         self.assertEqual(planner.metric('dynaplan_traffic_reading{state="unknown"}'), 1)
         prometheus.start()
         until(lambda: planner.metric('dynaplan_traffic_reading{state="known"}') == 1, "known again")
@@ -135,7 +135,7 @@ class TrafficSource(LiveCase):
 
     def test_a_selector_that_matches_nothing_is_named_once(self) -> None:
         planner = self.serve("--set", f"traffic.scrape_urls=http://{self.frontend.address}", "--set", "model_name=llama")
-        planner.err.until("model_name: has not matched a single series yet: no series has model 'llama'")
+        planner.err.until("model_name: has not matched any series yet: no series has model 'llama'")
         self.assertEqual(planner.metric('dynaplan_traffic_never_matched{field="model_name"}'), 1)
         self.assertEqual(planner.call("GET", "/v1/state")[1]["traffic"]["never_matched"], ["model_name"])
         ticks = planner.metric("dynaplan_throughput_ticks_total")

@@ -49,7 +49,7 @@ class Upgrade(unittest.TestCase):
         before = self.replay()
         log = self.restart()
         self.assertIn("from classic to pipeline", log)
-        self.assertRegex(log, r"kept: fleet, measured start-up time, decode model \(refitted from 64 samples\), forecasts")
+        self.assertRegex(log, r"kept: fleet, measured startup time, decode model \(refitted from 64 samples\), forecasts")
         self.assertNotIn("kept:", self.restart())
         self.assertIn("not kept: nothing", self.restart("--set", "load_adjustment_interval=2"))
         self.assertIn("from pipeline to classic", self.restart(*CLASSIC))

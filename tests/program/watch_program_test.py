@@ -65,7 +65,7 @@ class Watch(LiveCase):
         (self.folder / "reports").write_text("a file")
         planner = self.watched(TWO_SECONDS)
         until(lambda: planner.metric(FAILED) >= 2, "two attempts")
-        self.assertRegex(planner.err.until("report_output_dir: .*"), "cannot be made: .*tries again")
+        self.assertRegex(planner.err.until("report_output_dir: .*"), "failed to create directory: .*retrying")
         self.assertEqual(planner.metric(WRITTEN), 0)
         self.assertTrue(planner.call("GET", "/v1/state")[1]["leader"])
         self.assertEqual(planner.stop(), 0)

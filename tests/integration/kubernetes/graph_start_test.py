@@ -11,7 +11,7 @@ class Start(GraphCase):
     def test_single_worker_of_a_v1alpha1_graph_is_scaled_without_naming_the_version(self):
         self.assertIn("v1beta1", [entry["version"] for entry in self.api.request("GET", "/apis/nvidia.com")["versions"]])
         self.create_graph(pool("frontend"), pool("worker"))
-        self.assertEqual(self.refusal().count("no pool serves prefill"), 1)
+        self.assertEqual(self.refusal().count("no pool found for prefill"), 1)
         self.ready_planner({"mode": "agg", "min_endpoint": 2})
         self.wait_replicas("Worker", 2)
 
@@ -42,7 +42,7 @@ class Start(GraphCase):
                 self.wait_graph_ready(name)
                 planner = self.ready_planner({"mode": "decode"} | settings, graph=name)
                 self.assertEqual(planner.stop(), 0)
-                self.assertNotRegex(planner.err.text, "model_name|cannot be read")
+                self.assertNotRegex(planner.err.text, "could not be parsed|model_name|cannot be read|failed to (parse|read)")
 
     def test_another_planner_in_the_graph_gets_one_warning(self):
         self.create_graph(pool("prefill"), pool("decode"), pool("planner"))

@@ -73,9 +73,9 @@ class Storage(LeaseCase):
         for settings in ({"journal.dir": "journal"}, virtual):
             planner = self.replica(2, settings, folder=folder, wait=False)
             self.assertEqual(planner.wait(), 1)
-            self.assertIn("set journal.dir to a writable folder", planner.err.text)
+            self.assertIn("set journal.dir to a writable directory", planner.err.text)
         planner = self.replica(2, {"decisions.path": "decisions"}, folder=folder)
-        planner.err.until("set decisions.path to a writable folder")
+        planner.err.until("set decisions.path to a writable directory")
         self.assertEqual(planner.state()["missing"][-2:], ["store", "leader"])
 
     def test_readiness_tells_an_unreachable_etcd_from_a_healthy_standby(self):

@@ -18,7 +18,7 @@ STORED = ROOT / "tests/stored"
 class Election(LeaseCase):
     def test_a_frozen_leader_is_replaced_and_stands_by_when_it_resumes(self):
         first, second = self.leader(SHORT), self.standby()
-        self.assertIn("led by dynaplan-0_", second.state()["store"]["reason"])
+        self.assertIn("the leader is dynaplan-0_", second.state()["store"]["reason"])
         first.process.send_signal(signal.SIGSTOP)
         try:
             self.assert_takes_over(second)
@@ -41,7 +41,7 @@ class Election(LeaseCase):
         self.assertEqual(self.holder(), "")
         for segment in first.folder.glob("journal/**/*.journal"):
             subprocess.run([self.dynaplan, "replay", segment], check=True, capture_output=True)
-        self.replica(3, folder=first.folder).err.until("going on from journal/replica-2/")
+        self.replica(3, folder=first.folder).err.until("resuming from journal/replica-2/")
 
     def test_a_deleted_lease_is_restored_with_its_decision(self):
         first, second = self.leader(ENDLESS), self.standby(ENDLESS)

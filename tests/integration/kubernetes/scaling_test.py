@@ -53,8 +53,8 @@ class Scaling(ClusterCase):
     def test_a_failed_start_names_its_cause(self):
         self.create_graph(pool("prefill"))
         closed = f"https://127.0.0.1:{self.port()}"
-        for options, code, message in (({}, 2, "no pool serves decode"),
-                                       ({"graph": "other"}, 2, "there is no DynamoGraphDeployment 'other'"),
+        for options, code, message in (({}, 2, "no pool found for decode"),
+                                       ({"graph": "other"}, 2, "DynamoGraphDeployment 'other' not found"),
                                        ({"env": {"KUBECONFIG": self.kubeconfig(cluster={"server": closed})}}, 1, closed)):
             with self.subTest(message):
                 planner = self.planner({"kubernetes.start_timeout_s": 0}, wait=False, **options)

@@ -38,8 +38,8 @@ class Folder(unittest.TestCase):
         self.assertGreater(json.loads(answer.stdout)["summary"]["effects_verified"], 100)
         self.assertGreater(len(self.segments()), 5)
         # The restart and what a full disk swallowed are told, and are no differences.
-        self.assertIn("the state is taken from its checkpoint", answer.stderr + answer.stdout)
-        gap = re.search(r"(\d+) events are not in the journal", answer.stderr + answer.stdout)
+        self.assertIn("restoring state from its checkpoint", answer.stderr + answer.stdout)
+        gap = re.search(r"(\d+) events? missing from the journal", answer.stderr + answer.stdout)
         self.assertIsNotNone(gap)
         self.assertLessEqual(int(gap[1]), self.dropped)
         self.assertGreater(int(gap[1]), 400)

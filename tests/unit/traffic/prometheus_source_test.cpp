@@ -129,7 +129,7 @@ TEST_CASE("Prometheus: what it cannot say is unknown, with the reason (A01)") {
     f.says(200, "text/html", "<html>Log in</html>");
     CHECK(f.why_unknown().find("'<html>Log in</html>'") != std::string::npos);
     f.says(200, "application/json", R"({"status":"success","data":{"resultType":"vector","res)");
-    CHECK(f.why_unknown().find("not a whole JSON answer") != std::string::npos);
+    CHECK(f.why_unknown().find("invalid or truncated JSON response") != std::string::npos);
     f.says(200, "application/json",
            R"({"status":"success","data":{"resultType":"scalar","result":[1,"5400"]}})");
     CHECK(f.why_unknown().find("malformed series") != std::string::npos);

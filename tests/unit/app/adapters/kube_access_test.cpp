@@ -60,7 +60,7 @@ TEST_CASE("kubeconfig: certificates as text or as files beside it") {
 
 TEST_CASE("kubeconfig: what cannot be used is said with the file's name") {
     CHECK(holds(problem(File{"exec: {command: aws}"}), "exec.apiVersion must be"));
-    CHECK(holds(problem(File{"client-certificate-data: '!!!'"}), "client-certificate-data: not base64"));
+    CHECK(holds(problem(File{"client-certificate-data: '!!!'"}), "client-certificate-data: invalid base64"));
     CHECK(holds(problem(File{"token: t", "server: x", "there"}), "no context 'there'"));
     CHECK(holds(problem(File{"token: t", "proxy-url: x"}), "no server"));
     const auto missing = net::read_kubeconfig("/nowhere/config");

@@ -69,7 +69,7 @@ TEST_SUITE("unit") {
                 "deployments": [{"name": "a", "decode_engine_num_gpu": 4}, {"name": "b", "decode_engine_num_gpu": 2}]})");
         CHECK(loaded.problems ==
               std::vector<std::string>{
-                  "max_gpu_budget: the minimums of the deployments do not fit: 8 (a) + 4 (b) = "
+                  "max_gpu_budget: deployment minimums exceed the GPU budget: 8 (a) + 4 (b) = "
                   "12 GPUs, budget 10"});
     }
 

@@ -68,7 +68,7 @@ TEST_CASE("newest checkpoint: a torn or damaged newest segment is passed over wi
     }
     SUBCASE("cut in the header") {
         bytes.resize(head - 1);
-        wanted = "journal offset " + std::to_string(head - 1) + ": the header is cut off";
+        wanted = "journal offset " + std::to_string(head - 1) + ": truncated header";
     }
     SUBCASE("cut before the checkpoint") {
         bytes.resize(head);
@@ -81,7 +81,7 @@ TEST_CASE("newest checkpoint: a torn or damaged newest segment is passed over wi
     SUBCASE("a checkpoint with a wrong byte") {
         bytes[head + 20] ^= 1;
         wanted = "journal offset " + std::to_string(head) +
-                 ": the record's checksum is wrong, but valid records follow at offset ";
+                 ": record checksum mismatch, but valid records follow at offset ";
     }
     support::write_bytes(files[2].path, bytes);
     const auto newest = newest_in(b.folder);
