@@ -38,10 +38,10 @@ make_recording = executable('make_recording', 'tools/make_recording.cpp', includ
 # Likewise: build/tests/make_journal.
 make_journal = executable('make_journal', 'tools/make_journal.cpp', include_directories: include_directories('.'),
   dependencies: [sim_dep, wire_dep, plan_dep, cli_dep])
-# Likewise: build/tests/sizing_table, which makes the tables of docs/sizing.md.
+# Likewise: build/tests/sizing_table, which makes the tables of docs/benchmarks/decision-quality.md.
 executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp', include_directories: include_directories('.'),
   dependencies: [model_dep])
-# Likewise: build/tests/decision_table, which makes the tables of docs/decision-quality.md.
+# Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
 executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp', include_directories: include_directories('.'),
   dependencies: [app_dep, cli_dep, fmt_dep])
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])

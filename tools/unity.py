@@ -49,6 +49,7 @@ class File:
         self.aliases = set(re.findall(r"^using .*;$", self.text, re.MULTILINE))
         local = UNNAMED_NAMESPACE.findall(self.text) + re.findall(r"^(?:static|constexpr|using) .*", self.text, re.MULTILINE)
         self.local_names = declared_names("\n".join(local))
+        self.is_test_header = path.suffix == ".hpp" and not path.is_relative_to(ROOT / "src")
         self.needs_own_unit = bool(NEEDS_OWN_UNIT.search(self.text))
 
     @functools.cached_property
@@ -70,8 +71,11 @@ class File:
 
     def hides_name_of(self, other: "File") -> bool:
         """A shared name counts even as a valid overload, because it could change which function a call selects."""
+        # Headers of tests are as private as source files, and a using-directive exposes their names to the rest of the unit.
+        names = self.local_names.union(*(file.names for file in self.visible - other.visible if file.is_test_header))
+        exposed = {file for file in other.visible if file.is_test_header and "\nusing namespace" in other.text}
         return any(shared - declared_names("\n".join(self.aliases & file.aliases))
-                   for file in other.visible - self.visible if (shared := self.local_names & file.names))
+                   for file in (other.visible - self.visible) | exposed if (shared := names & file.names))
 
 
 @functools.cache

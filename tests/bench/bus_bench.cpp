@@ -1,6 +1,6 @@
 // build/tests/bus_bench: messages a second from a bus to the updated model, against a loop that only
-// receives, in the same run, turn by turn. Figures are kept in docs/performance.md; nothing here passes or
-// fails by time.
+// receives, in the same run, turn by turn. Figures are kept in docs/benchmarks/performance.md; nothing here
+// passes or fails by time.
 // --quick does little, to see that it works.
 #define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 // build/tests/bench: the work of the reference's benchmark, in its order, then the rows of Dynaplan's own.
-// Figures are kept in docs/performance.md; nothing here passes or fails by time. --quick does each row once
-// and small, to see that it works.
+// Figures are kept in docs/benchmarks/performance.md; nothing here passes or fails by time. --quick does each
+// row once and small, to see that it works.
 #include <cmath>
 #include <cstdio>
 #include <fstream>

@@ -203,7 +203,7 @@ class Report(unittest.TestCase):
         data = whole.read_bytes()
         journal.write_bytes(data[:18 + int.from_bytes(data[14:18], "little")])
         done = subprocess.run([DYNAPLAN, "report", journal, "--out", page], check=True, capture_output=True, text=True)
-        self.assertIn("holds no event", done.stderr)
+        self.assertIn("contains no events", done.stderr)
         with Browser() as browser:
             browser.open(page)
             self.assertIn("The recording is empty", browser.ask("document.body.innerText"))

@@ -1,5 +1,5 @@
 // The simulator against a real engine: the same requests, pass times measured layer by layer on the same GPU,
-// and the TTFT and ITL that vLLM had. docs/simulation.md has the figures.
+// and the TTFT and ITL that vLLM had. docs/benchmarks/decision-quality.md has the figures.
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
 

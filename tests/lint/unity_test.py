@@ -41,6 +41,11 @@ class Grouping(unittest.TestCase):
     def test_a_local_name_does_not_hide_a_name_in_the_header_of_another_file(self):
         self.assertEqual(self.unit_count(local("int name(int);"), '#include "header.hpp"\n', header="int name(double);\n"), 2)
 
+    def test_a_using_directive_exposes_a_shared_test_header(self):
+        include = '#include "header.hpp"\n'
+        texts = include + local("struct Rig {"), include + "using namespace testing;\n"
+        self.assertEqual(self.unit_count(*texts, header="struct Rig {\n"), 2)
+
     def test_a_full_unit_takes_no_more_files(self):
         self.assertEqual(self.unit_count("\n" * unity.UNIT_LINES, "\n"), 2)
 

@@ -1,4 +1,4 @@
-# The running program under load and faults (docs/reliability.md): quick forms here, the long ones with tools/test --long.
+# The running program under load and faults (docs/benchmarks/faults.md): quick forms here, the long ones with tools/test --long.
 live_python = find_program('python3')
 live_args = [dynaplan.full_path(), live_load.full_path()]
 bare_drain = executable('bare_drain', 'bare_drain.cpp', dependencies: [zmq_dep, nats_dep])

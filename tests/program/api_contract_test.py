@@ -247,7 +247,7 @@ class Contract(LiveCase):
         self.assertTrue({200, 429} <= statuses, statuses)
 
     def test_0_the_program_has_the_documents_routes_and_no_others(self) -> None:
-        source = "".join(path.read_text() for folder in ("edge/runtime", "app") for path in (ROOT / "src" / folder).glob("*.cpp"))
+        source = "".join(path.read_text() for folder in ("edge/runtime", "app") for path in (ROOT / "src" / folder).rglob("*.cpp"))
         routes = re.findall(r'\brouter_?\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)
         self.assertEqual(set(routes), self.document.operations())
         self.assertEqual(len(re.findall(r"\brouter_?\.add\(", source)), len(routes), "a route that this test cannot read")

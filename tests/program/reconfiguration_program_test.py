@@ -193,7 +193,7 @@ class Predictor(Case):
     def test_an_unusable_trace_changes_nothing(self) -> None:
         before = self.current()
         large = b"\n" * ((16 << 20) + 1)
-        for content, reason in ((b"", "no requests"), (b"hello\n", "line 1: unknown"), (GROWING + b"x,1,2,3\n", "line 8"),
+        for content, reason in ((b"", "no valid requests"), (b"hello\n", "line 1: unrecognized"), (GROWING + b"x,1,2,3\n", "line 8"),
                                 (trace([9, 9]), "predictor needs 5"), (trace([9] * 4097), "more than 4096"), (large, "16 MiB"),
                                 (gzip.compress(large), "16 MiB"), (gzip.compress(GROWING)[:-9], "damaged"),
                                 (gzip.compress(gzip.compress(GROWING)), "twice")):

@@ -74,7 +74,7 @@ class ReportProgram(unittest.TestCase):
         json.loads(replay("run.journal", "--set", "policy.trigger=tick", "--report", "other.html", "--json").stdout)
         self.assertNotEqual((self.folder / "other.html").read_bytes(), (self.folder / "itself.html").read_bytes())
         self.assertFalse(list(self.folder.glob("*.html.journal")))
-        self.assertIn("is an input", replay("run.journal", "--report", "run.journal", code=2).stderr)
+        self.assertIn("cannot overwrite an input", replay("run.journal", "--report", "run.journal", code=2).stderr)
 
     def test_a_folder_stands_for_its_segments(self) -> None:
         folder = self.folder / "journal"
@@ -91,11 +91,11 @@ class ReportProgram(unittest.TestCase):
         (self.folder / "nothing").mkdir()
         self.refused("empty", says="is empty")
         self.refused("absent", says="absent: No such file")
-        self.refused("nothing", says="no segment of a journal")
+        self.refused("nothing", says="no journal segments")
         self.refused("trace.jsonl", says="dynaplan replay trace.jsonl --journal run.journal")
-        self.refused("run.journal", "--out", "run.journal", says="is an input", code=2)
-        self.refused("run.journal", "--out", "absent/report.html", says="cannot be written")
-        self.refused("run.journal", "--csv", "empty", says="cannot be made")
+        self.refused("run.journal", "--out", "run.journal", says="cannot overwrite an input", code=2)
+        self.refused("run.journal", "--out", "absent/report.html", says="failed to write")
+        self.refused("run.journal", "--csv", "empty", says="failed to create directory")
         self.assertIn("--help", self.report(code=2).stderr)
 
     def test_damage_costs_what_lies_behind_it(self) -> None:
@@ -103,8 +103,8 @@ class ReportProgram(unittest.TestCase):
         data[len(data) // 2] ^= 1
         (self.folder / "damaged.journal").write_bytes(data)
         done = self.report("damaged.journal", "--out", "damaged.html", code=1)
-        self.assertRegex(done.stderr, r"offset \d+.*lacks what follows")
-        self.assertIn("could not be read and is missing here", (self.folder / "damaged.html").read_text())
+        self.assertRegex(done.stderr, r"offset \d+.*omits the rest")
+        self.assertIn("could not be read and is omitted", (self.folder / "damaged.html").read_text())
         (self.folder / "torn.journal").write_bytes((self.folder / "run.journal").read_bytes()[:-1])
         self.assertIn("torn record", self.report("torn.journal", "--out", "torn.html").stderr)
 

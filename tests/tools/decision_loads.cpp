@@ -57,6 +57,7 @@ sim::TrafficConfig shaped(const sim::Load& load) {
 Result<DecisionLoad> traced(const std::string& data, const TraceRow& row) {
     app::WorkloadOptions options;
     options.source = data + "/traces/" + row.file;
+    options.minutes = (row.from + row.length).count() / 60.0;
     const auto workload = app::make_workload(options);
     if (!workload) return tl::unexpected{workload.error()};
     sim::TrafficConfig traffic = shaped({});

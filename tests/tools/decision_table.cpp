@@ -1,4 +1,5 @@
-// Prints the tables of docs/decision-quality.md: every policy and baseline on every fleet and load.
+// Prints the tables of docs/benchmarks/decision-quality.md: every policy and baseline on every fleet and
+// load.
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 

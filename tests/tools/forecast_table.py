@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The table of docs/forecasting.md: every predictor on the public traces of requests.
+"""The table of docs/benchmarks/forecasts.md: every predictor on the public traces of requests.
 
     tests/tools/forecast_table.py build/src/app/dynaplan DATA
 

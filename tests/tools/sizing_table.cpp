@@ -1,5 +1,6 @@
-// Prints the tables of docs/sizing.md: what one engine carries by the mean and by a percentile, and what
-// requests meet at either rate, simulated. The engine is a made-up one; docs/sizing.md says which.
+// Prints the tables of docs/benchmarks/decision-quality.md: what one engine carries by the mean and by a
+// percentile, and what requests meet at either rate, simulated. The engine is a made-up one;
+// docs/benchmarks/decision-quality.md says which.
 #include <cmath>
 #include <cstdint>
 #include <cstdio>

@@ -6,7 +6,7 @@ alias_target('installed-files', dynaplan, command_help)
 
 # The documentation keeps the layout of the repository, so that relative links work.
 doc_dir = get_option('datadir') / 'doc/dynaplan'
-foreach name : ['README.md', 'CHANGELOG.md', 'THIRD_PARTY_NOTICES.txt']
+foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'THIRD_PARTY_NOTICES.txt']
   install_data(meson.project_source_root() / name, install_dir: doc_dir)
 endforeach
 foreach name : ['docs', 'proto', 'tools/monitoring']

@@ -100,8 +100,7 @@ TEST_CASE("scale requests: the second is judged by what the first has left") {
     CHECK(desk.fleet.calls == std::vector<std::string>{"read"});
     desk.fleet.answer_all();
     REQUIRE(desk.answers.size() == 2);
-    CHECK(desk.answers[0] ==
-          ScaleAnswer{ScaleStatus::success, "ns/a scaled", {std::nullopt, Replicas{3}}});
+    CHECK(desk.answers[0] == ScaleAnswer{ScaleStatus::success, "ns/a scaled", {std::nullopt, Replicas{3}}});
     CHECK(desk.answers[1].status == ScaleStatus::rejected);
     CHECK(desk.requests.counts().at("scaled") == 1);
     CHECK(desk.requests.counts().at("budget_exceeded") == 1);

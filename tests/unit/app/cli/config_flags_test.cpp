@@ -85,8 +85,8 @@ TEST_CASE("flags: the flags of older planners set the fields that they became") 
 
 TEST_CASE("flags: seconds of an old manifest are suspected") {
     const auto p = parse({"--ttft", "0.5", "--itl", "5"});
-    CHECK(p.loaded.warnings == Lines{"--ttft: ttft: milliseconds are meant here; this looks like seconds",
-                                     "--itl: itl: milliseconds are meant here; this looks like seconds"});
+    CHECK(p.loaded.warnings == Lines{"--ttft: ttft: the unit is milliseconds; this looks like seconds",
+                                     "--itl: itl: the unit is milliseconds; this looks like seconds"});
 }
 
 TEST_CASE("flags: those without a successor are taken and said to do nothing") {
@@ -108,8 +108,8 @@ TEST_CASE("flags: --set reaches every field, lists too, and comes after the olde
     CHECK(p.config.etcd.endpoints == Lines{"http://a:1", "http://b:2"});
     CHECK(p.config.bus.endpoints == std::vector<BusEndpoint>{{"tcp://h:1", Role::prefill}});
     CHECK(parse({"--set", "ttft"}).loaded.problems == Lines{"--set: ttft: must be a number, not \"\""});
-    CHECK(parse({"--set", "=5"}).loaded.problems == Lines{"--set: : no such field"});
-    CHECK(parse({"--config", ""}).loaded.problems == Lines{"--config: is empty; give a file or inline JSON"});
+    CHECK(parse({"--set", "=5"}).loaded.problems == Lines{"--set: : unknown field"});
+    CHECK(parse({"--config", ""}).loaded.problems == Lines{"--config: is empty; pass a file or inline JSON"});
 }
 
 TEST_CASE("flags: an unknown flag is wrong usage") {

@@ -9,11 +9,11 @@
 namespace dynaplan::wire {
 namespace {
 
-using test::little_endian;
-using test::npy;
-using test::raw;
-using test::zip;
-using test::ZipMember;
+using dynaplan::test::little_endian;
+using dynaplan::test::npy;
+using dynaplan::test::raw;
+using dynaplan::test::zip;
+using dynaplan::test::ZipMember;
 
 using Doubles = std::vector<double>;
 using Integers = std::vector<std::int64_t>;
