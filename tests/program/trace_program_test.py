@@ -121,6 +121,16 @@ class Traces(unittest.TestCase):
             self.assert_read(PLAIN.replace("\n", f"\n{time},900,9\n", 1), "skipped 1 outlier row (trace:2: ")
         self.assertIn("121 windows", self.run_on(PLAIN + f"{EPOCH + 7200},900,9\n", *FORECAST, "--keep-outliers").stderr)
 
+    def test_valid_rows_are_not_dropped_or_stretched(self) -> None:
+        since_midnight = "time,requests,isl,osl\n" + "".join(f"{43200 + i * 0.04:.2f},1,100,10\n" for i in range(30_000))
+        uptime = jsonl({"timestamp": 1_200_000_000 + 60_000 * m, "input_length": 9, "output_length": 9} for m in MINUTES)
+        for text, says in ((since_midnight, "time in seconds"), (uptime, "20 windows"),
+                           (table("time,requests,isl,osl", "{s},5,900,9") + "7200,800,900,9\n", "900 requests"),
+                           (table("time,task,isl,osl", "Apr 21 2026 08:{m:02}:00,sum,900,9"), "20 requests"),
+                           (table("Timestamp,Model,Request tokens,Response tokens", "{s},a,100.5,9"), "20 requests")):
+            with self.subTest(text[:60]):
+                self.assertIn(says, self.run_on(text, *FORECAST).stderr)
+
     def test_errors_name_the_cause(self) -> None:
         for text, says in (('{"data": {"resultType": "matrix"}}', "Prometheus"), ('{"experiments": []}', "GenAI-Perf"),
                            ("[1, 2]", "JSON array"), ("PK\x03\x04", "Excel"), ("Title\ntime,isl,out\n", 'found "time", "isl", "out"')):

@@ -202,6 +202,7 @@ void RequestJson::State::emit_record(dom::element record, std::uint64_t line) co
     if (format == RequestFormat::dynamo) {
         const std::string_view type = string_at(fields, "event_type");
         if (!type.empty() && type != "request_end") return;
+        row.lengths_optional = true;  // a cancelled request has no output length
         if (type.empty()) row.error = "not a Dynamo request event";
         if (!isl.number) isl = raw_cell(child_at(child_at(fields, "request"), "input_tokens"));
     } else if (format == RequestFormat::aiperf) {

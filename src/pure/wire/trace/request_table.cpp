@@ -96,6 +96,7 @@ bool RequestTable::is_decoration() const {
     }
     const std::string& time = row_.cells[time_column].text;
     if (!time.empty() && time.front() >= '0' && time.front() <= '9') return false;
+    if (parse_cell_date(time, true) || parse_cell_number(time, '.')) return false;
     if (first.starts_with("```") || std::ranges::all_of(cells_, &std::string::empty)) return true;
     return fold_name(time) == fold_name(layout_.columns[time_column].name) ||
            std::ranges::any_of(cells_, [](const std::string& cell) {

@@ -155,8 +155,10 @@ RequestValues::Inferred RequestValues::infer_date_order(const Sample& sample) {
 RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
     using enum RequestFormat;
     std::vector<double> values;
+    bool aggregated = false;
     for (const RawRow& row : sample) {
         if (const auto value = number(row, time_column)) values.push_back(*value);
+        aggregated = aggregated || number(row, count_column).value_or(1.0) != 1.0;
     }
     const Spacing times{std::move(values)};
     const TimeUnit* const by_magnitude = times.unix_unit();
@@ -164,6 +166,8 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
     const RequestFormat format = layout_.format;
     const bool in_serial_range = times.low > serial_day_2010 && times.high < serial_day_2050;
     constexpr double over_an_hour = 0.05;  // in days
+    // Single requests with a count column that span this much are in seconds, such as seconds since midnight.
+    const bool counted_seconds = layout_.has_count() && !aggregated && times.high - times.low > 10.0;
     if (options_.time_unit) {
         unit_ = find_time_unit(*options_.time_unit);
     } else if (layout_.unit != nullptr) {
@@ -174,10 +178,17 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
                                      "; set the unit with " + options_.name("time-unit"));
     } else if (by_magnitude != nullptr) {
         unit_ = by_magnitude;
+        if (format == mooncake && unit_ == find_time_unit("s") && !times.fractional) {
+            if (times.gap >= 1000.0) unit_ = find_time_unit("ms");
+            info_.warnings.push_back("the times may be Unix seconds or relative milliseconds; assuming " +
+                                     std::string{unit_->name} + ", set the unit with " +
+                                     options_.name("time-unit"));
+        }
     } else if (format == bailian || format == vllm_bench || format == burstgpt) {
         unit_ = find_time_unit("s");
-    } else if (in_serial_range && times.fractional && times.gap > 0.0 && times.gap < over_an_hour) {
-        if (format != azure && !layout_.has_count() && times.high - times.low > 0.25)
+    } else if (in_serial_range && times.fractional && times.gap > 0.0 && times.gap < over_an_hour &&
+               !counted_seconds) {
+        if (format != azure && !aggregated && times.high - times.low > 0.25)
             return problem(sample.front(), time_column,
                            "is ambiguous: it may be seconds or a spreadsheet date; set " +
                                options_.name("time-unit") + " to s or days");
@@ -306,7 +317,9 @@ tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceC
     if (!value) return value;
     if (layout_.columns[column].derived) *value /= count;
     if (*value > request_length_max) return problem(row, column, "is out of range");
-    if (!layout_.has_count() && *value != std::floor(*value))
+    const bool published =
+        layout_.format == RequestFormat::azure || layout_.format == RequestFormat::burstgpt;
+    if (!layout_.has_count() && !published && *value != std::floor(*value))
         return problem(row, column, "is not a whole number; mean lengths require a requests or rate column");
     return value;
 }

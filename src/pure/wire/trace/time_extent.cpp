@@ -24,6 +24,12 @@ GroupSpan without_far_ends(GroupSpan groups, std::uint64_t rows, Seconds gap_min
     return groups.subspan(first, last - first + 1);
 }
 
+double requests_in(GroupSpan groups) {
+    double sum = 0.0;
+    for (const TimeExtent::Group& group : groups) sum += group.requests;
+    return sum;
+}
+
 }  // namespace
 
 void TimeExtent::Group::merge(const Group& other) {
@@ -66,7 +72,9 @@ TimeExtent::Split TimeExtent::split(bool keep_outliers) const {
     GroupSpan kept = groups;
     if (!keep_outliers && !groups.empty()) {
         kept = without_far_ends(kept, rows / 4, Seconds{30.0 * 86'400.0}, 100.0);
-        kept = without_far_ends(kept, few(rows), Seconds{1800.0}, 1.0);
+        const GroupSpan core = without_far_ends(kept, few(rows), Seconds{1800.0}, 1.0);
+        // A few rows that hold much of the traffic are a burst after an idle period.
+        if (requests_in(core) >= 0.8 * requests_in(kept)) kept = core;
     }
     Split out;
     for (const Group& group : groups) {
