@@ -93,15 +93,17 @@ private:
         if (const Setting* most = find("max_gpu_budget"))
             share.most_gpus = std::get<std::int64_t>(most->value);
         share.journal_dir = JournalConfig{}.dir;
-        if (const Setting* dir = find("journal.dir")) {
-            const auto* text = std::get_if<std::string>(&dir->value);
-            share.journal_dir = text != nullptr ? std::optional{*text} : std::nullopt;
-        }
+        if (const Setting* dir = find("journal.dir")) share_journal_dir(*dir);
         gather_entry(*entry, request_.allow_unknown, own_);
         for (const auto& [path, setting] : own_.settings) gathered_.settings[path] = setting;
         gathered_.problems.insert(gathered_.problems.end(), own_.problems.begin(), own_.problems.end());
         gathered_.warnings.insert(gathered_.warnings.end(), own_.warnings.begin(), own_.warnings.end());
         return true;
+    }
+
+    void share_journal_dir(const Setting& dir) {
+        const auto* text = std::get_if<std::string>(&dir.value);
+        out_.share->journal_dir = text != nullptr ? std::optional{*text} : std::nullopt;
     }
 
     // A flag speaks of all deployments together.
@@ -119,6 +121,8 @@ private:
     // With `deployments`, the lower bound belongs to all of them and a power limit to one.
     void take_shared_limits() {
         if (!out_.share) return;
+        if (const Setting* dir = find("journal.dir"); dir != nullptr && dir->origin.kind == Kind::flag)
+            share_journal_dir(*dir);
         if (const Setting* least = find("min_gpu_budget")) {
             const auto gpus = std::get<std::int64_t>(least->value);
             if (least->origin.kind == Kind::flag) {

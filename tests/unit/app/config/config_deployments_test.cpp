@@ -55,6 +55,12 @@ TEST_SUITE("unit") {
         CHECK(code.share->journal_dir == "journal");
     }
 
+    TEST_CASE("deployments: --set journal.dir also moves the budget journal") {
+        const TestFolder folder;
+        const auto loaded = load_all(folder.write("planner.yaml", two), {{"--set", "journal.dir", "other"}});
+        CHECK(loaded.list.at(0).share->journal_dir == "other");
+    }
+
     TEST_CASE("deployments: a flag speaks of all of them") {
         const TestFolder folder;
         const LoadedDeployments loaded =
