@@ -179,7 +179,7 @@ void read_workers(const AppConfig& c, const wire::WorkerGraph& graph, const std:
     }
     if (!facts.model)
         read.remarks.emplace_back(
-            "no worker names its model yet, so traffic is read for all models of the namespace: set "
+            "no worker has reported a model name; querying traffic for all models in the namespace: set "
             "model_name to select one");
 }
 
@@ -194,7 +194,7 @@ std::optional<std::string> power_problem(const PlannerConfig& c, const PerRole<w
                std::string{to_string(role)} + " x " + std::to_string(*costs[role].watts) + " W";
     }
     if (total <= static_cast<double>(*c.total_gpu_power_limit)) return std::nullopt;
-    return "total_gpu_power_limit: the minimum does not fit: " + sum + " is more than " +
+    return "total_gpu_power_limit: minimum replicas exceed the limit: " + sum + " is more than " +
            std::to_string(*c.total_gpu_power_limit) +
            " W; raise the limit, or lower min_endpoint or the power caps";
 }

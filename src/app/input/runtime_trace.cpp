@@ -64,7 +64,7 @@ Result<std::string> read_text(const FileDescriptor& file) {
     for (std::size_t filled = 0; filled < size;) {
         const ssize_t got = ::read(file.get(), bytes.data() + filled, size - filled);
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) return failure("could not be read to its end");
+        if (got <= 0) return failure("read failed before the end of the file");
         filled += static_cast<std::size_t>(got);
     }
     if (!is_gzip(bytes)) return bytes;

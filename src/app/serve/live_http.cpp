@@ -94,7 +94,7 @@ Result<void> LiveHttp::open_system(boost::asio::io_context& loop, const LoadedCo
         } else {
             spdlog::warn(
                 "system port {} shares the listener at {} and is not reachable at other addresses; "
-                "give http.system_port (DYN_SYSTEM_PORT) a port of its own",
+                "set http.system_port (DYN_SYSTEM_PORT) to a separate port",
                 port, address);
         }
         return {};

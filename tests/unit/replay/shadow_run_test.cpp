@@ -68,6 +68,7 @@ TEST_CASE("another revision: changed decisions are listed with both sides, and r
 
 TEST_CASE("an added field is no divergence, but any other change is") {
     const std::string recorded = R"({"t":5,"why":{"a":1},"holds":[{"b":null}]})";
+    CHECK(wire::effect_matches(R"({"effect":"error","message":"a"})", R"({"effect":"error","message":"b"})"));
     CHECK(wire::effect_matches(recorded, R"({"t":5,"x":0,"why":{"a":1,"y":{}},"holds":[{"b":null,"z":2}]})"));
     for (const char* replayed :
          {R"({"t":5,"why":{"a":2},"holds":[{"b":null}]})", R"({"t":5,"why":{},"holds":[{"b":null}]})",

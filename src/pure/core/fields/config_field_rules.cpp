@@ -29,9 +29,9 @@ void check_model(const PlannerConfig& c, Problems& out) {
                        "must be a perfect square (1, 4, 9, 16, ...), not " + std::to_string(n)});
     }
     if (c.preset == Preset::dynaplan && c.load_min_observations > c.max_num_fpm_samples) {
-        out.push_back({"load_min_observations",
-                       "must be at most max_num_fpm_samples (" + std::to_string(c.max_num_fpm_samples) +
-                           "), or no model ever answers; not " + std::to_string(c.load_min_observations)});
+        out.push_back({"load_min_observations", "must be at most max_num_fpm_samples (" +
+                                                    std::to_string(c.max_num_fpm_samples) + "), not " +
+                                                    std::to_string(c.load_min_observations)});
     }
 }
 
@@ -42,10 +42,11 @@ void check_schedule(const PlannerConfig& c, Problems& out) {
     }
     if (c.enable_load_scaling && c.enable_throughput_scaling &&
         c.load_adjustment_interval >= c.throughput_adjustment_interval) {
-        out.push_back({"load_adjustment_interval", "must be below throughput_adjustment_interval (" +
-                                                       text_of(c.throughput_adjustment_interval.count()) +
-                                                       " s) when both scalings are on, not " +
-                                                       text_of(c.load_adjustment_interval.count()) + " s"});
+        out.push_back(
+            {"load_adjustment_interval", "must be below throughput_adjustment_interval (" +
+                                             text_of(c.throughput_adjustment_interval.count()) +
+                                             " s) when load and throughput scaling are enabled, not " +
+                                             text_of(c.load_adjustment_interval.count()) + " s"});
     }
     if (c.preset == Preset::dynaplan && c.enable_throughput_scaling &&
         c.traffic_wait >= c.throughput_adjustment_interval) {
@@ -64,7 +65,7 @@ void check_percentiles(const PlannerConfig& c, Problems& out) {
                            "is not allowed in mode agg under the classic policy; "
                            "leave it out and set a lower target"});
         } else if (c.throughput_method == ThroughputMethod::interpolation) {
-            out.push_back({name, "needs throughput_method regression: a profile knows means only"});
+            out.push_back({name, "needs throughput_method regression: profiles contain only means"});
         }
     };
     check(c.ttft_percentile, "ttft_percentile");

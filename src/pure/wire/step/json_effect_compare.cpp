@@ -14,7 +14,9 @@ bool contained(element recorded, element replayed) {
     if (simdjson::dom::object members; recorded.get(members) == SUCCESS) {
         for (const auto member : members) {
             element other;
-            if (replayed[member.key].get(other) != SUCCESS || !contained(member.value, other)) return false;
+            if (replayed[member.key].get(other) != SUCCESS) return false;
+            // The wording of an error may change between releases.
+            if (member.key != "message" && !contained(member.value, other)) return false;
         }
         return true;
     }
