@@ -59,8 +59,8 @@ class Upgrade(unittest.TestCase):
         for name in ("first", "second"):
             write_sweep(self.folder / name)
             profile = ("--set", f"profile_results_dir={self.folder / name}")
-            self.assertIn("with the profile", self.restart(*profile))
-            self.assertNotIn("with the profile", self.restart(*profile))
+            self.assertIn("from the profile", self.restart(*profile))
+            self.assertNotIn("from the profile", self.restart(*profile))
         self.replay()
 
     def test_replay_uses_the_recorded_policy_unless_another_is_set(self) -> None:

@@ -127,8 +127,8 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         arithmetic += (arithmetic.empty() ? "" : " + ") + std::to_string(least) + " (" + name + ")";
     }
     if (budget >= 0 && all > budget) {
-        problems.push_back("max_gpu_budget: deployment minimums exceed the budget: " + arithmetic + " = " +
-                           std::to_string(all) + " GPUs, budget " + std::to_string(budget));
+        problems.push_back("max_gpu_budget: deployment minimums exceed the GPU budget: " + arithmetic +
+                           " = " + std::to_string(all) + " GPUs, budget " + std::to_string(budget));
     }
     const std::int64_t floor = list.front().share->least_gpus;
     if (budget >= 0 && floor > budget) {

@@ -176,5 +176,5 @@ TEST_CASE("news: workers that discovery knows and that do not report are told of
     rig.run(400.0, {"1", "2"}, calm);
     CHECK_FALSE(said(news.look(), "no FPMs from", true));  // the look that sees it begins the minute
     rig.run(500.0, {"1", "2"}, calm);
-    CHECK(said(news.look(), "decode: 1 of 3", true));
+    CHECK(said(news.look(), "decode: no FPMs from 1 of 3", true));
 }

@@ -68,7 +68,7 @@ TEST_CASE("pre-swept: all wrong names are told at once, and none leads out of th
     CHECK(refusal("use-pre-swept-results:a:b:c/d").find("framework 'c/d' is not a valid name") !=
           std::string::npos);
     CHECK(refusal("use-pre-swept-results/x").find("is followed by '/x'") != std::string::npos);
-    CHECK(refusal("use-pre-swept-results:a:b:c:1:1:1:1:1:1:1:1").find("more than 10 names") !=
+    CHECK(refusal("use-pre-swept-results:a:b:c:1:1:1:1:1:1:1:1").find("more than 10 fields") !=
           std::string::npos);
 }
 
