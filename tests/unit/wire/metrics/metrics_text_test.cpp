@@ -97,7 +97,7 @@ TEST_CASE("metrics text: a damaged line that is wanted makes the page fail, with
                   .ends_with("value is negative or not finite"));
     }
     CHECK(line_problem("app_requests_total 1\napp_requests_total 2").ends_with("duplicate series"));
-    CHECK(line_problem("# TYPE app_requests_total gauge").ends_with("is a 'gauge', not a counter"));
+    CHECK(line_problem("# TYPE app_requests_total gauge").ends_with("has type 'gauge', expected counter"));
     CHECK(line_problem("# TYPE app_tokens summary").ends_with("has type 'summary', expected histogram"));
 }
 
