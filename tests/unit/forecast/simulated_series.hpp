@@ -8,6 +8,8 @@
 #include <vector>
 
 namespace dynaplan::forecast {
+// series.hpp defines another class Noise, and the linker must not merge the two.
+inline namespace simulated_series {
 
 class Noise {
 public:
@@ -57,4 +59,5 @@ inline std::vector<double> traffic_like(std::vector<double> w, double level, dou
     return w;
 }
 
+}  // namespace simulated_series
 }  // namespace dynaplan::forecast
