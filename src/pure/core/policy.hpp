@@ -1,5 +1,5 @@
 // The policy: every point where the default preset departs from the reference planner, one field each.
-// DESIGN 5.2 gives the reason of each; core/fields/policy_fields.cpp carries name, values and help for the
+// The table in core/fields/policy_fields.cpp has the name, values and help text of each field for the
 // configuration. A field is read in one place, at construction of the part that it shapes.
 #pragma once
 
