@@ -99,6 +99,25 @@ struct BusConfig {
     std::vector<BusEndpoint> endpoints;
 };
 
+// Engines to scrape. Exactly one of url, file and service is set.
+struct ScrapeEntry {
+    std::optional<std::string> url{};
+    std::optional<std::string> file{};
+    std::optional<std::string> service{};
+    std::optional<std::string> port{};  // of the Service's endpoints: a name or a number
+    std::optional<Role> role{};
+    std::optional<std::string> worker_id{};  // with url; empty: HOST:PORT
+    bool operator==(const ScrapeEntry&) const = default;
+};
+struct ScrapeConfig {
+    std::vector<ScrapeEntry> targets;  // not empty: replaces the bus and discovery
+    Seconds interval{1.0};
+    Seconds timeout{2.0};
+    std::optional<std::string> token_file;
+    std::optional<std::string> tls_ca;
+    std::optional<double> input_length;
+};
+
 // A worker of the static list: who runs, apart from where reports come from.
 struct ListedWorker {
     std::string worker_id;        // decimal text, as its reports hold it
@@ -155,6 +174,8 @@ struct KubernetesConfig {
     std::optional<bool> leader_election;    // empty: when the Lease may be used
     std::optional<std::string> lease_name;  // empty: derived from the graph's name
     Seconds lease_duration{15.0};
+    PerRole<std::optional<std::string>> workloads;  // KIND/NAME, scaled instead of a graph
+    bool pod_deletion_cost = false;
 };
 
 struct HttpConfig {
@@ -218,6 +239,9 @@ struct WarmupConfig {
     std::optional<std::int64_t> header_line;
     std::optional<double> row_seconds;
     bool keep_outliers = false;
+    // For a Prometheus URL.
+    std::optional<std::string> period;
+    std::optional<std::string> selector;
     bool operator==(const WarmupConfig&) const = default;
 };
 
@@ -229,6 +253,7 @@ struct AppConfig {
     TrafficConfig traffic;
     ReportConfig report;
     BusConfig bus;
+    ScrapeConfig scrape;
     DiscoveryConfig discovery;
     DecisionsConfig decisions;
     EtcdConfig etcd;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/role.hpp"
 #include "core/units.hpp"
@@ -25,6 +26,8 @@ struct FleetOrder {
     PerRole<ReplicaCost> costs{};
     // Checked before each write.
     std::function<bool()> may_write = [] { return true; };
+    // The workers that a scale-down should remove, least loaded first.
+    PerRole<std::vector<std::string>> remove_workers{};
 };
 
 struct FleetOutcome {

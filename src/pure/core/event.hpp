@@ -14,6 +14,7 @@
 #include "core/engine.hpp"
 #include "core/field_value.hpp"
 #include "core/fpm.hpp"
+#include "core/pass_totals.hpp"
 #include "core/reading.hpp"
 #include "core/role.hpp"
 #include "core/traffic.hpp"
@@ -37,6 +38,8 @@ struct EngineLeft {
 struct FpmArrived {
     Role role{};
     Fpm fpm;
+    // Set for a scraped engine. `fpm` then holds the rounded mean pass and the current queue.
+    std::optional<PassTotals> totals{};
 };
 struct InventoryRead {  // what the fleet's operator says about a role
     Role role{};

@@ -10,6 +10,7 @@
 #include "core/archive.hpp"
 #include "core/config.hpp"
 #include "core/result.hpp"
+#include "core/pass_totals.hpp"
 #include "core/tick.hpp"
 #include "profile/sweep.hpp"
 
@@ -60,6 +61,10 @@ public:
 
     // Takes a new FPM. Returns false if the pass was set aside as a warm-up outlier.
     virtual bool take_report(Role, const EngineObservation&, TimePoint now) = 0;
+    // The same for the passes between two scrapes.
+    virtual bool take_totals(Role role, const EngineObservation& mean, const PassTotals&, TimePoint now) {
+        return take_report(role, mean, now);
+    }
     virtual void forget(Role, EngineIndex) = 0;
     // Takes a traffic reading that no throughput tick asked for.
     virtual void observe_traffic(const Reading<Traffic>&, Seconds window) = 0;

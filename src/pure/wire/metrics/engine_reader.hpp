@@ -1,0 +1,52 @@
+// Turns successive /metrics pages of one vLLM, SGLang or llama.cpp server into FPM events.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/event.hpp"
+#include "core/result.hpp"
+
+namespace dynaplan::wire {
+
+struct EngineReaderOptions {
+    std::string worker_id;
+    std::optional<Role> role{};  // empty: from the page, otherwise decode
+    bool aggregated = true;
+    PerRole<Capabilities> capabilities{};  // as configured
+    std::optional<double> input_length{};  // mean prompt tokens, for engines that do not count requests
+};
+
+struct EngineScrape {
+    std::string_view engine;  // "vLLM", "SGLang" or "llama.cpp"
+    Role role{};
+    bool role_known = false;          // from the options or the page
+    std::vector<std::int64_t> ranks;  // data-parallel, ascending
+    Capabilities capabilities;        // of one rank, as far as the page has them
+    // At most one per rank. None for the first page and after a counter reset, when the load is unknown.
+    std::vector<FpmArrived> reports;
+    bool reset = false;
+    // What the page does not tell, each with the setting or engine flag that supplies it.
+    std::vector<std::string> notices;
+};
+
+class EngineReader {
+public:
+    explicit EngineReader(EngineReaderOptions);
+    ~EngineReader();
+    EngineReader(EngineReader&&) noexcept;
+    EngineReader& operator=(EngineReader&&) noexcept;
+
+    // `at` is the time of the response on a monotonic clock. A page that fails does not change the reader.
+    [[nodiscard]] Result<EngineScrape> read(std::string_view page, Seconds at);
+
+private:
+    struct State;
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace dynaplan::wire
