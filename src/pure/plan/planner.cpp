@@ -111,7 +111,9 @@ void Planner::take(const FpmArrived& e) {
         return;
     }
     ++observed_[e.role];
-    if (!policy_->take_report(e.role, *seen.engine, now_)) ++outliers_;
+    const bool learned = e.totals ? policy_->take_totals(e.role, *seen.engine, *e.totals, now_)
+                                  : policy_->take_report(e.role, *seen.engine, now_);
+    if (!learned) ++outliers_;
     if (config().policy.trigger == Trigger::event) note_breach(e.role, *seen.engine);
 }
 

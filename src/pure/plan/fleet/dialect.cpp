@@ -24,6 +24,9 @@ constexpr double smoothing = 0.01;
 constexpr double most_tokens_per_pass = 8.0;
 constexpr double speculating = 1.3;  // tokens per pass
 constexpr double cache_in_use = 0.02;
+constexpr double assumed_pass_tokens = 2048.0;  // the smallest default of the scraped engines
+constexpr double full_mean_share = 0.5;  // of the token limit; many passes behind such a mean were full
+constexpr double fewest_passes = 1e-3;
 
 std::int64_t bounded(std::int64_t count) { return std::min(count, largest_count); }
 
@@ -53,6 +56,24 @@ double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, dou
     if (fitting < 1.0) weight = std::clamp(fitting + 1.0 + delivery_jitter_s / facts.seconds, 0.0, 1.0);
     e.unexplained = std::min(e.unexplained - weight * facts.seconds, reports > 1.0 ? elapsed : 0.0);
     return weight;
+}
+
+PassFacts mean_pass(const PassTotals& t) {
+    const auto capped = [](double n) { return std::min(n, static_cast<double>(largest_count)); };
+    PassFacts facts;
+    facts.averaged = true;
+    facts.running = capped(t.running);
+    if (t.passes < fewest_passes) return facts;
+    facts.weight = capped(t.passes);
+    const auto mean = [&](double total) { return capped(total / t.passes); };
+    const double context = capped((t.cached_tokens + t.prompt_tokens / 2.0) / std::max(1.0, t.requests));
+    facts.shape = {mean(t.prompt_tokens), mean(t.prompt_tokens) * context, mean(t.decodes),
+                   mean(t.kv_tokens)};
+    if (t.seconds > 0.0) facts.seconds = std::clamp(mean(t.seconds), shortest_pass_s, longest_pass_s);
+    facts.started = mean(t.requests);
+    facts.prompts = facts.shape.has_prefill() ? facts.started : 0.0;
+    facts.cached = mean(t.cached_tokens);
+    return facts;
 }
 
 }  // namespace
@@ -132,15 +153,39 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         e.last_context = facts.shape.tokens + static_cast<double>(pass.scheduled.sum_prefill_kv_tokens);
         e.passed_at = now;
     }
+    facts.running = facts.shape.batch + facts.prompts;
+    e.counter = pass.counter_id;
+    conclude(e, queue, batch_before, now, facts);
+    return facts;
+}
+
+PassFacts Dialect::read(const EngineObservation& report, const PassTotals& totals, double pass_tokens,
+                        TimePoint now) {
+    Engine& e = engine_of(report, now);
+    const Seconds elapsed = now - e.heard_at;
+    if (elapsed > silent_after_) e.baseline = false;
+    const double batch_before = e.last.batch;
+    PassFacts facts = mean_pass(totals);
+    // The load during a silence has already been inferred from the other engines.
+    if (elapsed > silent_after_) facts.weight /= std::max(1.0, elapsed.count());
+    const double size = facts.shape.tokens + facts.shape.batch;
+    largest_pass_ = pass_tokens > 0.0 ? pass_tokens : assumed_pass_tokens;
+    facts.full = size >= full_mean_share * largest_pass_;
+    if (!facts.shape.empty() || e.queue.empty()) e.passed_at = now;
+    e.last = facts.running > 0.0 ? facts.shape : model::PassShape{};
+    conclude(e, backlog_of(canonical_queue(kind_, report.pass.queued)), batch_before, now, facts);
+    return facts;
+}
+
+void Dialect::conclude(Engine& e, const Backlog& queue, double batch_before, TimePoint now,
+                       PassFacts& facts) {
     const Backlog growth = set_queue(e, queue);
     if (e.baseline) {  // what the first report holds arrived at an unknown time
         facts.queue_growth = growth;
         facts.batch_growth = e.last.batch - batch_before;
     }
     e.baseline = true;
-    e.counter = pass.counter_id;
     e.heard_at = now;
-    return facts;
 }
 
 double Dialect::overhead() const {

@@ -8,11 +8,13 @@
 // - The ranks of a worker serve one queue, whichever rank reports it.
 // - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
 // - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
+// - A scraped engine reports totals, which stand for that many passes of the mean shape.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
+#include "core/pass_totals.hpp"
 #include "core/tick.hpp"
 #include "model/pass_fit.hpp"
 
@@ -54,6 +56,8 @@ struct PassFacts {
     bool continued = false;  // holds the rest of an earlier prompt
     bool full = false;       // used the whole token budget of a pass
     double cached = 0.0;     // prefix cache hits in tokens; known only without a continued prompt
+    bool averaged = false;   // the mean of `weight` passes rather than a sample of them
+    double running = 0.0;    // requests in the batch, prompts included
     Backlog queue_growth;
     double batch_growth = 0.0;
 };
@@ -86,6 +90,9 @@ public:
 
     // O(1). Allocates only for a new engine.
     [[nodiscard]] PassFacts read(const EngineObservation&, TimePoint now);
+    // `pass_tokens` is the token limit of a pass, which means cannot show; 0 if unknown.
+    [[nodiscard]] PassFacts read(const EngineObservation&, const PassTotals&, double pass_tokens,
+                                 TimePoint now);
     void forget(EngineIndex);
     // Reports were missed for an unknown time.
     void resume();
@@ -130,6 +137,7 @@ private:
         }
     };
     Engine& engine_of(const EngineObservation&, TimePoint now);
+    void conclude(Engine&, const Backlog& queue, double batch_before, TimePoint now, PassFacts&);
     Backlog set_queue(Engine&, const Backlog&);
     void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
     [[nodiscard]] double count_admissions(const model::PassShape& before, const model::PassShape& after);

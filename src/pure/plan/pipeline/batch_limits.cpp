@@ -22,7 +22,7 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, Blockage
     const model::PassShape& shape = facts.shape;
     peak_.pass_prompts = std::max(peak_.pass_prompts, facts.prompts + queue.prompts);
     if (shape.batch <= 0.0) return;
-    const double running = shape.batch + facts.prompts;
+    const double running = facts.running;
     const double waiting = queue.prompts + queue.requests;
     peak_.sequences = std::max(peak_.sequences, running);
     peak_.kv_tokens = std::max(peak_.kv_tokens, shape.kv);
@@ -31,7 +31,7 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, Blockage
         pinned_s_ = 0.0;
     }
     if (running + waiting >= most_held_) passes_at_most_ += facts.weight;
-    if (facts.counted && facts.weight <= 1.0) admissions_ += facts.started;
+    if (facts.averaged || (facts.counted && facts.weight <= 1.0)) admissions_ += facts.started;
 
     if (waiting < 1.0 + tuning::blocked_queue_share * shape.batch) {
         blocked = {};

@@ -16,11 +16,14 @@ Meter::Meter(const PlannerConfig& c, Role role)
     cost_.kind = kind_of(c.mode, role);
 }
 
-bool Meter::take(const EngineObservation& report, TimePoint now) {
-    const PassFacts facts = dialect_.read(report, now);
+bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotals* totals) {
+    const PassFacts facts = totals == nullptr
+                                ? dialect_.read(report, now)
+                                : dialect_.read(report, *totals, limits_.card().pass_tokens, now);
     const std::size_t index = number_of(report.engine);
     if (index >= engines_.size()) engines_.resize(index + 1);
-    open_.reports += 1.0;
+    const double seen_passes = facts.averaged ? std::max(1.0, facts.weight) : 1.0;
+    open_.reports += seen_passes;
     open_.queued_tokens += facts.queue_growth.tokens;
     open_.queued_requests += facts.queue_growth.requests;
     if (cost_.kind != EngineKind::prefill) open_.running += facts.batch_growth;
@@ -31,11 +34,11 @@ bool Meter::take(const EngineObservation& report, TimePoint now) {
     double seconds =
         facts.seconds > 0.0 && !seen.outlier ? facts.seconds : model_.predict(report.engine, facts.shape);
     if (seconds <= 0.0) {
-        open_.untimed += 1.0;
+        open_.untimed += seen_passes;
         return true;
     }
     if (seen.own > 0.0 && seconds > tuning::stall_factor * seen.own + tuning::stall_least_s) {
-        stalled_ += seconds - seen.own;
+        stalled_ += seen_passes * (seconds - seen.own);
         seconds = seen.own;
     }
     const Backlog queue = dialect_.queue_of(*dialect_.find(report.engine));

@@ -47,7 +47,7 @@ public:
     Meter(const PlannerConfig&, Role);
 
     // O(1) amortised. Returns false for a warm-up outlier.
-    bool take(const EngineObservation&, TimePoint now);
+    bool take(const EngineObservation&, TimePoint now, const PassTotals* totals = nullptr);
     void forget(EngineIndex);
     void resume();
     void set_card(const Capabilities&);

@@ -34,6 +34,10 @@ public:
     bool take_report(Role role, const EngineObservation& report, TimePoint now) override {
         return state(role).meter.take(report, now);
     }
+    bool take_totals(Role role, const EngineObservation& mean, const PassTotals& totals,
+                     TimePoint now) override {
+        return state(role).meter.take(mean, now, &totals);
+    }
     void forget(Role role, EngineIndex engine) override { state(role).meter.forget(engine); }
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     void resume() override;

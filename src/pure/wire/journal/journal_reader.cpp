@@ -141,6 +141,7 @@ Result<bool> JournalReader::read_fpm(std::string_view body, std::size_t offset, 
         return failure_at(offset, std::string{"the fpm record"} + time_is_none);
     const Engine& engine = engines_[static_cast<std::size_t>(index)];
     fpm->role = engine.role;
+    fpm->totals.reset();
     fpm->fpm.worker_id.assign(engine.key.worker_id);
     fpm->fpm.dp_rank = engine.key.dp_rank;
     return true;

@@ -113,7 +113,7 @@ std::uint64_t JournalWriter::engine_index(std::string& out, const FpmArrived& e)
 }
 
 void JournalWriter::append_event(std::string& out, const Event& event) {
-    if (const auto* fpm = std::get_if<FpmArrived>(&event.body)) {
+    if (const auto* fpm = std::get_if<FpmArrived>(&event.body); fpm != nullptr && !fpm->totals) {
         const std::uint64_t engine = engine_index(out, *fpm);
         body_.clear();
         put_f64(body_, seconds_of(event.at));

@@ -27,7 +27,7 @@ struct Gathered {
 
 class PageReader {
 public:
-    explicit PageReader(const WantedMetrics& wanted) : prefix_{wanted.prefix} {
+    explicit PageReader(const WantedMetrics& wanted) : prefix_{wanted.prefix}, samples_{wanted.samples} {
         for (const std::string& name : wanted.counters) parts_.emplace(name, Wanted{Part::counter, name});
         for (const std::string& name : wanted.histograms) {
             parts_.emplace(name + "_bucket", Wanted{Part::bucket, name});
@@ -43,12 +43,14 @@ public:
         if (name.empty()) return comment(text);
         if (!prefix_.empty() && name.starts_with(prefix_)) out_.familiar = true;
         const auto wanted = parts_.find(name);
-        if (wanted == parts_.end()) return "";
+        if (wanted == parts_.end() && !std::binary_search(samples_.begin(), samples_.end(), name)) return "";
         auto sample = parse_metrics_line(text);
         if (!sample) return std::string{name} + ": " + sample.error().message;
         if (!std::isfinite(sample->value) || sample->value < 0.0)
             return std::string{name} + ": value is negative or not finite";
-        const std::string problem = take(wanted->second, std::move(*sample));
+        const std::string problem =
+            take(wanted == parts_.end() ? Wanted{Part::counter, std::string{name}} : wanted->second,
+                 std::move(*sample));
         return problem.empty() ? "" : std::string{name} + ": " + problem;
     }
 
@@ -115,6 +117,7 @@ private:
     }
 
     std::string prefix_;
+    const std::vector<std::string>& samples_;
     std::map<std::string, Wanted, std::less<>> parts_;  // by the name that a line begins with
     std::set<std::string, std::less<>> histograms_;
     std::set<std::pair<std::string, MetricLabels>> seen_;

@@ -90,9 +90,20 @@ void read_body(Fields& f, EngineLeft& out) {
     out.all_ranks = f.flag(5).value_or(false);
 }
 
+constexpr std::array<std::string_view, 8> totals_names{
+    "passes", "seconds", "requests", "prompt_tokens", "cached_tokens", "decodes", "kv_tokens", "running"};
 void read_body(Fields& f, FpmArrived& out) {
     out.role = role_at(f, 2);
     f.require(3);  // what is in it is read by parse, which reports its causes apart
+    out.totals.reset();
+    const auto object = f.object(4);
+    if (!object) return;
+    Fields t{"totals", totals_names};
+    t.take(*object);
+    t.require(0);
+    const auto at = [&](std::size_t i) { return t.amount(i).value_or(0.0); };
+    out.totals = PassTotals{at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
+    if (!t.ok()) f = std::move(t);
 }
 
 void read_body(Fields& f, InventoryRead& out) {
@@ -286,7 +297,7 @@ constexpr EventForm form(std::string_view name, Names... fields) {
 }
 
 constexpr std::array<EventForm, 16> forms{
-    form<FpmArrived>("fpm", "role", "fpm"),
+    form<FpmArrived>("fpm", "role", "fpm", "totals"),
     form<EngineJoined>("engine_joined", "role", "worker_id", "dp_rank", "capabilities"),
     form<EngineLeft>("engine_left", "role", "worker_id", "dp_rank", "all_ranks"),
     form<InventoryRead>("inventory", "role", "ready", "expected", "rolling", "gpus_per_replica",

@@ -151,7 +151,14 @@ void append_event_json(std::string& out, const Event& event) {
         // The FPM object goes straight to `out`: this one is written often.
         w.member("event", "fpm").member("role", to_string(fpm->role)).key("fpm");
         append_fpm_json(out, fpm->fpm);
-        w.raw("").end_object();  // the writer learns that the value is there
+        w.raw("");  // the writer learns that the value is there
+        if (const auto& t = fpm->totals) {
+            w.key("totals").begin_object().member("passes", t->passes).member("seconds", t->seconds);
+            w.member("requests", t->requests).member("prompt_tokens", t->prompt_tokens);
+            w.member("cached_tokens", t->cached_tokens).member("decodes", t->decodes);
+            w.member("kv_tokens", t->kv_tokens).member("running", t->running).end_object();
+        }
+        w.end_object();
         return;
     }
     std::visit(

@@ -1,0 +1,150 @@
+#include "wire/metrics/engine_reader.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "wire/metrics/engine_window.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+// Counters that fall twice within this time come from several servers behind one address.
+constexpr Seconds resets_apart{20.0};
+
+bool counter_fell(const Quantities& before, const Quantities& now) {
+    constexpr double rounding = 1e-12;  // the sum over a server's processes is not taken in a fixed order
+    for (std::size_t i = 0; i < counter_quantities; ++i) {
+        const auto q = static_cast<Quantity>(i);
+        if (now[q] < before[q] * (1.0 - rounding)) return true;
+    }
+    return false;
+}
+
+bool restarted(const EnginePage& before, const EnginePage& now) {
+    return before.engine != now.engine || counter_fell(before.shared, now.shared) ||
+           !std::ranges::equal(before.ranks, now.ranks, [](const auto& a, const auto& b) {
+               return a.first == b.first && !counter_fell(a.second, b.second);
+           });
+}
+
+// Fills in the counters that `to` does not have yet.
+void add_increase(Quantities& to, const Quantities& before, const Quantities& now, double share) {
+    for (std::size_t i = 0; i < counter_quantities; ++i) {
+        const auto q = static_cast<Quantity>(i);
+        if (now.has(q) && !to.has(q)) to.set(q, share * std::max(0.0, now[q] - before[q]));
+    }
+}
+
+Capabilities capabilities_on(const Quantities& q) {
+    const auto count = [&](Quantity which) {
+        constexpr double largest = 1e12;
+        return q[which] >= 1.0 && q[which] <= largest ? std::optional{static_cast<std::int64_t>(q[which])}
+                                                      : std::nullopt;
+    };
+    Capabilities c;
+    c.max_kv_tokens = count(Quantity::kv_capacity);
+    c.context_length = count(Quantity::context_length);
+    return c;
+}
+
+std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape& scrape,
+                                     const EngineReaderOptions& options) {
+    const Quantities& q = page.ranks.begin()->second;
+    const Capabilities& configured = options.capabilities[scrape.role];
+    const std::string setting = "set capabilities." + std::string{to_string(scrape.role)} + ".";
+    std::vector<std::string> notices;
+    const auto lacks = [&](const char* what, const std::string& remedy) {
+        notices.push_back(std::string{page.engine->name} + " metrics do not include " + what + "; " + remedy);
+    };
+    if (scrape.role == Role::decode && !configured.max_num_seqs)
+        lacks("the batch size limit, which is learned only once requests queue",
+              setting + "max_num_seqs to the value of " + std::string{page.engine->sequences_flag});
+    if ((options.aggregated || scrape.role == Role::prefill) && !configured.max_num_batched_tokens)
+        lacks("the token limit of a pass",
+              setting + "max_num_batched_tokens to the value of " + std::string{page.engine->tokens_flag});
+    if (q.has(Quantity::kv_usage) && !scrape.capabilities.max_kv_tokens && !configured.max_kv_tokens)
+        lacks("the KV cache size", setting + "max_kv_tokens");
+    if (page.engine->itl_at_end && !options.input_length)
+        lacks("a request count, so the request rate is a lower bound",
+              "set scrape.input_length to the mean number of computed prompt tokens");
+    if (page.engine->prefix == "sglang" && (options.aggregated || scrape.role == Role::prefill) &&
+        !q.has(Quantity::gpu_seconds))
+        lacks("the time of prefill passes", "start the engine with SGLANG_ENABLE_METRICS_DEVICE_TIMER=1");
+    return notices;
+}
+
+}  // namespace
+
+struct EngineReader::State {
+    EngineReaderOptions options;
+    EnginePage last{};
+    Seconds last_at{0.0};
+    std::optional<Seconds> reset_at{};
+    std::optional<Seconds> unstable_until{};
+    std::int64_t pages = 0;
+    std::map<std::int64_t, EngineWindow> windows{};
+
+    void add_reports(const EnginePage& page, Seconds at, EngineScrape& out) {
+        for (const auto& [rank, now] : page.ranks) {
+            const auto kv_capacity = out.capabilities.max_kv_tokens.value_or(
+                options.capabilities[out.role].max_kv_tokens.value_or(0));
+            WindowInput in{.engine = *page.engine,
+                           .before = last.ranks[rank],
+                           .now = now,
+                           .increase = {},
+                           .elapsed = std::max(0.0, (at - last_at).count()),
+                           .prefills = options.aggregated || out.role == Role::prefill,
+                           .kv_capacity = static_cast<double>(kv_capacity),
+                           .input_length = options.input_length};
+            add_increase(in.increase, in.before, now, 1.0);
+            add_increase(in.increase, last.shared, page.shared, 1.0 / static_cast<double>(page.ranks.size()));
+            std::optional<WindowWork> work = windows[rank].advance(in);
+            if (!work) continue;
+            work->mean.counter_id = pages;
+            out.reports.push_back({out.role, Fpm{1, options.worker_id, rank, work->mean}, work->totals});
+        }
+    }
+};
+
+EngineReader::EngineReader(EngineReaderOptions options)
+    : state_{std::make_unique<State>(State{std::move(options)})} {}
+EngineReader::~EngineReader() = default;
+EngineReader::EngineReader(EngineReader&&) noexcept = default;
+EngineReader& EngineReader::operator=(EngineReader&&) noexcept = default;
+
+Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
+    Result<EnginePage> page = parse_engine_page(text);
+    if (!page) return tl::unexpected{page.error()};
+    State& s = *state_;
+    if (page->role && (s.options.aggregated || (s.options.role && s.options.role != page->role)))
+        return failure("the engine reports the role " + std::string{to_string(page->role.value_or(Role{}))} +
+                       "; correct mode or the role of its scrape target");
+    EngineScrape out;
+    out.engine = page->engine->name;
+    out.role = s.options.role.value_or(page->role.value_or(Role::decode));
+    out.role_known = s.options.role || page->role;
+    for (const auto& rank : page->ranks) out.ranks.push_back(rank.first);
+    out.capabilities = capabilities_on(page->ranks.begin()->second);
+    out.notices = notices_for(*page, out, s.options);
+    out.reset = s.pages > 0 && restarted(s.last, *page);
+    if (out.reset) {
+        if (s.reset_at > at - resets_apart) s.unstable_until = at + resets_apart;
+        s.reset_at = at;
+        s.windows.clear();
+    }
+    if (s.unstable_until > at) {
+        out.notices.push_back("the counters of " + s.options.worker_id +
+                              " reset repeatedly, so its load is unknown; if it is a load balancer, scrape "
+                              "each replica directly");
+    } else if (s.pages > 0 && !out.reset) {
+        s.add_reports(*page, at, out);
+    }
+    ++s.pages;
+    s.last = std::move(*page);
+    s.last_at = at;
+    return out;
+}
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,168 @@
+#include "wire/metrics/engine_window.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace dynaplan::wire {
+
+namespace {
+
+constexpr double recent_share = 0.95;  // kept per window with new requests
+constexpr double assumed_input_length = 1024.0;
+constexpr double continuous_requests = 4.0;  // this many do not all finish before the next one starts
+constexpr double longest_straddle_s = 1.0;   // of a pass that began before the window
+// llama.cpp prints 6 digits. Beyond this many windows since its start, its mean batch hides a single window.
+constexpr double resolvable_windows = 10'000.0;
+
+double quotient(double part, double whole, double otherwise = 0.0) {
+    constexpr double negligible = 1e-9;
+    return whole > negligible ? part / whole : otherwise;
+}
+
+std::int64_t whole_count(double value) {
+    constexpr double largest = 1e12;
+    return value > 0.0 ? std::llround(std::clamp(value, 1.0, largest)) : 0;
+}
+
+void accumulate_counters(Quantities& sum, double kept, const Quantities& more) {
+    for (std::size_t i = 0; i < counter_quantities; ++i) {
+        const auto q = static_cast<Quantity>(i);
+        if (more.has(q)) sum.set(q, kept * sum[q] + more[q]);
+    }
+}
+
+// For an engine without a request counter. Without a configured length, this is a lower bound.
+double estimate_requests(const WindowInput& in) {
+    using enum Quantity;
+    const double tokens = in.increase[prompt_tokens];
+    if (in.input_length || tokens <= 0.0) return quotient(tokens, in.input_length.value_or(0.0));
+    const double finished = std::ceil(quotient(in.increase[itl_count], in.now[longest_context]));
+    return std::max({1.0, std::ceil(quotient(tokens, in.now[longest_context])),
+                     in.now[running] - in.before[running] + finished});
+}
+
+double mean_running(const WindowInput& in) {
+    return std::max(1.0, (in.before[Quantity::running] + in.now[Quantity::running]) / 2.0);
+}
+
+double count_decodes(const WindowInput& in) {
+    using enum Quantity;
+    const Quantities& d = in.increase;
+    if (!in.engine.itl_at_end)
+        return d[d.has(decode_tokens) ? decode_tokens : itl_count] / std::max(1.0, in.now[accept_length]);
+    const bool resolved = in.now.has(mean_batch) && in.now[passes] < resolvable_windows * d[passes];
+    const double slots = resolved
+                             ? in.now[mean_batch] * in.now[passes] - in.before[mean_batch] * in.before[passes]
+                             : mean_running(in) * d[passes];
+    return std::max(0.0, std::max(slots, d[passes]) - d[requests]);
+}
+
+ScheduledRequests mean_scheduled(const PassTotals& t) {
+    ScheduledRequests s;
+    s.sum_prefill_tokens = whole_count(quotient(t.prompt_tokens, t.passes));
+    s.num_prefill_requests = s.sum_prefill_tokens > 0 ? whole_count(std::max(1.0, t.requests / t.passes)) : 0;
+    s.sum_prefill_kv_tokens = whole_count(quotient(t.cached_tokens, t.passes));
+    s.num_decode_requests = whole_count(quotient(t.decodes, t.passes));
+    s.sum_decode_kv_tokens = whole_count(quotient(t.kv_tokens, t.passes));
+    return s;
+}
+
+}  // namespace
+
+std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
+    using enum Quantity;
+    if (in.engine.itl_at_end) in.increase.set(requests, estimate_requests(in));
+    accumulate_counters(recent_, in.increase[requests] > 0.0 ? recent_share : 1.0, in.increase);
+    accumulate_counters(in.increase, 1.0, std::exchange(carried_, {}));
+    unspent_s_ += in.elapsed;
+
+    WindowWork work{count(in), {}};
+    PassTotals& t = work.totals;
+    if (t.passes > 0.0) {
+        t.seconds = std::min(busy_seconds(in, t), unspent_s_);
+        work.mean.wall_time = quotient(t.seconds, t.passes);
+        work.mean.scheduled = mean_scheduled(t);
+    } else {
+        carried_ = in.increase;
+        t = {};
+    }
+    t.running = in.now[running];
+    quiet_s_ = t.passes <= 0.0 && t.running > 0.0 ? quiet_s_ + in.elapsed : 0.0;
+    unspent_s_ = std::min(unspent_s_ - t.seconds, quiet_s_ + longest_straddle_s);
+    // An engine that runs requests without ever having counted a token lacks its counters.
+    const bool counts = in.increase.has(passes) || in.increase.has(prompt_tokens);
+    if (quiet_s_ > (counts ? in.engine.stale_gauges_s : 0.0) && in.now[waiting] <= 0.0) return std::nullopt;
+    work.mean.queued.num_prefill_requests = whole_count(in.now[waiting]);
+    work.mean.queued.sum_prefill_tokens = whole_count(in.now[waiting] * input_length(in));
+    return work;
+}
+
+double EngineWindow::input_length(const WindowInput& in) const {
+    using enum Quantity;
+    const double lifetime =
+        quotient(in.now[prompt_tokens], in.now[requests], in.input_length.value_or(assumed_input_length));
+    return std::max(1.0, quotient(recent_[prompt_tokens], recent_[requests], lifetime));
+}
+
+PassTotals EngineWindow::count(const WindowInput& in) {
+    using enum Quantity;
+    const Quantities& d = in.increase;
+    PassTotals t;
+    t.requests = d[requests];
+    t.decodes = count_decodes(in);
+    if (in.prefills) {
+        // Cache hits and prompts are counted at different times, so only their recent ratio is usable.
+        const double hits = std::min(1.0, quotient(recent_[cached_tokens], recent_[prompt_tokens]));
+        t.prompt_tokens = d.has(computed_tokens) ? d[computed_tokens] : d[prompt_tokens] * (1.0 - hits);
+        t.cached_tokens = std::max(0.0, d[prompt_tokens] - t.prompt_tokens);
+    }
+    // Separate prefill passes delay the next token just as a mixed pass does, and count as a part of it.
+    t.passes = d.has(passes) ? d[passes] : t.decodes / mean_running(in);
+    if (t.passes <= 0.0 && t.prompt_tokens > 0.0 && !in.engine.itl_at_end)
+        t.passes = d.has(prefill_passes) ? d[prefill_passes] : t.requests;
+
+    const auto held = [&](const Quantities& q) {
+        return q.has(kv_tokens) ? q[kv_tokens] : q[kv_usage] * in.kv_capacity;
+    };
+    if (const double tokens = held(in.before) + held(in.now); tokens > 0.0)
+        context_ = quotient(tokens, in.before[running] + in.now[running], context_);
+    t.kv_tokens = t.decodes * (context_ > 0.0 ? context_ : input_length(in));
+    return t;
+}
+
+// Summed over the requests. vLLM counts it when a request ends, which is late unless the engine only
+// prefills.
+double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t) const {
+    const auto without_queue = [](const Quantities& q) {
+        return std::max(0.0, q[Quantity::prefill_seconds] - q[Quantity::queue_seconds]);
+    };
+    if (!in.prefills) return 0.0;
+    if (recent_[Quantity::itl_count] <= 0.0 || !in.increase.has(Quantity::prefill_count))
+        return without_queue(in.increase);
+    return quotient(without_queue(recent_), recent_[Quantity::prefill_count]) *
+           (t.prompt_tokens + t.cached_tokens) / input_length(in);
+}
+
+// Returns 0 if the page has no time for the passes.
+double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t) {
+    const Quantities& d = in.increase;
+    const double running = std::min(in.before[Quantity::running], in.now[Quantity::running]);
+    const bool continuous = running >= continuous_requests || running > t.requests ||
+                            std::min(in.before[Quantity::waiting], in.now[Quantity::waiting]) > 0.0;
+    if (in.engine.itl_at_end && continuous) {
+        step_s_ = quotient(in.elapsed + quiet_s_, t.passes);
+    } else {
+        step_s_ = quotient(d[Quantity::itl_seconds] * std::max(1.0, in.now[Quantity::accept_length]),
+                           d[Quantity::itl_count], step_s_);
+    }
+    // While some request decodes, the time between its tokens includes all prefill.
+    const double decoding = step_s_ * std::min(t.passes, t.decodes);
+    if (d[Quantity::gpu_seconds] > 0.0) return std::max(decoding, d[Quantity::gpu_seconds]);
+    if (t.decodes > 0.0 && step_s_ <= 0.0) return 0.0;
+    if (continuous && t.decodes >= t.passes) return decoding;
+    const double concurrency = std::max(1.0, quotient(t.decodes + t.requests, t.passes));
+    return (step_s_ * t.decodes + prefill_seconds(in, t)) / concurrency;
+}
+
+}  // namespace dynaplan::wire
