@@ -1,0 +1,106 @@
+#include "wire/kube/endpoint_slice.hpp"
+
+#include <charconv>
+#include <utility>
+
+#include "wire/base/json_at_path.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+bool is_port_number(std::int64_t number) { return number > 0 && number <= 65'535; }
+
+bool endpoint_condition(const nlohmann::json& endpoint, std::string_view name, bool fallback) {
+    const nlohmann::json* value = at_path(endpoint, {"conditions", name});
+    return value != nullptr && value->is_boolean() ? value->get<bool>() : fallback;
+}
+
+std::optional<EndpointSlice::Endpoint> parse_slice_endpoint(const nlohmann::json& endpoint) {
+    // With publishNotReadyAddresses, `ready` is always true and only `serving` follows the pod.
+    const bool serving = endpoint_condition(endpoint, "serving", endpoint_condition(endpoint, "ready", true));
+    const bool terminating = endpoint_condition(endpoint, "terminating", false);
+    if (!serving && !terminating) return std::nullopt;
+    const nlohmann::json* addresses = at_path(endpoint, {"addresses"});
+    if (addresses == nullptr || !addresses->is_array() || addresses->empty() ||
+        !addresses->front().is_string())
+        return std::nullopt;
+    return EndpointSlice::Endpoint{addresses->front().get<std::string>(),
+                                   text_at(endpoint, {"targetRef", "name"}), terminating};
+}
+
+std::optional<std::int64_t> select_port(const EndpointSlice& slice, const std::optional<std::string>& port) {
+    if (port) {
+        if (slice.ports.contains(*port)) return slice.ports.at(*port);
+        std::int64_t number = 0;
+        const char* last = port->data() + port->size();
+        if (std::from_chars(port->data(), last, number).ptr == last && is_port_number(number)) return number;
+        return std::nullopt;
+    }
+    if (slice.ports.size() == 1) return slice.ports.begin()->second;
+    for (const char* name : {"metrics", "http"}) {
+        if (slice.ports.contains(name)) return slice.ports.at(name);
+    }
+    return std::nullopt;
+}
+
+std::string port_problem(const EndpointSlice& slice, const std::optional<std::string>& port) {
+    std::string choices;
+    for (const auto& [name, number] : slice.ports) {
+        choices += choices.empty() ? "" : ", ";
+        choices += name.empty() ? std::to_string(number) : name + " (" + std::to_string(number) + ')';
+    }
+    return (port ? "no TCP port is named '" + *port + "'" : "cannot tell which port serves /metrics") +
+           "; set port to " + (choices.empty() ? "the port number on the pods" : "one of: " + choices);
+}
+
+}  // namespace
+
+EndpointSlice parse_endpoint_slice(std::string_view text) {
+    const nlohmann::json object = json_of(text);
+    EndpointSlice slice;
+    if (const nlohmann::json* ports = at_path(object, {"ports"})) {
+        for (const nlohmann::json& port : *ports) {
+            const std::int64_t number = count_at(port, {"port"}).value_or(0);
+            if (is_port_number(number) && text_at(port, {"protocol"}).value_or("TCP") == "TCP")
+                slice.ports[text_at(port, {"name"}).value_or("")] = number;
+        }
+    }
+    if (const nlohmann::json* endpoints = at_path(object, {"endpoints"})) {
+        for (const nlohmann::json& item : *endpoints) {
+            if (auto endpoint = parse_slice_endpoint(item)) slice.endpoints.push_back(std::move(*endpoint));
+        }
+    }
+    return slice;
+}
+
+Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::string, EndpointSlice>& slices,
+                                                       const std::optional<std::string>& port) {
+    std::map<std::string, ServiceEndpoint> by_name;
+    const EndpointSlice* without_port = nullptr;
+    for (const auto& [slice_name, slice] : slices) {
+        const auto number = select_port(slice, port);
+        if (!number) {
+            if (!slice.endpoints.empty()) without_port = &slice;
+            continue;
+        }
+        for (const EndpointSlice::Endpoint& endpoint : slice.endpoints) {
+            const bool ipv6 = endpoint.address.find(':') != std::string::npos;
+            const std::string authority =
+                (ipv6 ? '[' + endpoint.address + ']' : endpoint.address) + ':' + std::to_string(*number);
+            const std::string name = endpoint.pod.value_or(authority);
+            ServiceEndpoint& merged =
+                by_name.try_emplace(name, ServiceEndpoint{name, authority}).first->second;
+            if (!ipv6 && merged.authority.starts_with('[')) merged.authority = authority;
+            merged.terminating = merged.terminating || endpoint.terminating;
+        }
+    }
+    // Pods that lack a named target port are in a slice of their own.
+    if (by_name.empty() && without_port != nullptr) return failure(port_problem(*without_port, port));
+    std::vector<ServiceEndpoint> endpoints;
+    endpoints.reserve(by_name.size());
+    for (auto& [name, endpoint] : by_name) endpoints.push_back(std::move(endpoint));
+    return endpoints;
+}
+
+}  // namespace dynaplan::wire

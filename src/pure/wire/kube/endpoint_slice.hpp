@@ -1,0 +1,39 @@
+// Reads the endpoints of a Service from its EndpointSlices.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/result.hpp"
+
+namespace dynaplan::wire {
+
+struct ServiceEndpoint {
+    std::string name;       // the pod name, or HOST:PORT for an endpoint without a pod
+    std::string authority;  // HOST:PORT, with brackets around an IPv6 address
+    bool terminating = false;
+};
+
+struct EndpointSlice {
+    struct Endpoint {
+        std::string address;
+        std::optional<std::string> pod;
+        bool terminating = false;
+    };
+    std::map<std::string, std::int64_t> ports;  // TCP only, by name
+    std::vector<Endpoint> endpoints;            // serving or terminating
+};
+
+// Skips the ports and endpoints that cannot be used.
+EndpointSlice parse_endpoint_slice(std::string_view text);
+
+// One endpoint per pod, sorted by name. IPv4 is preferred. `port` is the name of a Service port or a port
+// number on the pods. The default is the only port, or else the one named metrics or http.
+Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::string, EndpointSlice>& slices,
+                                                       const std::optional<std::string>& port);
+
+}  // namespace dynaplan::wire
