@@ -36,6 +36,11 @@ class Control(LiveCase):
         verified = subprocess.run([self.dynaplan, "replay", *segments], capture_output=True, text=True, timeout=BOUND_S)
         self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
 
+    def test_the_automatic_window_is_shown_as_auto(self) -> None:
+        planner = self.planner()
+        self.assertIn("scale_down_window_s=60", self.control(planner, "scale_down_window_s=60"))
+        self.assertIn("scale_down_window_s=auto\n", self.control(planner, "scale_down_window_s=auto"))
+
     def test_all_fields_are_taken_or_none(self) -> None:
         planner = self.planner()
         self.assertIn("must be above 0", self.control(planner, "max_gpu_budget=4", "itl=-1", code=1))

@@ -50,7 +50,11 @@ std::string shown(const ordered_json& answer, bool explain) {
         for (const auto& [role, about] : roles.items()) out += role + ": " + about.value("text", "") + "\n";
         return out;
     }
-    for (const auto& [name, value] : answer.items()) out += name + "=" + value.dump() + "\n";
+    for (const auto& [name, value] : answer.items()) {
+        const Field* field = find_field(name);
+        const bool as_word = field != nullptr && !field->zero_word.empty() && value == 0;
+        out += name + "=" + (as_word ? std::string{field->zero_word} : value.dump()) + "\n";
+    }
     return out;
 }
 
