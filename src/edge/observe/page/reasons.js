@@ -27,9 +27,9 @@ const REASONS = {
   standby: {text: 'Standby', ends: 'this planner acquires leadership'},
   paused: {text: 'Paused by an operator', ends: 'the role is resumed with dynaplan control'},
   power_rebalance_staged: {text: 'Waiting for power budget', ends: 'the other role has scaled down'},
-  engines_missing: {text: 'Missing FPMs block scale-down', ends: 'the engines publish FPMs again', fault: true},
-  no_fpm_data: {text: 'No FPMs received', ends: 'the engines publish FPMs', fault: true},
-  worker_count_mismatch: {text: 'FPMs do not match the ready workers', ends: 'every ready worker publishes FPMs', fault: true},
+  engines_missing: {text: 'Missing engine metrics block scale-down', ends: 'the engines report again', fault: true},
+  no_fpm_data: {text: 'No engine metrics received', ends: 'the engines report', fault: true},
+  worker_count_mismatch: {text: 'Engine metrics do not match the ready workers', ends: 'every ready worker reports', fault: true},
   engines_stuck: {text: 'A stuck engine blocks scale-down', ends: 'the engine recovers or is restarted', expires: true, fault: true},
   traffic_unknown: {text: 'Missing traffic metrics block scale-down', ends: 'the traffic source recovers', expires: true, fault: true},
   no_traffic_data: {text: 'No traffic metrics', ends: 'the traffic source returns data', fault: true},
@@ -49,6 +49,6 @@ const REASONS = {
 };
 
 // The planner also reports engines_missing for its normal wait after a start, reconnect or failover.
-const WARM_UP = {text: 'Warming up, no scale-down yet', ends: 'all engines have had time to publish an FPM', expires: true};
+const WARM_UP = {text: 'Warming up, no scale-down yet', ends: 'all engines have had time to report', expires: true};
 
 const describe = ({reason, warm_up}) => warm_up ? WARM_UP : REASONS[reason] ?? {text: reason};

@@ -2,8 +2,8 @@
 // data of /v1/run, or null before the first tick.
 
 const NOT_READY = {
-  bus: 'Not connected to the FPM bus. Check the bus settings and that the engines are running.',
-  engines: 'FPMs are missing: at least one role has no engines that publish them.',
+  bus: 'Not connected to the engines. Check the bus settings or scrape.targets, and that the engines are running.',
+  engines: 'Engine metrics are missing: at least one role has no engine that reports.',
   store: 'The decision store is unavailable.',
 };
 
