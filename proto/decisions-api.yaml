@@ -515,7 +515,7 @@ components:
     Decision:
       type: object
       additionalProperties: false
-      required: [decision_id, state, prefill, decode, reason, published_at, timeout_s, why]
+      required: [decision_id, state, prefill, decode, reason, published_at, timeout_s, remove_workers, why]
       properties:
         decision_id: {type: integer, format: int64, minimum: 0}
         state: {$ref: '#/components/schemas/DecisionState'}
@@ -524,6 +524,16 @@ components:
         reason: {type: string, nullable: true, description: Null where another coordinator wrote the decision.}
         published_at: {type: string, format: date-time, nullable: true, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
         timeout_s: {type: number, minimum: 0, description: Acknowledgement timeout.}
+        remove_workers:
+          type: object
+          description: |
+            The IDs of the workers to remove: those that already drain, then the least loaded. Fixed for a decision.
+            Replicas that have not started are not named, so a list can be shorter than the reduction.
+          additionalProperties: false
+          required: [prefill, decode]
+          properties:
+            prefill: {type: array, items: {type: string}}
+            decode: {type: array, items: {type: string}}
         why:
           type: object
           nullable: true
@@ -561,6 +571,22 @@ components:
       properties:
         replicas: {type: integer, minimum: 0}
         reason: {type: string}
+    DrainingWorker:
+      type: object
+      description: A worker that a decision names for removal.
+      additionalProperties: false
+      required: [worker_id, role, decision_id, running_requests, queued_requests, drained]
+      properties:
+        worker_id: {type: string}
+        role: {type: string, enum: [prefill, decode]}
+        decision_id: {type: integer, format: int64, minimum: 0, description: The latest decision that names the worker.}
+        running_requests: {type: integer, minimum: 0, nullable: true, description: On all ranks; null if unknown.}
+        queued_requests: {type: integer, minimum: 0, nullable: true, description: On all ranks; null if unknown.}
+        drained:
+          type: boolean
+          description: |
+            Reports since the worker was named show that nothing runs or waits, or the worker has left discovery.
+            Becomes false again if the worker takes a request or falls silent.
     EngineName:
       type: object
       required: [worker_id, dp_rank]
@@ -729,7 +755,8 @@ components:
     State:
       type: object
       additionalProperties: false
-      required: [ready, missing, leader, listen, token_needed, inventory, replicas, engines, holds, decision, bus, traffic, store, journal]
+      required: [ready, missing, leader, listen, token_needed, inventory, replicas, engines, draining, holds, decision, bus, traffic,
+        store, journal]
       properties:
         ready: {type: boolean, description: As readyz.}
         missing:
@@ -757,6 +784,9 @@ components:
         engines:
           type: array
           items: {$ref: '#/components/schemas/Engine'}
+        draining:
+          type: array
+          items: {$ref: '#/components/schemas/DrainingWorker'}
         holds:
           type: array
           items: {$ref: '#/components/schemas/Hold'}

@@ -6,6 +6,7 @@
 
 #include "app/config/config_node.hpp"
 #include "runtime/decision_json.hpp"
+#include "runtime/removals.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -40,6 +41,7 @@ DecisionLine published_line(const decision::DecisionRecord& record) {
         text += std::to_string(target->count());
     }
     if (record.reason) text += fmt::format(" ({})", to_string(*record.reason));
+    text += runtime::removals_suffix(runtime::removals_of(record));
     return {false, std::move(text), runtime::decision_json(record)};
 }
 

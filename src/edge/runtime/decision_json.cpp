@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "runtime/removals.hpp"
+
 namespace dynaplan::runtime {
 
 std::string utc_text(std::int64_t unix_ms) {
@@ -34,7 +36,10 @@ std::string decision_json(const decision::DecisionRecord& record) {
     out["published_at"] =
         record.published_wall_ms ? ordered_json(utc_text(*record.published_wall_ms)) : ordered_json(nullptr);
     out["timeout_s"] = record.timeout.count();
+    const Removals removals = removals_of(record);
+    out[removals_key] = {{"prefill", removals.prefill}, {"decode", removals.decode}};
     ordered_json why = ordered_json::parse(record.why_json, nullptr, false);
+    if (why.is_object()) why.erase(removals_key);
     out["why"] = why.is_discarded() ? ordered_json(nullptr) : std::move(why);
     return out.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }

@@ -126,7 +126,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
         return finish(id, {Kind::failed, "it exceeds the budget at the current cost of a replica"});
     applying_ = true;
     const auto same_term = [this, term = term_] { return active() && term == term_; };
-    fleet_.apply({targets, costs_known ? admitted_.costs : costs_, same_term},
+    fleet_.apply({targets, costs_known ? admitted_.costs : costs_, same_term, removals_of(record)},
                  [this, id, same_term](const port::FleetOutcome& outcome) {
                      applying_ = false;
                      if (same_term()) finish(id, outcome);

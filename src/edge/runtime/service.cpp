@@ -90,6 +90,7 @@ void Service::take(Event& event) {
     event.at = now_;
     if (const auto* bus = std::get_if<BusChanged>(&event.body)) bus_works_ = bus->connected;
     const bool had_effects = step(event, in_burst ? now_ : clock_.now());
+    drains_.observe(event);
     if (in_burst && !had_effects && due_ > now_ && due_ == earliest_due()) return;
     // A report that pulled the next load tick to now has its answer now, not after what else the loop holds.
     if (planner_.next_wake() <= now_) {
@@ -125,6 +126,7 @@ Seconds Service::stalled_after() const {
 
 void Service::changed() {
     due_ = std::max(earliest_due(), now_);  // what was due long ago is late by no stall of ours
+    drains_.follow(coordinator_.current(), now_, wall_ms());
     if (on_change) on_change();
 }
 
@@ -280,6 +282,7 @@ void Service::propose(const ScaleTo& scale) {
     if (store_is_stale && store_is_stale()) coordinator_.doubt();
     std::string why;
     wire::append_why_json(why, scale.why);
+    why = with_removals(std::move(why), drains_.choose(scale, now_));
     feed(coordinator_.propose(scale, now_, wall_ms(), std::move(why)));
 }
 

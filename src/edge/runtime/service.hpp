@@ -26,6 +26,7 @@
 #include "port/event_sink.hpp"
 #include "port/journal.hpp"
 #include "port/traffic_source.hpp"
+#include "runtime/drain_tracker.hpp"
 #include "runtime/step_times.hpp"
 #include "runtime/tick_values.hpp"
 #include "runtime/traffic_readings.hpp"
@@ -127,6 +128,7 @@ public:
     // What keeps the core from acting now, and until when at the latest. What waits for the store or the bus
     // is looked at again by the next tick; a pause and a stand-by end when somebody else ends them.
     [[nodiscard]] std::vector<Hold> holds() const;
+    [[nodiscard]] std::vector<DrainStatus> draining() const { return drains_.status(now()); }
     [[nodiscard]] Checkpoint checkpoint();
     // The configuration's problem that the core found in a config event; empty when it was taken.
     Result<void> reconfigure(std::vector<std::pair<std::string, FieldValue>> set);
@@ -179,6 +181,7 @@ private:
     port::TrafficSource* traffic_source_ = nullptr;
     TrafficReadings traffic_;
     plan::Planner planner_;
+    DrainTracker drains_{planner_};
     decision::Coordinator coordinator_;
     TimePoint now_{};
     bool leading_ = false;

@@ -120,6 +120,18 @@ TEST_CASE("fleet driver: an order carries the configured GPUs when the fleet rep
     CHECK(fleet.orders.at(0).costs.decode.gpus == Gpus{2});
 }
 
+TEST_CASE("fleet driver: a scale-down order names the workers to remove") {
+    Rig rig;
+    FakeFleet fleet;
+    FleetDriver driver{rig.service, fleet, [](bool, const std::string&) {}};
+    rig.service.start(true);
+    rig.service.take(BusChanged{true});
+    driver.observe({Role::decode, Replicas{2}, Replicas{2}, false});
+    rig.run(600.0, {"9", "10"}, 2000);
+    driver.reconcile();
+    CHECK(fleet.orders.at(0).remove_workers.decode == std::vector<std::string>{"10"});
+}
+
 TEST_CASE("fleet driver: a refusal is logged once and ends with its cause") {
     DriverRig rig;
     rig.fleet.refuses = port::FleetRefusal{true, "not ready"};

@@ -45,6 +45,8 @@ ShellCommand::Variables variables_of(const SeenDecision& decision) {
     return {{"DYNAPLAN_DECISION_ID", std::to_string(decision.id)},
             {"DYNAPLAN_PREFILL", text(decision.prefill)},
             {"DYNAPLAN_DECODE", text(decision.decode)},
+            {"DYNAPLAN_REMOVE_PREFILL_WORKERS", runtime::shell_words(decision.remove_workers.prefill)},
+            {"DYNAPLAN_REMOVE_DECODE_WORKERS", runtime::shell_words(decision.remove_workers.decode)},
             {"DYNAPLAN_REASON", decision.reason},
             {"DYNAPLAN_DECISION", decision.json}};
 }

@@ -29,6 +29,16 @@ std::optional<std::int64_t> count_of(const ordered_json& object, const char* nam
     return found->get<std::int64_t>();
 }
 
+std::vector<std::string> removed_workers(const ordered_json& decision, Role role) {
+    const ordered_json::json_pointer path{"/remove_workers/" + std::string{to_string(role)}};
+    std::vector<std::string> ids;
+    if (!decision.contains(path)) return ids;
+    for (const ordered_json& id : decision[path]) {
+        if (id.is_string()) ids.push_back(id.get<std::string>());
+    }
+    return ids;
+}
+
 std::optional<SeenDecision> decision_of(const ordered_json& object) {
     if (!object.is_object()) return std::nullopt;
     const auto id = count_of(object, "decision_id");
@@ -40,6 +50,7 @@ std::optional<SeenDecision> decision_of(const ordered_json& object) {
     seen.decode = count_of(object, "decode");
     seen.reason = text_of(object, "reason");
     seen.published_at = text_of(object, "published_at");
+    for (const Role role : all_roles) seen.remove_workers[role] = removed_workers(object, role);
     seen.json = object.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
     return seen;
 }

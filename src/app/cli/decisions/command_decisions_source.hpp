@@ -13,6 +13,7 @@
 
 #include "core/event.hpp"
 #include "core/result.hpp"
+#include "runtime/removals.hpp"
 
 namespace dynaplan::app {
 
@@ -25,6 +26,7 @@ struct SeenDecision {
     std::string reason;        // empty: none was given
     std::string published_at;  // ISO 8601; empty: not known
     std::string json;          // all of it, one line
+    runtime::Removals remove_workers{};
 
     [[nodiscard]] bool open() const { return state == "published"; }
 };

@@ -31,7 +31,7 @@ std::string readable(const SeenDecision& decision) {
                        (decision.state.empty() ? "closed" : harmless(decision.state)) + counts;
     if (!decision.reason.empty()) line += " (" + harmless(decision.reason) + ')';
     if (!decision.published_at.empty()) line += ", " + harmless(decision.published_at);
-    return line;
+    return line + runtime::removals_suffix(decision.remove_workers);
 }
 
 bool writes_json(bool asked_for) { return asked_for || ::isatty(STDOUT_FILENO) != 1; }

@@ -72,6 +72,22 @@ ordered_json engines(const Service& service) {
     return out;
 }
 
+ordered_json draining(const Service& service) {
+    const auto requests = [](const std::optional<std::int64_t>& n) {
+        return n ? ordered_json(*n) : ordered_json(nullptr);
+    };
+    ordered_json out = ordered_json::array();
+    for (const DrainStatus& worker : service.draining()) {
+        out.push_back({{"worker_id", worker.worker_id},
+                       {"role", to_string(worker.role)},
+                       {"decision_id", worker.decision_id},
+                       {"running_requests", requests(worker.running)},
+                       {"queued_requests", requests(worker.queued)},
+                       {"drained", worker.drained}});
+    }
+    return out;
+}
+
 ordered_json holds(const Service& service) {
     ordered_json out = ordered_json::array();
     const auto add = [&out](std::string_view role, std::string_view reason, const ordered_json& since,
@@ -163,6 +179,7 @@ std::string state_json(const Service& service, const Surroundings& around, const
     out["inventory"] = inventory(service);
     out["replicas"] = replicas(service);
     out["engines"] = engines(service);
+    out["draining"] = draining(service);
     out["holds"] = holds(service);
     const decision::DecisionRecord* current = service.coordinator().current();
     out["decision"] = current ? ordered_json::parse(decision_json(*current)) : ordered_json(nullptr);
