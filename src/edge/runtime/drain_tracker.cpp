@@ -121,8 +121,12 @@ Removals DrainTracker::choose(const ScaleTo& scale, TimePoint now) const {
     return removals;
 }
 
-void DrainTracker::observe_discovery(const EventBody& event) {
-    const auto leave = [](Entry& entry) {
+void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
+    const auto leave = [this, now](Entry& entry) {
+        const bool idle = std::ranges::all_of(entry.ranks, [](const auto& rank) {
+            return rank.second.running == 0 && rank.second.queued == 0;
+        });
+        if (!entry.left) entry.gone_at = idle ? now : now + silent_after();
         entry.left = true;
         entry.ranks.clear();
     };
@@ -136,8 +140,9 @@ void DrainTracker::observe_discovery(const EventBody& event) {
     } else if (const auto* left = std::get_if<EngineLeft>(&event)) {
         RoleState& state = roles_[left->role];
         const auto was_last = [left](auto& ranks) {
+            if (left->all_ranks || ranks.size() == ranks.count(left->engine.dp_rank)) return true;
             ranks.erase(left->engine.dp_rank);
-            return left->all_ranks || ranks.empty();
+            return false;
         };
         if (was_last(state.listed[left->engine.worker_id])) state.listed.erase(left->engine.worker_id);
         const auto entry = state.entries.find(left->engine.worker_id);
@@ -290,7 +295,8 @@ std::vector<DrainStatus> DrainTracker::status(TimePoint now) const {
             }
             if (heard == 0 || heard < entry.ranks.size()) worker.running = worker.queued = std::nullopt;
             // A worker can leave discovery first and report its last requests afterwards.
-            worker.drained = (entry.left && heard == 0) || (worker.running == 0 && worker.queued == 0);
+            worker.drained = (entry.left && heard == 0 && now >= entry.gone_at) ||
+                             (worker.running == 0 && worker.queued == 0);
             all.push_back(std::move(worker));
         }
     }

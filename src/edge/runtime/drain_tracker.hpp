@@ -34,7 +34,7 @@ public:
     // Call after the planner has taken the event.
     void observe(const Event& event) {
         const auto* report = std::get_if<FpmArrived>(&event.body);
-        if (report == nullptr) return observe_discovery(event.body);
+        if (report == nullptr) return observe_discovery(event.body, event.at);
         if (report->totals || active()) observe_report(*report, event.at);
     }
     // Workers that already drain come first, then the least loaded.
@@ -58,6 +58,7 @@ private:
         DecisionId decision_id{};
         std::map<std::int64_t, Rank> ranks{};
         bool left = false;
+        TimePoint gone_at{};  // after it left: until then, it may still report unfinished requests
         bool acknowledged = false;
         std::optional<TimePoint> expires_at{};  // empty while the decision is open
     };
@@ -76,7 +77,7 @@ private:
     [[nodiscard]] Seconds silent_after() const { return planner_.config().policy.engine_silent; }
     [[nodiscard]] std::vector<Candidate> candidates(Role, TimePoint now) const;
     [[nodiscard]] Entry new_entry(Role, const std::string& worker_id) const;
-    void observe_discovery(const EventBody&);
+    void observe_discovery(const EventBody&, TimePoint now);
     void observe_report(const FpmArrived&, TimePoint now);
     void adopt(const decision::DecisionRecord&, TimePoint now);
     void close(const decision::DecisionRecord&, TimePoint at);

@@ -169,10 +169,19 @@ TEST_CASE_FIXTURE(DrainRig, "drain: a worker that left is drained unless it stil
     take(DiscoveryChanged{false});
     CHECK_FALSE(drained_after(0));
     leave("a");
-    CHECK(drained_after(0));
+    CHECK_FALSE(drained_after(9));
+    CHECK(drained_after(1));
     SUBCASE("rejoins") { join("a"); }
     SUBCASE("reports") { engines[{"a", 0}] = {1}; }
     CHECK_FALSE(drained_after(1));
+}
+
+TEST_CASE_FIXTURE(DrainRig, "drain: an idle worker stays drained when it leaves") {
+    decide(3, 2);
+    engines[{"a", 0}] = {};
+    CHECK(drained_after(6));
+    leave("a");
+    CHECK(drained_after(0));
 }
 
 TEST_CASE_FIXTURE(DrainRig, "drain: entries end after an acknowledgement") {
