@@ -13,6 +13,7 @@
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_access.hpp"
+#include "app/adapters/live_scrape.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "bus/nats/nats_adapter.hpp"
 #include "bus/zmq/broker_plane.hpp"
@@ -331,6 +332,11 @@ Result<std::unique_ptr<LiveSources>> LiveSources::open(boost::asio::io_context& 
                                                        std::shared_ptr<zmq::context_t> zmq,
                                                        const AppConfig& config, port::EventSink& sink,
                                                        port::BusCounts& counts, SourceOptions options) {
+    if (!config.scrape.targets.empty()) {
+        auto scraped = open_scraped_engines(io, config, sink, counts);
+        if (scraped && options.on_bus) options.on_bus((*scraped)->bus());
+        return scraped;
+    }
     auto sources = std::make_unique<Sources>(io, std::move(zmq), config, sink, counts, std::move(options));
     if (auto opened = sources->open(); !opened) return tl::unexpected{opened.error()};
     return std::unique_ptr<LiveSources>{std::move(sources)};

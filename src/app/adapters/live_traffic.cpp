@@ -207,7 +207,7 @@ void say_source(const port::TrafficSource* source) {
     if (source != nullptr) {
         spdlog::info("traffic: {}", source->description());
     } else {
-        spdlog::info("traffic: no source configured; scaling on FPMs only");
+        spdlog::info("traffic: no source configured; scaling on engine metrics only");
     }
 }
 

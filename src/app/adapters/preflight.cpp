@@ -8,6 +8,7 @@
 #include "app/adapters/live_global_store.hpp"
 #include "app/adapters/live_scale_requests.hpp"
 #include "app/adapters/live_traffic.hpp"
+#include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "app/config/config_dynamo.hpp"
 #include "net/etcd/etcd_client.hpp"
@@ -64,7 +65,8 @@ void check_bus(const AppConfig& c, std::vector<std::string>& problems) {
             if (c.bus.endpoints.empty() && !c.scale_requests.enabled) {
                 problems.emplace_back(
                     "bus.endpoints: plane engine needs the engines' addresses, for example [{url: "
-                    "\"tcp://127.0.0.1:20380\", role: decode}]");
+                    "\"tcp://127.0.0.1:20380\", role: decode}]; for engines without FPMs, set "
+                    "scrape.targets");
             }
             break;
         case BusKind::event_direct:
@@ -103,7 +105,11 @@ void check_etcd(const AppConfig& c, std::vector<std::string>& problems) {
 
 std::vector<std::string> source_problems(const AppConfig& c) {
     std::vector<std::string> problems;
-    check_bus(c, problems);
+    if (c.scrape.targets.empty()) {
+        check_bus(c, problems);
+    } else {
+        problems = scrape_problems(c);
+    }
     if (c.discovery.backend == DiscoveryBackend::etcd || c.decisions.store == StoreKind::etcd)
         check_etcd(c, problems);
     const BusKind kind = bus_kind(c);

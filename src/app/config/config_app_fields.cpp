@@ -1,5 +1,6 @@
 // The typed rows beside the core's. Sources: Dynamo's PlannerConfig and environment variables (April and
 // August 2026), and the design's sections 6 to 8 for ours.
+#include "app/config/config_scrape.hpp"
 #include "app/config/config_table.hpp"
 #include "core/fields/config_field_row.hpp"
 
@@ -374,8 +375,9 @@ std::vector<AppField> scale_rows() {
 std::span<const AppField> app_fields() {
     static const auto rows = [] {
         std::vector<AppField> all;
-        for (const auto& part : {deployment_rows(), metric_rows(), traffic_rows(), report_rows(), bus_rows(),
-                                 decision_rows(), kubernetes_rows(), service_rows(), scale_rows()}) {
+        for (const auto& part :
+             {deployment_rows(), metric_rows(), traffic_rows(), report_rows(), bus_rows(), scrape_rows(),
+              decision_rows(), kubernetes_rows(), service_rows(), scale_rows()}) {
             all.insert(all.end(), part.begin(), part.end());
         }
         return all;
@@ -389,6 +391,11 @@ std::span<const ListField> list_fields() {
          .help = "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id}. With "
                  "discovery.backend static and a worker_id in every entry, other workers are ignored.",
          .endpoints = [](AppConfig& c) -> std::vector<BusEndpoint>& { return c.bus.endpoints; }},
+        {.path = "scrape.targets",
+         .help = "vLLM, SGLang or llama.cpp engines whose /metrics replace the bus and discovery. Each entry "
+                 "is a URL, {url, worker_id}, {file} or {service, port}, and can have a role. See "
+                 "docs/guides/engines.md.",
+         .targets = [](AppConfig& c) -> std::vector<ScrapeEntry>& { return c.scrape.targets; }},
         {.path = "discovery.workers",
          .help = "Workers for discovery.backend static; all others are ignored. Each entry is a worker_id or "
                  "{worker_id, role, rank_first, ranks, capabilities}. Omitted capabilities default to those "

@@ -69,6 +69,7 @@ private:
 
     // The operator sets no variable for Dynamo's defaults: the ZeroMQ event plane and discovery in etcd.
     void infer_sources() {
+        if (!config_.scrape.targets.empty()) return;
         if (const Setting* list = find("bus.endpoints"); list != nullptr && !list->node.items.empty()) return;
         if (has_variable("DYN_EVENT_PLANE")) use_event_plane(variable_origin("DYN_EVENT_PLANE"));
         // A planner that answers scale requests may have no engines of its own.
@@ -206,7 +207,7 @@ std::vector<std::string> differing_defaults(const LoadedConfig& loaded) {
     const bool with_dynamo = config.deployment.environment != DeployedBy::virtual_connector ||
                              config.deployment.graph_name || is_dynamo_discovery(config.discovery.backend);
     std::vector<std::string> lines;
-    if (!with_dynamo) return lines;
+    if (!with_dynamo || !config.scrape.targets.empty()) return lines;
     // With discovery, the transport follows the workers.
     if (!is_dynamo_discovery(config.discovery.backend) && config.bus.endpoints.empty() &&
         is_given(loaded, "bus.server") && !is_given(loaded, "bus.transport")) {

@@ -1,6 +1,7 @@
 #include "app/config/config_lists.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -8,11 +9,32 @@
 
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
+#include "app/config/target_file.hpp"
 
 namespace dynaplan::app {
 namespace {
 
 using Problems = std::vector<PlacedProblem>;
+
+constexpr std::array scrape_texts{std::pair{"url", &ScrapeEntry::url}, std::pair{"file", &ScrapeEntry::file},
+                                  std::pair{"service", &ScrapeEntry::service},
+                                  std::pair{"port", &ScrapeEntry::port},
+                                  std::pair{"worker_id", &ScrapeEntry::worker_id}};
+
+Result<void> normalize_entry(ScrapeEntry& entry) {
+    if ((entry.url ? 1 : 0) + (entry.file ? 1 : 0) + (entry.service ? 1 : 0) != 1)
+        return failure("must have exactly one of url, file and service");
+    if (entry.port && !entry.service) return failure("port applies only to a service");
+    if (entry.worker_id && !entry.url) return failure("worker_id applies only to a url");
+    for (const auto& [name, member] : scrape_texts) {
+        if (entry.*member == "") return failure(std::string{name} + " must not be empty");
+    }
+    if (!entry.url) return {};
+    const auto url = target_url(*entry.url);
+    if (!url) return tl::unexpected{url.error()};
+    entry.url = *url;
+    return entry.worker_id ? check_worker_id(*entry.worker_id) : Result<void>{};
+}
 
 // One field of the file that holds a list; its items are named by their place in it.
 class ListReader {
@@ -65,6 +87,13 @@ public:
             if (auto pool = pool_item(setting_.node.items[i], at(i))) read.push_back(std::move(*pool));
         }
         out = std::move(read);
+    }
+
+    void targets(std::vector<ScrapeEntry>& out) {
+        out.clear();
+        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
+            if (auto entry = target_item(setting_.node.items[i], at(i))) out.push_back(std::move(*entry));
+        }
     }
 
     void problem(const Node& node, const std::string& where, const std::string& what) {
@@ -213,6 +242,24 @@ private:
         return good ? std::optional{std::move(pool)} : std::nullopt;
     }
 
+    std::optional<ScrapeEntry> target_item(const Node& item, const std::string& where) {
+        static const std::vector<std::string> names{"url", "file", "service", "port", "role", "worker_id"};
+        ScrapeEntry entry;
+        const auto take = [&](const std::string& key, const Node& value, const std::string& name) {
+            for (const auto& [field, member] : scrape_texts) {
+                if (key == field) return (entry.*member = text_item(value, name)).has_value();
+            }
+            return role_item(value, name, entry.role);
+        };
+        const bool good =
+            item.kind == Node::Kind::map ? members(item, where, names, take) : take("url", item, where);
+        if (!good) return std::nullopt;
+        const auto valid = normalize_entry(entry);
+        if (valid) return entry;
+        problem(item, where, valid.error().message);
+        return std::nullopt;
+    }
+
     bool whole_item(const Node& item, const std::string& where, std::int64_t& out) {
         static const FieldInfo whole{.type = FieldType::integer};
         return coerced(item, where, whole, [&](const FieldValue& v) { out = std::get<std::int64_t>(v); });
@@ -302,6 +349,7 @@ void take_list(const ListField& f, const Setting& s, AppConfig& config,
     if (f.endpoints != nullptr) reader.endpoints(f.endpoints(config));
     if (f.pairs != nullptr) reader.pairs(f.pairs(config));
     if (f.workers != nullptr) reader.workers(f.workers(config));
+    if (f.targets != nullptr) reader.targets(f.targets(config));
     if (f.pools != nullptr) reader.pools(f.pools(config));
 }
 
@@ -322,6 +370,16 @@ std::string list_text(const ListField& f, const AppConfig& config) {
     if (f.workers != nullptr) {
         json = nlohmann::ordered_json::array();
         for (const ListedWorker& w : f.workers(copy)) json.push_back(json_of(w));
+    }
+    if (f.targets != nullptr) {
+        json = nlohmann::ordered_json::array();
+        for (const ScrapeEntry& entry : f.targets(copy)) {
+            nlohmann::ordered_json& one = json.emplace_back();
+            for (const auto& [name, member] : scrape_texts) {
+                if (const auto& text = entry.*member) one[name] = *text;
+            }
+            if (entry.role) one["role"] = to_string(*entry.role);
+        }
     }
     if (f.pools != nullptr) {
         json = nlohmann::ordered_json::array();

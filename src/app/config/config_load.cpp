@@ -10,6 +10,7 @@
 #include "app/config/config_gather.hpp"
 #include "app/config/config_lists.hpp"
 #include "app/config/config_login.hpp"
+#include "app/config/config_scrape.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "core/algorithm_choice.hpp"
@@ -179,6 +180,7 @@ private:
 
     void take_rest() {
         auto& d = out_.config.deployment;
+        drop_replaced_sources(gathered_);
         keep_one_login(gathered_);
         // Whoever lists where reports come from is not asking for what DYN_EVENT_PLANE says.
         const bool listed = names_any("bus.endpoints");
@@ -251,6 +253,7 @@ private:
                 problem("metric_pulling_prometheus_ca_bundle", "no such file: " + printable(*bundle));
             }
         }
+        check_scrape_settings(c, has_traffic_source(), gathered_);
         check_http();
     }
 
@@ -322,8 +325,9 @@ private:
             if (!has_role(p.mode, role) || p.gpus(role)) continue;
             out_.warnings.push_back(
                 line_of({place_, 0,
-                         std::string{to_string(role)} + "_engine_num_gpu: is not set; the GPU budget is not "
-                                                        "enforced until the engines provide it"}));
+                         std::string{to_string(role)} +
+                             "_engine_num_gpu: is not set; the GPU budget is not enforced" +
+                             (out_.config.scrape.targets.empty() ? " until the engines provide it" : "")}));
         }
     }
 

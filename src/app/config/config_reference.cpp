@@ -87,6 +87,7 @@ std::string planner_table(std::string_view section) {
 std::string list_kind(const ListField& f) {
     if (f.pairs != nullptr) return "map of strings";
     if (f.workers != nullptr) return "list of {worker_id, role, ...}";
+    if (f.targets != nullptr) return "list of URLs, {url}, {file} or {service}";
     if (f.pools != nullptr) return "list of {graph, role, replicas, gpus}";
     return f.texts != nullptr ? "list of strings" : "list of {url, role}";
 }
@@ -139,8 +140,8 @@ std::string config_reference() {
             planner_table("capabilities.decode"));
     chapter("Deployment, metrics and reports", app_table(""));
     for (const std::string_view section :
-         {"traffic", "warmup", "bus", "discovery", "decisions", "etcd", "kubernetes", "global_planner",
-          "scale_requests", "http", "journal", "log"}) {
+         {"traffic", "warmup", "scrape", "bus", "discovery", "decisions", "etcd", "kubernetes",
+          "global_planner", "scale_requests", "http", "journal", "log"}) {
         chapter(std::string{section} + ":", app_table(section));
     }
     chapter("deployments:",

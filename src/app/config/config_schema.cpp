@@ -68,6 +68,16 @@ Json list_type(const ListField& f) {
                           {"additionalProperties", false}};
         return {{"type", "array"}, {"items", {{"anyOf", {{{"type", {"string", "integer"}}}, worker}}}}};
     }
+    if (f.targets != nullptr) {
+        Json entry{{"type", "object"}, {"properties", {{"role", role}}}, {"additionalProperties", false}};
+        for (const char* name : {"url", "file", "service"}) {
+            entry["properties"][name]["type"] = "string";
+            entry["oneOf"].push_back(Json{{"required", Json::array({name})}});
+        }
+        for (const char* name : {"port", "worker_id"})
+            entry["properties"][name]["type"] = Json::array({"string", "integer"});
+        return {{"type", "array"}, {"items", {{"anyOf", {{{"type", "string"}}, entry}}}}};
+    }
     if (f.pools != nullptr) {
         const Json pool{{"type", "object"},
                         {"properties",

@@ -25,6 +25,7 @@ struct ListField {
     std::vector<BusEndpoint>& (*endpoints)(AppConfig&) = nullptr;
     std::vector<ListedWorker>& (*workers)(AppConfig&) = nullptr;
     std::vector<ListedPool>& (*pools)(AppConfig&) = nullptr;
+    std::vector<ScrapeEntry>& (*targets)(AppConfig&) = nullptr;
     std::map<std::string, std::string>& (*pairs)(AppConfig&) = nullptr;
 };
 

@@ -8,7 +8,9 @@
 #include "app/adapters/kube_access.hpp"
 #include "app/adapters/live_traffic.hpp"
 #include "app/adapters/preflight.hpp"
+#include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
+#include "app/adapters/watched_file.hpp"
 #include "app/config/config_dynamo.hpp"
 #include "app/input/warm_up.hpp"
 #include "app/serve/live_http.hpp"
@@ -25,14 +27,21 @@ constexpr int wrong_configuration = 2;
 enum class Scope : std::uint8_t { everywhere, this_host };
 
 bool names_no_engines(const AppConfig& config) {
-    return config.bus.endpoints.empty() && config.bus.transport == Transport::zmq && !config.bus.broker &&
+    return config.bus.endpoints.empty() && config.scrape.targets.empty() &&
+           config.bus.transport == Transport::zmq && !config.bus.broker &&
            config.discovery.backend == DiscoveryBackend::engines;
+}
+
+bool discovers_on_kubernetes(const AppConfig& config) {
+    return config.discovery.backend == DiscoveryBackend::kubernetes ||
+           std::ranges::any_of(config.scrape.targets,
+                               [](const ScrapeEntry& entry) { return entry.service.has_value(); });
 }
 
 // The configuration is for a pod, or for a command such as `replay` that needs no engines.
 bool may_run_elsewhere(const AppConfig& config) {
     return config.deployment.environment != DeployedBy::virtual_connector ||
-           config.discovery.backend == DiscoveryBackend::kubernetes || names_no_engines(config);
+           discovers_on_kubernetes(config) || names_no_engines(config);
 }
 
 // Fills in what a pod can supply and drops what needs its files. A problem that remains applies everywhere.
@@ -77,6 +86,7 @@ public:
     void check_deployment(const Environment& environment) {
         if (loaded_.share) prefix_ = loaded_.share->name + ": ";
         check_sources();
+        if (!config_.scrape.targets.empty()) check_scrape();
         check_connector();
         check_kubernetes(environment);
         if (mode_ != PreflightMode::serve) check_warm_up();
@@ -111,6 +121,23 @@ private:
                 "metric_pulling_prometheus_ssl_verify: true");
     }
 
+    void check_scrape() {
+        if (const auto loaded = load_scrape_credentials(config_.scrape); !loaded)
+            refuse(Scope::this_host, loaded.error().message, cannot_open);
+        const auto lacks_role = [](const ScrapeEntry& entry) { return !entry.role && !entry.file; };
+        if (config_.planner.mode == Mode::disagg && config_.deployment.backend != Backend::sglang &&
+            std::ranges::any_of(config_.scrape.targets, lacks_role))
+            warn(
+                "scrape.targets: mode disagg needs role: prefill or decode, which only SGLang reports "
+                "itself; set mode: agg if each engine does both");
+        if (mode_ == PreflightMode::serve) return;  // it logs these, and waits for a valid file
+        for (const ScrapeEntry& entry : config_.scrape.targets) {
+            if (!entry.file) continue;
+            if (const auto targets = file_targets(*entry.file, read_watched_file(*entry.file)); !targets)
+                warn("scrape.targets: " + targets.error().message);
+        }
+    }
+
     void check_connector() {
         const DeployedBy connector = config_.deployment.environment;
         if (config_.planner.enable_power_awareness && connector != DeployedBy::kubernetes) {
@@ -130,11 +157,14 @@ private:
 
     void check_kubernetes(const Environment& environment) {
         const bool scales_graph = config_.deployment.environment == DeployedBy::kubernetes;
-        if (!scales_graph && config_.discovery.backend != DiscoveryBackend::kubernetes) return;
-        if (scales_graph && !config_.kubernetes.graph && !config_.deployment.graph_name) {
+        if (!scales_graph && !discovers_on_kubernetes(config_)) return;
+        const auto& workloads = config_.kubernetes.workloads;
+        if (scales_graph && !workloads.prefill && !workloads.decode && !config_.kubernetes.graph &&
+            !config_.deployment.graph_name) {
             refuse(Scope::this_host,
                    "environment kubernetes needs the name of the DynamoGraphDeployment in "
-                   "DYN_PARENT_DGD_K8S_NAME or kubernetes.graph; to use an external scheduler, set "
+                   "DYN_PARENT_DGD_K8S_NAME or kubernetes.graph; to scale a plain workload, set "
+                   "kubernetes.decode_workload; to use an external scheduler, set "
                    "environment: virtual");
         }
         const int exit_code = scales_graph ? wrong_configuration : cannot_open;

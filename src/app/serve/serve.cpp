@@ -193,6 +193,9 @@ private:
         }
         for (std::size_t i = 0; i < deployments_.size(); ++i) {
             deployments_[i]->complete(loaded.list[i]);
+            if (loaded.list[i].config.scrape.targets != deployments_[i]->config().scrape.targets)
+                spdlog::warn(
+                    "configuration: changing scrape.targets requires a restart; a target file does not");
             PlannerConfig& wanted = loaded.list[i].config.planner;
             // Where a budget is shared, this is what the deployment has of it now.
             if (budget_) wanted.max_gpu_budget = deployments_[i]->service().planner().config().max_gpu_budget;

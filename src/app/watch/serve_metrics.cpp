@@ -43,6 +43,10 @@ void add_bus(Exposition& out, const runtime::Service& service, const port::BusCo
     out.sample(number(bus.links_down));
     out.counter("dynaplan_bus_errors_total", "Bus connection errors, by reason.");
     for (const auto& [cause, n] : bus.errors) out.sample(number(n), {{"reason", cause}});
+    out.counter("dynaplan_engine_scrapes_total", "Scrapes of the engines in scrape.targets, by result.");
+    for (const auto& [result, n] : bus.scrapes) out.sample(number(n), {{"result", result}});
+    out.gauge("dynaplan_scrape_targets", "Engines in scrape.targets, by state.");
+    for (const auto& [state, n] : bus.scrape_targets) out.sample(number(n), {{"state", state}});
 }
 
 void add_discovery(Exposition& out, const runtime::Service& service, const runtime::DiscoveryView& view) {

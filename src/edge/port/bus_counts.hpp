@@ -25,6 +25,10 @@ struct BusCounts {
     ByCause refused;                      // messages that were not used
     ByCause errors;                       // of the connections themselves: one for each attempt that failed
 
+    // Empty unless the engines are scraped.
+    ByCause scrapes;         // by result
+    ByCause scrape_targets;  // by current state
+
     // What `readyz` asks: can a report arrive now? Not the same as an outage, which is a BusChanged event:
     // where no publisher is known yet, nothing is connected, and nothing has failed either.
     bool connected = false;

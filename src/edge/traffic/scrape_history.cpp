@@ -75,7 +75,8 @@ void ScrapeHistory::add(std::size_t process, TimePoint at, Result<wire::MetricsP
         p.trouble = page.error().message;
     } else if (!page->familiar) {
         p.trouble = "not a " + std::string{to_string(settings_.of)} + " metrics endpoint: no metric named " +
-                    std::string{prefix_of(settings_.of)} + "...";
+                    std::string{prefix_of(settings_.of)} +
+                    "...; list vLLM, SGLang and llama.cpp engines in scrape.targets instead";
     } else {
         p.readings.push_back({at, std::move(*page)});
         if (p.readings.size() > readings_max) p.readings.pop_front();

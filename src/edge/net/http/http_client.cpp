@@ -303,12 +303,21 @@ private:
     Connections of_streams_;
 };
 
+ConnectFailure connect_failure(std::string_view message) {
+    if (message.ends_with(error_code{asio::error::connection_refused}.message()))
+        return ConnectFailure::refused;
+    for (const char* cause : {"failed to connect", "failed to resolve host", "connection timed out"}) {
+        if (message.find(cause) != std::string_view::npos) return ConnectFailure::unreachable;
+    }
+    return ConnectFailure::none;
+}
+
 Result<HttpClient> HttpClient::create(asio::io_context& loop, HttpClientOptions options) {
     const auto base = parse_url(options.base_url);
     if (!base) return tl::unexpected{base.error()};
     std::shared_ptr<TlsContext> tls;
     if (base->tls) {
-        const auto made = make_tls_context(options.tls);
+        const auto made = options.tls_context ? options.tls_context : make_tls_context(options.tls);
         if (!made) return tl::unexpected{made.error()};
         tls = *made;
     }

@@ -40,7 +40,12 @@ struct HttpClientOptions {
     std::size_t connections_max = 4;
     std::size_t streams_max = 16;
     std::size_t queue_max = 1024;
+    std::shared_ptr<TlsContext> tls_context{};  // replaces `tls`, so that many clients load the CAs once
 };
+
+// Whether an error message of the client means that it got no connection, and why.
+enum class ConnectFailure : std::uint8_t { none, refused, unreachable };
+ConnectFailure connect_failure(std::string_view message);
 
 struct ClientRequest {
     std::string method = "GET";

@@ -17,9 +17,12 @@
 #include <boost/asio/write.hpp>
 #include <cerrno>
 #include <optional>
+#include <sstream>
 #include <system_error>
 #include <utility>
 #include <vector>
+
+#include "net/http/blocking_call.hpp"
 
 namespace dynaplan::net {
 
@@ -39,6 +42,17 @@ void keep_asking(tcp::socket& socket) {
     socket.set_option(asio::socket_base::keep_alive{true}, ignored);
     for (const auto& [option, value] : {std::pair{TCP_KEEPIDLE, 5}, {TCP_KEEPINTVL, 1}, {TCP_KEEPCNT, 3}})
         (void)::setsockopt(socket.native_handle(), IPPROTO_TCP, option, &value, sizeof value);
+}
+
+// Blocks. Returns one address per line.
+Result<std::string> resolve_host(const std::string& host) {
+    asio::io_context unused;
+    error_code error;
+    std::string lines;
+    for (const auto& entry : tcp::resolver{unused}.resolve(host, "0", tcp::resolver::numeric_service, error))
+        lines += entry.endpoint().address().to_string() + '\n';
+    if (error) return failure(error.message());
+    return lines;
 }
 
 bool is_end(const error_code& error) {
@@ -101,7 +115,7 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
     using Tls = ssl::stream<tcp::socket&>;
 
     Impl(asio::io_context& loop, std::shared_ptr<TlsContext> t)
-        : socket{loop}, resolver{loop}, tls_context{std::move(t)} {}
+        : io{loop}, socket{loop}, tls_context{std::move(t)} {}
 
     void connect(const HostPort& address, Done done) {
         to = address;
@@ -109,31 +123,42 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
         const asio::ip::address literal = asio::ip::make_address(to.host, error);
         // A literal address needs no resolver, which has a thread of its own.
         if (!error) return connect_to({tcp::endpoint{literal, to.port}}, std::move(done));
-        resolver.async_resolve(
-            to.host, std::to_string(to.port), tcp::resolver::numeric_service,
-            [self = shared_from_this(), done = std::move(done)](
-                const error_code& failed, const tcp::resolver::results_type& found) mutable {
+        // Asio's resolver has one thread, so one slow name would delay all others.
+        call_blocking(
+            io, "resolve " + to.host, [host = to.host] { return resolve_host(host); },
+            [self = shared_from_this(), done = std::move(done)](const Result<std::string>& found) mutable {
                 if (self->closed) return;
-                if (failed) return done(self->refused("failed to resolve host", failed));
+                if (!found)
+                    return done(
+                        failure(self->to.authority() + ": failed to resolve host: " + found.error().message));
                 std::vector<tcp::endpoint> all;
-                for (const auto& entry : found) all.push_back(entry.endpoint());
+                std::istringstream lines{*found};
+                for (std::string line; std::getline(lines, line);)
+                    all.emplace_back(asio::ip::make_address(line), self->to.port);
                 self->connect_to(std::move(all), std::move(done));
             });
     }
 
     void connect_to(std::vector<tcp::endpoint> found, Done done) {
         endpoints = std::move(found);
-        asio::async_connect(socket, endpoints,
-                            [self = shared_from_this(), done = std::move(done)](
-                                const error_code& failed, const tcp::endpoint&) mutable {
-                                if (self->closed) return;
-                                if (failed) return done(self->refused("failed to connect", failed));
-                                error_code ignored;
-                                self->socket.set_option(tcp::no_delay{true}, ignored);
-                                keep_asking(self->socket);
-                                if (!self->tls_context) return done({});
-                                self->handshake(std::move(done));
-                            });
+        // A refusal on IPv4 says more than the last error, which may be that this host has no IPv6.
+        const auto note_refusal = [this](const error_code& previous, const tcp::endpoint&) {
+            if (previous == asio::error::connection_refused) refusal = previous;
+            return true;
+        };
+        asio::async_connect(
+            socket, endpoints, note_refusal,
+            [self = shared_from_this(), done = std::move(done)](const error_code& failed,
+                                                                const tcp::endpoint&) mutable {
+                if (self->closed) return;
+                if (failed)
+                    return done(self->refused("failed to connect", self->refusal ? self->refusal : failed));
+                error_code ignored;
+                self->socket.set_option(tcp::no_delay{true}, ignored);
+                keep_asking(self->socket);
+                if (!self->tls_context) return done({});
+                self->handshake(std::move(done));
+            });
     }
 
     void handshake(Done done) {
@@ -169,14 +194,15 @@ struct Transport::Impl : std::enable_shared_from_this<Impl> {
         asio::async_write(socket, asio::buffer(out), std::move(handler));
     }
 
+    asio::io_context& io;
     tcp::socket socket;
-    tcp::resolver resolver;
     std::shared_ptr<TlsContext> tls_context;
     std::optional<Tls> tls;
     std::vector<tcp::endpoint> endpoints;  // being tried
     std::array<char, 16384> piece;
     std::string out;
     HostPort to;
+    error_code refusal;
     bool closed = false;
 };
 
@@ -210,7 +236,6 @@ void Transport::read(std::function<void(Result<std::string_view>)> done) {
 void Transport::close() {
     if (std::exchange(impl_->closed, true)) return;
     error_code ignored;
-    impl_->resolver.cancel();
     impl_->socket.close(ignored);
 }
 

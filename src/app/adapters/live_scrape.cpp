@@ -1,0 +1,242 @@
+#include "app/adapters/live_scrape.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "app/adapters/jitter.hpp"
+#include "app/adapters/kube_service.hpp"
+#include "app/adapters/scrape_parts.hpp"
+#include "app/adapters/source_parts.hpp"
+#include "app/adapters/watched_file.hpp"
+#include "app/config/target_file.hpp"
+#include "core/plural.hpp"
+#include "traffic/scrape_fleet.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+void log_notice_once(const std::string& notice) {
+    constexpr std::size_t max_notices = 100;
+    static std::set<std::string> logged;  // by all deployments, on the loop's thread
+    if (logged.size() < max_notices && logged.insert(notice).second) spdlog::warn("scrape: {}", notice);
+}
+
+traffic::ScrapeFleetOptions scrape_fleet_options(const AppConfig& config) {
+    const PlannerConfig& planner = config.planner;
+    traffic::ScrapeFleetOptions options;
+    options.reader.aggregated = planner.mode == Mode::agg;
+    options.reader.capabilities = planner.capabilities;
+    options.reader.input_length = config.scrape.input_length;
+    options.engine_silent = planner.policy.engine_silent;
+    options.scales_to_zero = std::ranges::all_of(all_roles, [&](Role role) {
+        return !has_role(planner.mode, role) || planner.minimum(role) == Replicas{0};
+    });
+    options.log = [](bool warning, const std::string& text) {
+        spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "scrape: {}", text);
+    };
+    options.on_notice = log_notice_once;
+    return options;
+}
+
+class ScrapedEngines final : public LiveSources {
+public:
+    ScrapedEngines(boost::asio::io_context& io, const AppConfig& config, port::EventSink& sink,
+                   port::BusCounts& counts)
+        : io_{io}, config_{config}, fleet_{scrape_fleet_options(config), sink, counts} {
+        options_.interval = std::chrono::round<std::chrono::milliseconds>(config.scrape.interval);
+        options_.timeout = std::chrono::round<std::chrono::milliseconds>(config.scrape.timeout);
+        options_.tls_ca = config.scrape.tls_ca.value_or("");
+        options_.random = random_part;
+        for (const ScrapeEntry& entry : config.scrape.targets) lists_.push_back({entry});
+    }
+
+    Result<void> open() {
+        auto token = load_scrape_credentials(config_.scrape);
+        if (!token) return tl::unexpected{token.error()};
+        options_.token = std::move(*token);
+        if (const auto& path = config_.scrape.token_file)
+            watches_.push_back(watch_file(io_, *path, [this](const auto& content) { take_token(content); }));
+        for (List& list : lists_) {
+            if (const auto opened = open_list(list); !opened)
+                return failure("scrape.targets: " + opened.error().message);
+        }
+        reconcile();
+        return {};
+    }
+
+    [[nodiscard]] std::string bus() const override { return "scrape"; }
+    [[nodiscard]] runtime::DiscoveryView discovery() const override {
+        runtime::DiscoveryView view;
+        view.backend = "scrape";
+        view.workers = fleet_.workers();
+        view.remarks = fleet_.failures();
+        view.remarks.insert(view.remarks.end(), skipped_.begin(), skipped_.end());
+        for (const List& list : lists_) {
+            view.stale = view.stale || !list.read || !list.error.empty();
+            if (view.reason.empty()) view.reason = list.error;
+        }
+        return view;
+    }
+    // Targets do not depend on Dynamo namespaces, and no thread has to be joined.
+    void set_namespaces(const std::vector<std::string>&) override {}
+    void prepare_to_end() override {}
+
+private:
+    using Targets = std::vector<port::ScrapeTarget>;
+    struct List {
+        ScrapeEntry entry;
+        Targets targets{};
+        bool read = false;
+        std::string error{};
+        std::string content{};  // of a file, as last accepted
+    };
+    struct Scraped {
+        port::ScrapeTarget target;
+        bool fixed = false;
+        std::unique_ptr<traffic::ScrapeLoop> loop{};
+    };
+
+    Result<void> open_list(List& list) {
+        if (const auto& file = list.entry.file) {
+            watches_.push_back(
+                watch_file(io_, *file, [this, &list, path = *file](const Result<std::string>& content) {
+                    take_list(list, file_targets(path, content, list.content));
+                    if (list.error.empty()) list.content = *content;
+                }));
+        } else if (list.entry.service) {
+            auto watch =
+                watch_service(io_, config_, list.entry,
+                              [this, &list](const Result<Targets>& targets) { take_list(list, targets); });
+            if (!watch) return tl::unexpected{watch.error()};
+            watches_.push_back(std::move(*watch));
+        } else {
+            auto target = fixed_target(list.entry);
+            if (!target) return tl::unexpected{target.error()};
+            list.targets.push_back(std::move(*target));
+            list.read = true;
+        }
+        return {};
+    }
+
+    void take_token(const Result<std::string>& content) {
+        if (auto token = scrape_token(content)) {
+            options_.token = std::move(*token);
+        } else {
+            spdlog::warn("{}; keeping the previous token", token.error().message);
+        }
+    }
+
+    void take_list(List& list, const Result<Targets>& targets) {
+        if (!targets) return reject_list(list, targets.error().message);
+        const std::string name = list.entry.file.value_or("Service " + list.entry.service.value_or(""));
+        std::size_t total = targets->size();
+        for (const List& other : lists_) total += &other == &list ? 0 : other.targets.size();
+        if (total > max_scrape_targets)
+            return reject_list(list, name + ": " + std::to_string(total) +
+                                         " targets in total exceed the limit of " +
+                                         std::to_string(max_scrape_targets));
+        if (!list.read || !list.error.empty() || list.targets.size() != targets->size())
+            spdlog::info("scrape: {} lists {}", name, pluralized(targets->size(), "target"));
+        list.targets = *targets;
+        list.read = true;
+        list.error.clear();
+        reconcile();
+    }
+
+    static void reject_list(List& list, const std::string& error) {
+        if (std::exchange(list.error, error) != error)
+            spdlog::warn("scrape: {}; {}", error,
+                         list.read ? "keeping the previous targets" : "waiting for a valid list");
+    }
+
+    void skip(const port::ScrapeTarget& target, const std::string& reason) {
+        constexpr std::size_t max_remarks = 20;
+        if (skipped_.size() < max_remarks) skipped_.insert("skipping " + target.url + ": " + reason);
+    }
+
+    // By worker ID. Of conflicting targets, the first one wins.
+    std::map<std::string, Scraped> merge_lists() {
+        const Mode mode = config_.planner.mode;
+        std::map<std::string, Scraped> merged;
+        std::set<std::string> urls;
+        for (const List& list : lists_) {
+            for (port::ScrapeTarget target : list.targets) {
+                target.role = role_of(target.role ? target.role : list.entry.role, mode);
+                if (target.role && !has_role(mode, *target.role)) {
+                    skip(target, "mode " + std::string{to_string(mode)} + " has no role " +
+                                     std::string{to_string(*target.role)});
+                } else if (!target.terminating && !urls.insert(target.url).second) {
+                    skip(target, "it repeats an earlier target");
+                } else if (!merged.emplace(target.worker_id, Scraped{target, list.entry.url.has_value()})
+                                .second) {
+                    skip(target,
+                         "another target has the ID " + target.worker_id + "; set a unique worker_id");
+                }
+            }
+        }
+        return merged;
+    }
+
+    void reconcile() {
+        const std::set<std::string> logged = std::exchange(skipped_, {});
+        std::map<std::string, Scraped> wanted = merge_lists();
+        std::erase_if(scraped_, [&](const auto& entry) {
+            const auto found = wanted.find(entry.first);
+            if (found != wanted.end() && found->second.target.url == entry.second.target.url &&
+                found->second.target.role == entry.second.target.role)
+                return false;
+            fleet_.remove(entry.first);
+            return true;
+        });
+        for (auto& [id, engine] : wanted) {
+            if (scraped_.contains(id)) {
+                fleet_.set_terminating(id, engine.target.terminating);
+            } else {
+                start(std::move(engine));
+            }
+        }
+        fleet_.listed(std::ranges::all_of(lists_, &List::read));
+        for (const std::string& remark : skipped_) {
+            if (!logged.contains(remark)) spdlog::warn("scrape: {}", remark);
+        }
+    }
+
+    void start(Scraped engine) {
+        const std::string id = engine.target.worker_id;
+        auto loop = traffic::ScrapeLoop::open(
+            io_, engine.target.url, options_,
+            [this, id](traffic::ScrapeResult result, const std::string& text) {
+                return fleet_.take(id, result, text, std::chrono::steady_clock::now().time_since_epoch());
+            });
+        if (!loop) return skip(engine.target, loop.error().message);
+        engine.loop = std::move(*loop);
+        fleet_.add(engine.target, engine.fixed);
+        scraped_.emplace(id, std::move(engine));
+    }
+
+    boost::asio::io_context& io_;
+    const AppConfig& config_;
+    traffic::ScrapeLoopOptions options_;
+    traffic::ScrapeFleet fleet_;
+    std::vector<List> lists_;  // never resized: the watches refer to its elements
+    std::map<std::string, Scraped> scraped_;
+    std::set<std::string> skipped_;
+    std::vector<std::shared_ptr<void>> watches_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<LiveSources>> open_scraped_engines(boost::asio::io_context& io,
+                                                          const AppConfig& config, port::EventSink& sink,
+                                                          port::BusCounts& counts) {
+    auto source = std::make_unique<ScrapedEngines>(io, config, sink, counts);
+    if (const auto opened = source->open(); !opened) return tl::unexpected{opened.error()};
+    return std::unique_ptr<LiveSources>{std::move(source)};
+}
+
+}  // namespace dynaplan::app

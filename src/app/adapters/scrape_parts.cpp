@@ -1,0 +1,103 @@
+#include "app/adapters/scrape_parts.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "app/adapters/watched_file.hpp"
+#include "app/config/target_file.hpp"
+#include "core/algorithm_choice.hpp"
+#include "net/http/transport.hpp"
+#include "net/http/url.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+std::string classic_policy_cause(const PlannerConfig& planner) {
+    if (planner.preset == Preset::dynamo) return "preset: dynamo";
+    if (planner.easy()) return "optimization_target";
+    const std::vector<std::string> switches = changed_classic_switches(planner);
+    return switches.empty() ? "policy.algorithm" : switches.front();
+}
+
+}  // namespace
+
+Result<port::ScrapeTarget> fixed_target(const ScrapeEntry& entry) {
+    const std::string text = entry.url.value_or("");
+    const auto url = net::parse_url(text);
+    if (!url) return tl::unexpected{url.error()};
+    const char* suffix = url->path.empty() ? "/metrics" : text.ends_with('/') ? "/" : "";
+    return port::ScrapeTarget{url->text() + suffix, entry.worker_id.value_or(url->at.authority()),
+                              entry.role};
+}
+
+Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
+                                                     const Result<std::string>& content,
+                                                     const std::string& previous) {
+    if (!content) return tl::unexpected{content.error()};
+    const auto lines = parse_target_file(*content);
+    if (!lines) return failure(path + ":" + lines.error().message);
+    const auto at_line = [&](auto line, const std::string& message) {
+        return failure(path + ":" + std::to_string(line) + ": " + message);
+    };
+    // A URL that was cut short is often still a valid URL.
+    if (content->size() < previous.size() && previous.starts_with(*content) &&
+        previous.find_first_of("\r\n", content->size() - 1) > content->size())
+        return at_line(std::ranges::count(*content, '\n') + 1,
+                       "the line looks cut off; end it with a newline if it is complete");
+    std::vector<port::ScrapeTarget> targets;
+    for (const TargetLine& line : *lines) {
+        auto target = fixed_target({.url = line.url, .role = line.role, .worker_id = line.worker_id});
+        if (!target) return at_line(line.line, target.error().message);
+        targets.push_back(std::move(*target));
+    }
+    return targets;
+}
+
+Result<std::string> scrape_token(const Result<std::string>& file_content) {
+    if (!file_content) return failure("scrape.token_file: " + file_content.error().message);
+    std::string token = *file_content;
+    token.erase(0, token.find_first_not_of(" \t\r\n"));
+    token.erase(token.find_last_not_of(" \t\r\n") + 1);
+    if (token.empty() || token.find_first_of("\r\n") != std::string::npos)
+        return failure("scrape.token_file: the file must contain one line with the token");
+    return token;
+}
+
+std::vector<std::string> scrape_problems(const AppConfig& config) {
+    std::vector<std::string> problems;
+    const PlannerConfig& planner = config.planner;
+    if (!uses_pipeline(planner))
+        problems.push_back("scrape.targets: the classic policy needs FPMs; remove " +
+                           classic_policy_cause(planner) + " to use the default policy");
+    std::set<std::string> ids;
+    std::set<std::string> urls;
+    for (std::size_t i = 0; i < config.scrape.targets.size(); ++i) {
+        const ScrapeEntry& entry = config.scrape.targets[i];
+        const std::string place = "scrape.targets[" + std::to_string(i) + "]: ";
+        if (entry.role && !has_role(planner.mode, *entry.role))
+            problems.push_back(place + "mode " + std::string{to_string(planner.mode)} + " has no role " +
+                               std::string{to_string(*entry.role)});
+        if (!entry.url) continue;
+        if (const auto target = fixed_target(entry); !target) {
+            problems.push_back(place + target.error().message);
+        } else if (!urls.insert(target->url).second) {
+            problems.push_back(place + target->url + " is listed twice");
+        } else if (!ids.insert(target->worker_id).second) {
+            problems.push_back(place + "another target has the ID " + target->worker_id +
+                               "; set a unique worker_id");
+        }
+    }
+    return problems;
+}
+
+Result<std::string> load_scrape_credentials(const ScrapeConfig& config) {
+    if (config.tls_ca) {
+        if (const auto context = net::make_tls_context({*config.tls_ca, "", ""}); !context)
+            return failure("scrape.tls_ca: " + context.error().message);
+    }
+    if (!config.token_file) return std::string{};
+    return scrape_token(read_watched_file(*config.token_file));
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,112 @@
+#include "app/config/config_scrape.hpp"
+
+#include "app/config/target_file.hpp"
+#include "core/fields/config_field_row.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+PlacedProblem at_setting(const Setting& setting, const std::string& message) {
+    return {setting.origin.place, setting.origin.line, setting.origin.name + ": " + message};
+}
+
+// The output of `config show` spells out every default and must load without complaints.
+bool changes_default(const Setting& setting) {
+    if (setting.row.app != nullptr) return setting.value != setting.row.app->get(AppConfig{});
+    return !setting.node.items.empty();
+}
+
+bool lists_targets(const Gathered& gathered) {
+    const auto targets = gathered.settings.find("scrape.targets");
+    return targets != gathered.settings.end() && changes_default(targets->second);
+}
+
+}  // namespace
+
+std::vector<AppField> scrape_rows() {
+    using fields::row_of;
+    constexpr auto section = &AppConfig::scrape;
+    return {
+        row_of<AppConfig, section, &ScrapeConfig::interval>(
+            "scrape", "interval_s", {.unit = "s", .minimum = 0.05, .maximum = 3600},
+            "Time between scrapes of an engine. At most load_adjustment_interval and half of "
+            "policy.engine_silent_s."),
+        row_of<AppConfig, section, &ScrapeConfig::timeout>(
+            "scrape", "timeout_s", {.unit = "s", .minimum = 0.05, .maximum = 3600},
+            "Timeout for one scrape, including the connection."),
+        row_of<AppConfig, section, &ScrapeConfig::token_file>(
+            "scrape", "token_file", {},
+            "File with a bearer token for the engines. Changes apply without a restart."),
+        row_of<AppConfig, section, &ScrapeConfig::tls_ca>(
+            "scrape", "tls_ca", {}, "CA bundle for verifying https targets. null: the system's CAs."),
+        row_of<AppConfig, section, &ScrapeConfig::input_length>(
+            "scrape", "input_length", {.unit = "tokens", .minimum = 1, .maximum = 1e8},
+            "Mean prompt length, for engines that do not count requests (llama.cpp)."),
+    };
+}
+
+void drop_replaced_sources(Gathered& gathered) {
+    if (!lists_targets(gathered)) return;
+    std::erase_if(gathered.settings, [&](const auto& entry) {
+        const auto& [path, setting] = entry;
+        if (!path.starts_with("bus.") && !path.starts_with("discovery.")) return false;
+        if (!changes_default(setting)) return true;
+        const bool names_engines = setting.row.list != nullptr || path == "discovery.backend";
+        if (names_engines && setting.origin.kind != Origin::Kind::environment) {
+            gathered.problems.push_back(
+                at_setting(setting, "conflicts with scrape.targets; remove one of them"));
+        } else {
+            gathered.warnings.push_back(line_of(at_setting(setting, "has no effect with scrape.targets")));
+        }
+        return true;
+    });
+}
+
+void check_scrape_settings(const AppConfig& config, bool has_traffic_source, Gathered& gathered) {
+    if (!lists_targets(gathered)) {
+        for (const auto& [path, setting] : gathered.settings) {
+            if (path.starts_with("scrape.") && changes_default(setting))
+                gathered.warnings.push_back(
+                    line_of(at_setting(setting, "has no effect without scrape.targets")));
+        }
+        return;
+    }
+    const auto placed = [&](const std::string& path, const std::string& message) {
+        const auto found = gathered.settings.find(path);
+        if (found != gathered.settings.end()) return at_setting(found->second, message);
+        return PlacedProblem{gathered.settings.at("scrape.targets").origin.place, 0, path + ": " + message};
+    };
+    const auto refuse = [&](const std::string& path, const std::string& message) {
+        gathered.problems.push_back(placed(path, message));
+    };
+    const auto warn = [&](const std::string& path, const std::string& message) {
+        gathered.warnings.push_back(line_of(placed(path, message)));
+    };
+    const PlannerConfig& planner = config.planner;
+    const ScrapeConfig& scrape = config.scrape;
+    if (scrape.targets.size() > max_scrape_targets)
+        refuse("scrape.targets", "exceeds the limit of " + std::to_string(max_scrape_targets) + " targets");
+    const std::string silent =
+        "policy.engine_silent_s (" + text_of(planner.policy.engine_silent.count()) + " s)";
+    if (2.0 * scrape.interval > planner.policy.engine_silent)
+        refuse("scrape.interval_s", "must be at most half of " + silent + ", or engines count as silent");
+    if (scrape.interval > planner.load_adjustment_interval)
+        refuse("scrape.interval_s", "must be at most load_adjustment_interval (" +
+                                        text_of(planner.load_adjustment_interval.count()) +
+                                        " s), so that each tick has new data");
+    if (scrape.timeout > planner.policy.engine_silent)
+        warn("scrape.timeout_s", "exceeds " + silent + "; slower responses do not measure the load");
+    if (has_traffic_source) return;
+    if (planner.enable_throughput_scaling)
+        warn("enable_throughput_scaling",
+             "queries Dynamo's default Prometheus address; turn it off, or set "
+             "metric_pulling_prometheus_endpoint");
+    for (const char* path : {"min_endpoint", "prefill_min_endpoint", "decode_min_endpoint"}) {
+        if (find_field(path)->get(planner) == FieldValue{std::int64_t{0}})
+            warn(path,
+                 "scale to zero needs a traffic source, because a stopped engine has no metrics; 1 replica "
+                 "stays");
+    }
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,208 @@
+#include "traffic/scrape_fleet.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynaplan::traffic {
+
+ScrapeFleet::ScrapeFleet(ScrapeFleetOptions options, port::EventSink& sink, port::BusCounts& counts)
+    : options_{std::move(options)}, sink_{sink}, counts_{counts} {
+    emit(DiscoveryChanged{false});
+}
+
+void ScrapeFleet::emit(EventBody body) {
+    Event event{TimePoint{}, std::move(body)};
+    sink_.take(event);
+}
+
+void ScrapeFleet::add(const port::ScrapeTarget& target, bool fixed) {
+    engines_.emplace(target.worker_id, Engine{target, fixed, !listed_});
+}
+
+void ScrapeFleet::set_terminating(const std::string& worker_id, bool terminating) {
+    Engine& engine = engines_.at(worker_id);
+    if (std::exchange(engine.target.terminating, terminating) != terminating) leave(engine);
+}
+
+void ScrapeFleet::remove(const std::string& worker_id) {
+    leave(engines_.at(worker_id));
+    engines_.erase(worker_id);
+}
+
+void ScrapeFleet::listed(bool complete) {
+    listed_ = complete;
+    publish();
+}
+
+bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const std::string& text,
+                       Seconds now) {
+    Engine& engine = engines_.at(worker_id);
+    const std::pair before{engine.health, engine.holds};
+    if (engine.health == Health::pending) engine.up_at = engine.reached_at = now;
+    if (result == ScrapeResult::ok) {
+        read(engine, text, now);
+    } else {
+        fail(engine, result, text, now);
+    }
+    engine.holds = engine.health == Health::unknown && now - engine.up_at < max_hold;
+    if (before != std::pair{engine.health, engine.holds}) publish();
+    return engine.health == Health::up;
+}
+
+void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
+    // The work of a long gap would look like a burst.
+    if (!engine.reader || now - engine.read_at > options_.engine_silent) {
+        wire::EngineReaderOptions options = options_.reader;
+        options.worker_id = engine.target.worker_id;
+        options.role = engine.target.role;
+        engine.reader.emplace(std::move(options));
+        engine.reported_at = now;
+    }
+    auto scrape = engine.reader->read(page, now);
+    if (!scrape) return fail(engine, ScrapeResult::invalid, scrape.error().message, now);
+    if (!scrape->role_known)
+        return fail(engine, ScrapeResult::invalid,
+                    "the page does not show the engine's role; give the target role: prefill or decode, or "
+                    "set mode: agg",
+                    now);
+    engine.read_at = engine.reached_at = now;
+    for (const std::string& notice : scrape->notices) options_.on_notice(notice);
+    if (!scrape->reports.empty()) engine.reported_at = now;
+    if (engine.target.terminating) {
+        engine.draining_role = scrape->role;
+    } else {
+        join(engine, {scrape->role, std::move(scrape->ranks), scrape->capabilities});
+    }
+    for (FpmArrived& report : scrape->reports) {
+        ++counts_.received;
+        ++counts_.decoded;
+        emit(std::move(report));
+    }
+    if (scrape->reset)
+        return fail(engine, ScrapeResult::reset,
+                    "counters decreased: the engine restarted, or the URL leads to more than one engine",
+                    now);
+    if (now - engine.reported_at > options_.engine_silent)
+        return fail(engine, ScrapeResult::stalled,
+                    "its counters do not advance while requests run, or keep resetting", now);
+    ++counts_.scrapes["ok"];
+    engine.up_at = now;
+    engine.health = Health::up;
+    engine.error.clear();
+    if (std::exchange(engine.log_success, false))
+        log(false, engine.target.worker_id + " is up (" + std::string{scrape->engine} + ")", now);
+}
+
+void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& error, Seconds now) {
+    ++counts_.scrapes[std::string{result_name(result)}];
+    if (engine.target.terminating) {
+        if (result == ScrapeResult::refused) leave(engine);
+        return;
+    }
+    const bool reached = result != ScrapeResult::refused && result != ScrapeResult::unreachable &&
+                         result != ScrapeResult::unavailable;
+    if (reached) engine.reached_at = now;
+    const bool found_at_start =
+        engine.initial && engine.health == Health::pending && result != ScrapeResult::unavailable;
+    const bool gone =
+        result == ScrapeResult::refused || (engine.fixed && now - engine.reached_at >= gone_after);
+    const bool may_serve = !gone && (engine.member || found_at_start || engine.health == Health::unknown);
+    if (!may_serve) {
+        leave(engine);
+        engine.reader.reset();
+    } else if (!engine.member && reached && engine.target.role) {
+        // Otherwise a scale-up from the engines that do answer could end below the real fleet size.
+        join(engine, {*engine.target.role, {0}, {}});
+    }
+    engine.health = may_serve ? Health::unknown : Health::down;
+    engine.error =
+        engine.target.worker_id + (may_serve ? " has an unknown load: " : " is not ready: ") + error;
+
+    constexpr Seconds repeat_after{600.0};
+    const auto last = engine.logged_at.find(result);
+    if (last != engine.logged_at.end() && (last->second >= engine.up_at || now - last->second < repeat_after))
+        return;
+    if (!log(may_serve || reached || !ever_up_, engine.error, now)) return;
+    engine.logged_at[result] = now;
+    engine.log_success = true;
+}
+
+void ScrapeFleet::join(Engine& engine, Member member) {
+    if (engine.member == member) return;
+    if (engine.member) {
+        for (const std::int64_t rank : engine.member->ranks) {
+            if (engine.member->role != member.role || !std::ranges::binary_search(member.ranks, rank))
+                emit(EngineLeft{engine.member->role, {engine.target.worker_id, rank}});
+        }
+    }
+    for (const std::int64_t rank : member.ranks)
+        emit(EngineJoined{member.role, {engine.target.worker_id, rank}, member.capabilities});
+    engine.member = std::move(member);
+}
+
+void ScrapeFleet::leave(Engine& engine) {
+    if (const auto member = std::exchange(engine.member, std::nullopt))
+        emit(EngineLeft{member->role, {engine.target.worker_id, 0}, true});
+    if (const auto role = std::exchange(engine.draining_role, std::nullopt))
+        emit(EngineLeft{*role, {engine.target.worker_id, 0}, true});
+}
+
+void ScrapeFleet::publish() {
+    std::uint64_t up = 0;
+    std::uint64_t unknown = 0;
+    bool complete = listed_;
+    bool held = false;
+    for (const auto& [id, engine] : engines_) {
+        if (engine.target.terminating) continue;
+        if (engine.health == Health::up) ++up;
+        if (engine.health == Health::unknown) ++unknown;
+        if (engine.health == Health::pending && engine.initial) complete = false;
+        held = held || engine.holds;
+    }
+    ever_up_ = ever_up_ || up > 0;
+    counts_.scrape_targets = {{"up", up}, {"unknown", unknown}, {"down", engines_.size() - up - unknown}};
+    counts_.connected = up > 0;
+    counts_.trouble.clear();
+    if (unknown > 0)
+        counts_.trouble = "failed to scrape " + std::to_string(unknown) + " of " +
+                          std::to_string(up + unknown) + " engines";
+    if (up == 0) counts_.trouble = "no engine in scrape.targets is up";
+    if (complete && !std::exchange(complete_, true)) emit(DiscoveryChanged{true});
+    // If no target has ever answered, wrong addresses are more likely than an empty fleet.
+    const bool empty_fleet =
+        complete && unknown == 0 && (ever_up_ || engines_.empty() || options_.scales_to_zero);
+    const bool load_known = up > 0 ? !held : empty_fleet;
+    if (std::exchange(load_known_, load_known) != load_known) emit(BusChanged{load_known});
+}
+
+bool ScrapeFleet::log(bool warning, const std::string& text, Seconds now) {
+    constexpr int lines_per_minute = 20;
+    LogBudget& budget = warning ? warnings_ : infos_;
+    if (now - budget.renewed_at >= Seconds{60.0}) budget = {now, 0};
+    if (budget.used == lines_per_minute) return false;
+    options_.log(warning, text);
+    if (++budget.used == lines_per_minute)
+        options_.log(warning, "suppressing similar messages for up to a minute; see discovery in /v1/state");
+    return true;
+}
+
+PerRole<std::int64_t> ScrapeFleet::workers() const {
+    PerRole<std::int64_t> count{};
+    for (const auto& [id, engine] : engines_) {
+        if (engine.member) ++count[engine.member->role];
+    }
+    return count;
+}
+
+std::vector<std::string> ScrapeFleet::failures() const {
+    constexpr std::size_t max_lines = 50;
+    std::vector<std::string> lines;
+    for (const Health health : {Health::unknown, Health::down}) {
+        for (const auto& [id, engine] : engines_) {
+            if (engine.health == health && lines.size() < max_lines) lines.push_back(engine.error);
+        }
+    }
+    return lines;
+}
+
+}  // namespace dynaplan::traffic

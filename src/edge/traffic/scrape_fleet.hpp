@@ -1,0 +1,103 @@
+// Turns the results of engine scrapes into events for the planner. It does no I/O and reads no clock.
+//
+// An engine joins with its first page. It leaves when it is removed or refuses connections. After any other
+// failure it remains a replica with an unknown load, and a BusChanged event blocks scale-down.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "port/bus_counts.hpp"
+#include "port/event_sink.hpp"
+#include "port/scrape_targets.hpp"
+#include "traffic/scrape_loop.hpp"
+#include "wire/metrics/engine_reader.hpp"
+
+namespace dynaplan::traffic {
+
+struct ScrapeFleetOptions {
+    wire::EngineReaderOptions reader{};  // worker_id and role come from each target
+    Seconds engine_silent{10.0};
+    bool scales_to_zero = false;
+    std::function<void(bool warning, const std::string&)> log{};  // rate-limited
+    std::function<void(const std::string&)> on_notice{};          // for every page that has the notice
+};
+
+class ScrapeFleet {
+public:
+    // A fixed URL is never removed, so its replica counts as gone after this long without a connection.
+    static constexpr Seconds gone_after{60.0};
+    // How long one engine blocks scale-down. The planner then assumes that it is as busy as the others.
+    static constexpr Seconds max_hold{600.0};
+
+    ScrapeFleet(ScrapeFleetOptions, port::EventSink&, port::BusCounts&);
+
+    // `fixed`: the URL is in the configuration.
+    void add(const port::ScrapeTarget&, bool fixed);
+    // The engine stops being a replica. Its reports continue, and show when it has drained.
+    void set_terminating(const std::string& worker_id, bool);
+    void remove(const std::string& worker_id);
+    // Call after changing the targets. `complete`: every list of targets has been read at least once.
+    void listed(bool complete);
+    // Returns whether the engine is up. `now` is on a monotonic clock.
+    bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now);
+
+    [[nodiscard]] PerRole<std::int64_t> workers() const;
+    // One line for each of the first targets that fail.
+    [[nodiscard]] std::vector<std::string> failures() const;
+
+private:
+    enum class Health : std::uint8_t { pending, up, unknown, down };
+    struct Member {
+        Role role{};
+        std::vector<std::int64_t> ranks{};
+        Capabilities capabilities{};
+        bool operator==(const Member&) const = default;
+    };
+    struct Engine {
+        port::ScrapeTarget target;
+        bool fixed = false;
+        bool initial = false;  // listed at startup, so it may have been serving all along
+        Health health = Health::pending;
+        bool holds = false;
+        std::optional<Member> member{};
+        std::optional<wire::EngineReader> reader{};
+        std::optional<Role> draining_role{};  // set while it reports without being a member
+        Seconds read_at{};
+        Seconds reported_at{};
+        Seconds up_at{};
+        Seconds reached_at{};
+        std::string error{};
+        std::map<ScrapeResult, Seconds> logged_at{};
+        bool log_success = true;
+    };
+
+    void read(Engine&, const std::string& page, Seconds now);
+    void fail(Engine&, ScrapeResult, const std::string& error, Seconds now);
+    void join(Engine&, Member);
+    void leave(Engine&);
+    void publish();
+    void emit(EventBody);
+    bool log(bool warning, const std::string& text, Seconds now);
+
+    ScrapeFleetOptions options_;
+    port::EventSink& sink_;
+    port::BusCounts& counts_;
+    std::map<std::string, Engine> engines_;
+    bool listed_ = false;
+    bool complete_ = false;    // as last sent in DiscoveryChanged
+    bool load_known_ = false;  // as last sent in BusChanged
+    bool ever_up_ = false;
+    struct LogBudget {
+        Seconds renewed_at{};
+        int used = 0;
+    };
+    LogBudget warnings_;
+    LogBudget infos_;
+};
+
+}  // namespace dynaplan::traffic

@@ -1,0 +1,131 @@
+#include "traffic/scrape_loop.hpp"
+
+#include <array>
+#include <utility>
+
+namespace dynaplan::traffic {
+
+namespace {
+
+ScrapeResult classify_failure(const Fetched& fetched) {
+    switch (net::connect_failure(fetched.trouble)) {
+        case net::ConnectFailure::refused: return ScrapeResult::refused;
+        case net::ConnectFailure::unreachable: return ScrapeResult::unreachable;
+        case net::ConnectFailure::none: break;
+    }
+    return fetched.outcome == Fetched::Outcome::late ? ScrapeResult::timeout : ScrapeResult::failed;
+}
+
+std::string describe_status(unsigned status) {
+    std::string text = "HTTP status " + std::to_string(status);
+    if (status == 401 || status == 403) text += "; check scrape.token_file";
+    if (status == 404 || status == 501)
+        text += "; check the path, and start SGLang with --enable-metrics or llama.cpp with --metrics";
+    if (status / 100 == 3) text += "; the redirect loops or leads to another server, so list the final URL";
+    return text;
+}
+
+}  // namespace
+
+std::string_view result_name(ScrapeResult result) {
+    constexpr std::array names{"ok",     "refused", "unreachable", "unavailable", "timeout",
+                               "failed", "invalid", "reset",       "stalled"};
+    return names.at(static_cast<std::size_t>(result));
+}
+
+Result<std::unique_ptr<ScrapeLoop>> ScrapeLoop::open(boost::asio::io_context& io, const std::string& url,
+                                                     ScrapeLoopOptions& options, OnPage on_page) {
+    auto parsed = net::parse_url(url);
+    if (!parsed) return tl::unexpected{parsed.error()};
+    if (parsed->path.empty()) {
+        parsed->path = "/metrics";
+    } else if (url.ends_with('/')) {
+        parsed->path += '/';
+    }
+    if (parsed->tls && !options.tls) {
+        const auto context = net::make_tls_context({options.tls_ca, "", ""});
+        if (!context) return tl::unexpected{context.error()};
+        options.tls = *context;
+    }
+    net::HttpClientOptions http;
+    http.base_url = net::Url{parsed->tls, parsed->at, ""}.text();
+    http.tls_context = options.tls;
+    http.headers = {{"Accept", "text/plain;version=0.0.4"}};
+    http.connect_timeout = options.timeout;
+    http.response_max = max_engine_page_bytes;
+    auto client = net::HttpClient::create(io, std::move(http));
+    if (!client) return tl::unexpected{client.error()};
+    return std::make_unique<ScrapeLoop>(io, std::move(*parsed), std::move(*client), options,
+                                        std::move(on_page));
+}
+
+ScrapeLoop::ScrapeLoop(boost::asio::io_context& io, net::Url url, net::HttpClient client,
+                       const ScrapeLoopOptions& options, OnPage on_page)
+    : io_{io},
+      url_{std::move(url)},
+      path_{url_.path},
+      client_{std::move(client)},
+      options_{options},
+      on_page_{std::move(on_page)},
+      due_{std::chrono::steady_clock::now() +
+           std::chrono::floor<std::chrono::microseconds>(options.interval * options.random())},
+      timer_{io} {
+    schedule();
+}
+
+void ScrapeLoop::schedule() {
+    timer_.expires_at(due_);
+    timer_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
+        if (!error && !alive.expired()) fetch(0);
+    });
+}
+
+void ScrapeLoop::fetch(int redirects) {
+    FetchTimes times;
+    times.each = options_.timeout;
+    times.together = 2 * options_.timeout;  // the client's own timeout says whether it had connected
+    times.backoff.first = times.backoff.max = 2 * times.together;  // the next scrape is the retry
+    client_.set_bearer(options_.token);
+    round_ = std::make_unique<FetchRound>(
+        io_, std::vector<FetchRound::Wanted>{{&client_, {.target = path_}}}, times,
+        FetchRound::Callbacks{options_.random, {}, [this, redirects](const std::vector<Fetched>& fetched) {
+                                  round_.reset();
+                                  take(fetched.front(), redirects);
+                              }});
+}
+
+void ScrapeLoop::take(const Fetched& fetched, int redirects) {
+    if (fetched.outcome != Fetched::Outcome::answered) {
+        const std::string host = url_.at.authority() + ": ";
+        return finish(classify_failure(fetched),
+                      fetched.trouble.substr(fetched.trouble.starts_with(host) ? host.size() : 0));
+    }
+    const unsigned status = fetched.answer.status;
+    if (status == 200) return finish(ScrapeResult::ok, fetched.answer.body);
+    constexpr int max_redirects = 3;
+    const std::string* location = net::find_header(fetched.answer.headers, "Location");
+    if (status / 100 == 3 && location != nullptr && redirects < max_redirects && follow(*location))
+        return fetch(redirects + 1);
+    finish(status == 502 || status == 503 ? ScrapeResult::unavailable : ScrapeResult::failed,
+           describe_status(status));
+}
+
+// Only within the server, so that the token goes nowhere else. A query usually means a login page.
+bool ScrapeLoop::follow(std::string_view location) {
+    if (location.starts_with("//")) return false;
+    const std::string origin = location.starts_with('/') ? net::Url{url_.tls, url_.at, ""}.text() : "";
+    const auto to = net::parse_url(origin + std::string{location});
+    if (!to || to->at != url_.at || to->tls != url_.tls || to->path.empty()) return false;
+    path_ = to->path + (location.ends_with('/') ? "/" : "");
+    return true;
+}
+
+void ScrapeLoop::finish(ScrapeResult result, const std::string& text) {
+    const bool usable = on_page_(result, text);
+    if (!usable) path_ = url_.path;
+    // Skipping missed turns keeps the targets spread over the interval.
+    due_ += options_.interval * ((std::chrono::steady_clock::now() - due_) / options_.interval + 1);
+    schedule();
+}
+
+}  // namespace dynaplan::traffic
