@@ -11,6 +11,8 @@
 #include "data_files.hpp"
 #include "plan/planner.hpp"
 #include "replay/sizing_run.hpp"
+#include "support/scraped_engine.hpp"
+#include "wire/metrics/engine_reader.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
 
 using namespace dynaplan;
@@ -105,21 +107,32 @@ public:
           role_{config.mode == Mode::prefill ? Role::prefill : Role::decode},
           traffic_{traffic} {}
 
-    void feed(ForwardPass pass) {
+    void feed(ForwardPass pass, std::int64_t first_tokens = 0) {
         now_s += pass.wall_time;
         pass.counter_id = ++counter_;
-        while (planner_.next_wake() <= at_seconds(now_s)) take(planner_.wake(planner_.next_wake()));
-        take(planner_.step({at_seconds(now_s), FpmArrived{role_, {1, "1", 0, pass}}}));
+        if (!scraped) return deliver(now_s, FpmArrived{role_, {1, "1", 0, pass}});
+        while (scrape_s_ < now_s) {
+            const auto scrape = reader_.read(scraped->page(scrape_s_), Seconds{scrape_s_});
+            REQUIRE(scrape);
+            for (const FpmArrived& report : scrape->reports) deliver(scrape_s_, report);
+            scrape_s_ += 1.0;
+        }
+        scraped->add(pass, now_s, first_tokens);
     }
     [[nodiscard]] double error_percent(const ForwardPass& pass) const {
         const auto predicted = planner_.policy().predict(role_, EngineIndex{0}, pass.scheduled);
         return predicted ? 100.0 * std::abs(predicted->count() / pass.wall_time - 1.0) : unknown;
     }
 
+    std::optional<support::ScrapedEngine> scraped;  // if set, the planner sees only its pages
     double now_s = 0.0;
     std::vector<double> itl_ms, engine_rps, demand_rps;  // of the load ticks from 180 s on
 
 private:
+    void deliver(double at_s, const FpmArrived& report) {
+        while (planner_.next_wake() <= at_seconds(at_s)) take(planner_.wake(planner_.next_wake()));
+        take(planner_.step({at_seconds(at_s), report}));
+    }
     void take(const Effects& effects) {
         for (const Effect& effect : effects) {
             if (traffic_ != nullptr && std::holds_alternative<TrafficWanted>(effect.body))
@@ -138,6 +151,8 @@ private:
     Role role_;
     const Traffic* traffic_;
     std::int64_t counter_ = 0;
+    wire::EngineReader reader_{{"1"}};
+    double scrape_s_ = 0.0;
 };
 
 struct Errors {
@@ -220,6 +235,39 @@ TEST_CASE("real passes: at steady load ITL is within 10%, capacity within 15% an
                 CHECK(std::abs(capacity - 1.0) <= 0.15);
                 CHECK(std::abs(demand - 1.0) <= 0.05);
             }
+        }
+    }
+}
+
+TEST_CASE("real passes: reduced to scrapes of 1 s, capacity is within 20%") {
+    for (const Recording& recording : vllm) {
+        if (recording.steady_from == 0) continue;
+        const auto passes = read_passes(recording.name);
+        const auto steady = std::span{passes}.first(recording.steady_to).subspan(recording.steady_from - 1);
+        const Measured truth = measure(steady, steady_requests);
+        // A prompt is unfinished if the next pass reads its context.
+        const auto first_tokens = [&](std::size_t i) {
+            const bool split = steady[(i + 1) % steady.size()].scheduled.sum_prefill_kv_tokens > 0;
+            return std::max<std::int64_t>(
+                0, steady[i % steady.size()].scheduled.num_prefill_requests - (split ? 1 : 0));
+        };
+        double requests = 0.0;
+        for (std::size_t i = 0; i < steady.size(); ++i) requests += static_cast<double>(first_tokens(i));
+        CHECK(std::abs(requests / steady_requests - 1.0) <= 0.05);
+        // At the measured ITL the capacity is known. At twice that, FPMs are the only reference.
+        const auto capacity = [&](std::optional<support::PageStyle> style, double itl_factor) {
+            Run run{config_for(Mode::agg, itl_factor * truth.itl_ms), nullptr};
+            if (style) run.scraped.emplace(*style, 2'000'000);
+            for (std::size_t i = 0; run.now_s < 300.0; ++i)
+                run.feed(steady[i % steady.size()], first_tokens(i));
+            return quantile(run.engine_rps);
+        };
+        for (const auto style : {support::PageStyle::vllm, support::PageStyle::sglang}) {
+            const double measured = capacity(style, 1.0) / truth.rps;
+            std::printf("%-27s %-6s pages: capacity / truth %.3f; at twice the ITL, scrapes / FPMs %.3f\n",
+                        recording.name, style == support::PageStyle::vllm ? "vLLM" : "SGLang", measured,
+                        capacity(style, 2.0) / capacity({}, 2.0));
+            CHECK(std::abs(measured - 1.0) <= 0.20);
         }
     }
 }

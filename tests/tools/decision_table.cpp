@@ -17,6 +17,7 @@
 #include "app/cli/config_flags.hpp"
 #include "app/cli/simulate/simulate_runs.hpp"
 #include "app/input/files.hpp"
+#include "support/scraping_planner.hpp"
 #include "tools/decision_loads.hpp"
 
 namespace {
@@ -37,6 +38,7 @@ struct Options {
     std::uint64_t seeds = 1;
     std::int64_t threads = 0;
     double size = 1.0;
+    bool scrapes = false;
 };
 
 // Means over the seeds.
@@ -199,6 +201,30 @@ void print_tables(const std::vector<Case>& cases, const Options& o) {
     }
 }
 
+// Runs the default policy on exact FPMs, and on the pages that the same passes would give.
+void compare_scrapes(const std::vector<Case>& cases, std::uint64_t seeds) {
+    fmt::print("SLO attainment and GPU-hours (seeds: {}):\n\n", seeds);
+    fmt::print("| load | fleet | FPMs | vLLM pages | SGLang pages |\n|---|---|---|---|---|\n");
+    for (const Case& c : cases) {
+        trial::Setup setup = c.setups[fpm_only];
+        setup.fleet.dialect = {};
+        fmt::print("| {} | {} |", c.load, c.fleet);
+        using Style = std::optional<support::PageStyle>;
+        for (const Style& style :
+             {Style{}, Style{support::PageStyle::vllm}, Style{support::PageStyle::sglang}}) {
+            Figures mean;
+            for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+                const trial::Outcome o =
+                    style ? support::run_scraped(setup, *style, seed) : trial::run(setup, seed);
+                mean.attainment += 100.0 * o.card.requests.attainment / static_cast<double>(seeds);
+                mean.gpu_hours += o.card.gpu_hours / static_cast<double>(seeds);
+            }
+            fmt::print(" {:.1f}%, {:.1f} |", mean.attainment, mean.gpu_hours);
+        }
+        fmt::print("\n");
+    }
+}
+
 bool selected(const std::vector<std::string>& prefixes, const std::string& name) {
     return prefixes.empty() ||
            std::ranges::any_of(prefixes, [&](const std::string& p) { return name.starts_with(p); });
@@ -225,6 +251,10 @@ int run(const Options& o) {
         }
     }
     if (cases.empty()) return complain("--only and --fleet select nothing");
+    if (o.scrapes) {
+        compare_scrapes(cases, o.seeds);
+        return 0;
+    }
     std::vector<app::Job> jobs;
     jobs.reserve(cases.size());
     for (Case& c : cases) jobs.emplace_back([&c, &o] { measure(c, o.seeds); });
@@ -248,6 +278,7 @@ int main(int argc, char** argv) try {
     app.add_option("--seeds", o.seeds, "Runs of each case, 1 by default")->check(CLI::Range(1, 100));
     app.add_option("--threads", o.threads, "Cases at a time; default: one per processor");
     app.add_option("--size", o.size, "Multiplies all request rates")->check(CLI::Range(0.01, 100.0));
+    app.add_flag("--scrapes", o.scrapes, "Compare scrapes of 1 s with FPMs instead");
     CLI11_PARSE(app, argc, argv);
     return run(o);
 } catch (const std::exception& error) {

@@ -15,7 +15,7 @@ void Recording::take(const Event& event) {
         Learnt& role = learnt_[fpm->role];
         role.passes.add(fpm->fpm.pass);
         reported_.take(fpm->role, fpm->fpm, role.capabilities.max_num_batched_tokens.value_or(0),
-                       event.at - first_);
+                       event.at - first_, fpm->totals);
     } else if (const auto* joined = std::get_if<EngineJoined>(&event.body)) {
         learnt_[joined->role].capabilities = joined->capabilities;
     } else if (const auto* inventory = std::get_if<InventoryRead>(&event.body)) {

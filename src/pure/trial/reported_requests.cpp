@@ -6,20 +6,21 @@
 
 namespace dynaplan::trial {
 
-void ReportedRequests::take(Role role, const Fpm& fpm, std::int64_t room, Seconds at) {
+void ReportedRequests::take(Role role, const Fpm& fpm, std::int64_t room, Seconds at,
+                            const std::optional<PassTotals>& totals) {
     Seen& seen = seen_[role];
     const auto index = static_cast<std::size_t>(std::max(at / window, 0.0));
     if (seen.windows.size() <= index) seen.windows.resize(index + 1);
     Window& now = seen.windows[index];
     const ScheduledRequests& s = fpm.pass.scheduled;
-    const auto finished = static_cast<double>(finished_prompts(s, room));
+    const auto finished = totals ? totals->requests : static_cast<double>(finished_prompts(s, room));
     const std::int64_t waiting = fpm.pass.queued.num_prefill_requests;
     std::string engine = fpm.worker_id + '/' + std::to_string(fpm.dp_rank);
     const std::int64_t before = std::exchange(seen.waiting[std::move(engine)], waiting);
     now.requests += finished + static_cast<double>(waiting - before);
     now.finished += finished;
-    now.tokens += static_cast<double>(s.sum_prefill_tokens);
-    seen.answered += static_cast<double>(s.num_decode_requests);
+    now.tokens += totals ? totals->prompt_tokens : static_cast<double>(s.sum_prefill_tokens);
+    seen.answered += totals ? totals->decodes : static_cast<double>(s.num_decode_requests);
 }
 
 double ReportedRequests::count(Mode mode) const {

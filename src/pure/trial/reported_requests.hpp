@@ -8,10 +8,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/fpm.hpp"
+#include "core/pass_totals.hpp"
 #include "core/role.hpp"
 #include "core/units.hpp"
 #include "sim/request_list.hpp"
@@ -23,7 +25,7 @@ public:
     static constexpr Seconds window{10.0};
 
     // `at`: since the recording's start, in order. `room`: max_num_batched_tokens, 0 when not known.
-    void take(Role, const Fpm&, std::int64_t room, Seconds at);
+    void take(Role, const Fpm&, std::int64_t room, Seconds at, const std::optional<PassTotals>& = {});
 
     [[nodiscard]] double count(Mode) const;
     [[nodiscard]] std::vector<sim::ListedRequests> list(Mode) const;

@@ -148,8 +148,8 @@ double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t)
 double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t) {
     const Quantities& d = in.increase;
     const double running = std::min(in.before[Quantity::running], in.now[Quantity::running]);
-    const bool continuous = running >= continuous_requests || running > t.requests ||
-                            std::min(in.before[Quantity::waiting], in.now[Quantity::waiting]) > 0.0;
+    const bool queued = std::min(in.before[Quantity::waiting], in.now[Quantity::waiting]) > 0.0;
+    const bool continuous = queued || running >= continuous_requests || running > t.requests;
     if (in.engine.itl_at_end && continuous) {
         step_s_ = quotient(in.elapsed + quiet_s_, t.passes);
     } else {
@@ -161,7 +161,10 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t) {
     if (d[Quantity::gpu_seconds] > 0.0) return std::max(decoding, d[Quantity::gpu_seconds]);
     if (t.decodes > 0.0 && step_s_ <= 0.0) return 0.0;
     if (continuous && t.decodes >= t.passes) return decoding;
-    const double concurrency = std::max(1.0, quotient(t.decodes + t.requests, t.passes));
+    double concurrency = std::max(1.0, quotient(t.decodes + t.requests, t.passes));
+    // Prefill passes with more prompts take longer, so a prompt shares its time with more than the mean. This
+    // is the excess for Poisson arrivals; behind a queue, passes are all full.
+    if (t.decodes <= 0.0 && !queued) concurrency += (concurrency - 1.0) / concurrency;
     return (step_s_ * t.decodes + prefill_seconds(in, t)) / concurrency;
 }
 

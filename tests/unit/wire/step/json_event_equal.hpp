@@ -39,7 +39,7 @@ inline bool same(const EngineLeft& a, const EngineLeft& b) {
 inline bool same(const FpmArrived& a, const FpmArrived& b) {
     const ForwardPass& p = a.fpm.pass;
     const ForwardPass& q = b.fpm.pass;
-    return a.role == b.role && a.fpm == b.fpm && same(p.wall_time, q.wall_time) &&
+    return a.role == b.role && a.fpm == b.fpm && a.totals == b.totals && same(p.wall_time, q.wall_time) &&
            same(p.scheduled.var_prefill_length, q.scheduled.var_prefill_length) &&
            same(p.scheduled.var_decode_kv_tokens, q.scheduled.var_decode_kv_tokens) &&
            same(p.queued.var_prefill_length, q.queued.var_prefill_length) &&

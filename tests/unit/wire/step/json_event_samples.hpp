@@ -47,6 +47,8 @@ inline std::vector<Event> sample_events() {
         EngineLeft{Role::decode, {"7", 12}},
         EngineLeft{Role::prefill, {"8", 0}, true},
         FpmArrived{Role::decode, sample_fpm()},
+        FpmArrived{Role::decode, sample_fpm(),
+                   PassTotals{50.0, 0.98, 2.5, 6000.0, 128.0, 850.0, 3.5e6, 17.0}},
         FpmArrived{Role::prefill, heartbeat},
         FpmArrived{Role::prefill, huge},
         InventoryRead{Role::decode, Replicas{1}, Replicas{4}, true},

@@ -1,0 +1,33 @@
+// Successive pages of an engine, separated by "# EOF" lines. Each report must survive the journal's form.
+#include <algorithm>
+#include <string>
+
+#include "fuzz/one_line.hpp"
+#include "fuzz/targets.hpp"
+#include "wire/metrics/engine_reader.hpp"
+#include "wire/step/json_event.hpp"
+
+namespace dynaplan::fuzz {
+
+std::string try_engine_page(std::string_view bytes) {
+    constexpr std::string_view separator = "# EOF\n";
+    wire::EngineReader reader{{"w"}};
+    wire::EventParser parser;
+    for (Seconds at{0.0}; !bytes.empty(); at += Seconds{1.0}) {
+        const std::string_view page = bytes.substr(0, bytes.find(separator));
+        bytes.remove_prefix(std::min(bytes.size(), page.size() + separator.size()));
+        const auto scrape = reader.read(page, at);
+        if (!scrape) return one_line_problem(scrape.error().message);
+        for (const FpmArrived& report : scrape->reports) {
+            std::string line;
+            wire::append_event_json(line, Event{{}, report});
+            Event again;
+            const auto parsed = parser.parse(line, again);
+            if (!parsed || parsed->fpm_refused || std::get<FpmArrived>(again.body).totals != report.totals)
+                return "a report cannot be read back: " + line;
+        }
+    }
+    return "";
+}
+
+}  // namespace dynaplan::fuzz

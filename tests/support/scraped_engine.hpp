@@ -1,0 +1,100 @@
+// Reduces forward passes to the /metrics page that an engine would serve, with that engine's blind spots.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/fpm.hpp"
+
+namespace dynaplan::support {
+
+enum class PageStyle : std::uint8_t { vllm, sglang };
+
+class ScrapedEngine {
+public:
+    ScrapedEngine(PageStyle style, std::int64_t kv_capacity) : style_{style}, kv_capacity_{kv_capacity} {}
+
+    // The pass ends at `now_s` and gives `first_tokens` requests their first token.
+    void add(const ForwardPass& pass, double now_s, std::int64_t first_tokens) {
+        const ScheduledRequests& s = pass.scheduled;
+        if (s.num_decode_requests + s.num_prefill_requests == 0) return;
+        const auto finished = static_cast<double>(first_tokens);
+        const auto batch = static_cast<double>(s.num_decode_requests);
+        passes_ += batch > 0.0 || (style_ == PageStyle::vllm && finished > 0.0) ? 1.0 : 0.0;
+        prefill_passes_ += s.sum_prefill_tokens > 0 ? 1.0 : 0.0;
+        itl_count_ += batch;
+        itl_s_ += batch * pass.wall_time;
+        computed_ += static_cast<double>(s.sum_prefill_tokens);
+        prefilling_s_ += static_cast<double>(s.num_prefill_requests) * pass.wall_time;
+        if (finished > 0.0) {
+            prompt_tokens_ = computed_;
+            prefill_s_ = prefilling_s_;
+        }
+        requests_ += finished;
+        constexpr int decode_log_interval = 40;
+        if (style_ == PageStyle::vllm || s.sum_prefill_tokens > 0 ||
+            ++decode_passes_ % decode_log_interval == 0)
+            gauges_ = pass;
+        passed_at_s_ = now_s;
+    }
+
+    [[nodiscard]] std::string page(double now_s, std::int64_t rank = 0) const {
+        const bool vllm = style_ == PageStyle::vllm;
+        const ForwardPass g = now_s - passed_at_s_ < (vllm ? 0.5 : 30.0) ? gauges_ : ForwardPass{};
+        const auto running =
+            static_cast<double>(g.scheduled.num_decode_requests + g.scheduled.num_prefill_requests);
+        const auto waiting =
+            static_cast<double>(g.queued.num_decode_requests + g.queued.num_prefill_requests);
+        const auto kv =
+            static_cast<double>(g.scheduled.sum_decode_kv_tokens + g.scheduled.sum_prefill_tokens);
+        std::string out;
+        const auto line = [&](const char* name, double value, const std::string& labels = "") {
+            out.append(vllm ? "vllm:" : "sglang:").append(name).append(vllm ? "{engine=\"" : "{dp_rank=\"");
+            out.append(std::to_string(rank))
+                .append("\"")
+                .append(labels)
+                .append("} ")
+                .append(std::to_string(value)) += '\n';
+        };
+        line(vllm ? "num_requests_running" : "num_running_reqs", running);
+        line(vllm ? "num_requests_waiting" : "num_queue_reqs", waiting);
+        line("inter_token_latency_seconds_count", itl_count_);
+        line("inter_token_latency_seconds_sum", itl_s_);
+        line("time_to_first_token_seconds_count", requests_);
+        if (vllm) {
+            line("iteration_tokens_total_count", passes_);
+            line("prompt_tokens_total", prompt_tokens_);
+            line("request_prefill_time_seconds_sum", prefill_s_);
+            line("request_prefill_time_seconds_count", requests_);
+            line("kv_cache_usage_perc", kv / static_cast<double>(kv_capacity_));
+            line("cache_config_info", 1.0, ",kv_cache_size_tokens=\"" + std::to_string(kv_capacity_) + "\"");
+            return out;
+        }
+        line("cuda_graph_passes_total", passes_, ",mode=\"decode_cuda_graph\"");
+        line("cuda_graph_passes_total", prefill_passes_, ",mode=\"prefill_none\"");
+        line("realtime_tokens_total", itl_count_, ",mode=\"decode\"");
+        line("realtime_tokens_total", computed_, ",mode=\"prefill_compute\"");
+        line("time_to_first_token_seconds_sum", prefill_s_);
+        line("num_used_tokens", kv);
+        line("max_total_num_tokens", static_cast<double>(kv_capacity_));
+        return out;
+    }
+
+private:
+    PageStyle style_;
+    std::int64_t kv_capacity_;
+    ForwardPass gauges_;
+    std::int64_t decode_passes_ = 0;
+    double passed_at_s_ = 0.0;
+    double passes_ = 0.0;
+    double prefill_passes_ = 0.0;
+    double itl_count_ = 0.0;
+    double itl_s_ = 0.0;
+    double requests_ = 0.0;
+    double computed_ = 0.0;
+    double prompt_tokens_ = 0.0;  // counted at a prompt's first token
+    double prefilling_s_ = 0.0;
+    double prefill_s_ = 0.0;  // likewise
+};
+
+}  // namespace dynaplan::support
