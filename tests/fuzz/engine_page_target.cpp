@@ -12,7 +12,7 @@ namespace dynaplan::fuzz {
 std::string try_engine_page(std::string_view bytes) {
     constexpr std::string_view separator = "# EOF\n";
     wire::EngineReader reader{{"w"}};
-    wire::EventParser parser;
+    wire::StepLineParser parser;
     for (Seconds at{0.0}; !bytes.empty(); at += Seconds{1.0}) {
         const std::string_view page = bytes.substr(0, bytes.find(separator));
         bytes.remove_prefix(std::min(bytes.size(), page.size() + separator.size()));

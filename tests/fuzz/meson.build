@@ -12,6 +12,7 @@ fuzz_targets = {
   'checkpoint': files('checkpoint_target.cpp'),
   'config': files('config_target.cpp'),
   'config_update': files('config_update_target.cpp'),
+  'engine_page': files('engine_page_target.cpp'),
   'envelope': files('envelope_target.cpp', 'envelope_twin.cpp'),
   'event_frames': files('event_frames_target.cpp'),
   'discovery': files('discovery_target.cpp'),

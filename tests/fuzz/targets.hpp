@@ -44,6 +44,8 @@ std::string try_profile(std::string_view bytes);
 std::string try_prometheus(std::string_view bytes);
 // Pages of metrics; what was read survives writing.
 std::string try_metrics_text(std::string_view bytes);
+// The /metrics pages of an engine.
+std::string try_engine_page(std::string_view bytes);
 // A Kubernetes Lease with its decision annotation.
 std::string try_lease(std::string_view bytes);
 // The output of a kubeconfig's credential plugin.
@@ -53,7 +55,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 17> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 18> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -62,6 +64,7 @@ inline constexpr std::array<Target, 17> targets{{{"fpm", try_fpm},
                                                  {"checkpoint", try_checkpoint},
                                                  {"config", try_config},
                                                  {"config_update", try_config_update},
+                                                 {"engine_page", try_engine_page},
                                                  {"envelope", try_envelope},
                                                  {"event_frames", try_event_frames},
                                                  {"discovery", try_discovery},

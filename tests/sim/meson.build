@@ -1,6 +1,7 @@
 default_preset_test = executable('default_preset_test', 'default_preset_faults_test.cpp', 'default_preset_test.cpp',
   dependencies: [trial_dep, test_dep])
-pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', dependencies: [trial_dep, test_dep])
+pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', include_directories: include_directories('..'),
+  dependencies: [trial_dep, wire_dep, test_dep])
 # A sanitized build is about 30 times slower. It runs a sample of the closed loops, and all of them in suite long.
 sanitized = get_option('b_sanitize') != 'none'
 foreach loops : [['default preset', default_preset_test, '*never start*,*a crash*,*changes hands*'],

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "default_preset.hpp"
+#include "support/scraping_planner.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::sim;
@@ -46,6 +47,22 @@ TEST_CASE("pipeline: a step is served in every mode and dialect") {
             s.fleet.dialect = dialect_named(name).value();
             INFO(std::string{name});
             check_recovers(s, mode == Mode::agg ? 7 : 5);
+        }
+    }
+}
+
+TEST_CASE(
+    "pipeline: scrapes serve a step about as well as FPMs, also with a batch limit that no page shows") {
+    for (const auto& [mode, sequences] : {std::pair{Mode::agg, 256}, {Mode::disagg, 256}, {Mode::agg, 16}}) {
+        const Setup s = step(mode, 6.0, 14.0, 3);
+        trial::Setup setup{s.fleet, s.planner, {}, s.length};
+        setup.fleet.role.decode.engine.max_num_seqs = sequences;
+        const trial::ScoreCard fpms = trial::run(setup, 1).card;
+        for (const auto style : {support::PageStyle::vllm, support::PageStyle::sglang}) {
+            const trial::Outcome scraped = support::run_scraped(setup, style, 1);
+            CHECK(scraped.violations.empty());
+            CHECK(scraped.card.requests.attainment > fpms.requests.attainment - 0.05);
+            CHECK(scraped.card.gpu_hours < 1.15 * fpms.gpu_hours);
         }
     }
 }
