@@ -1,8 +1,16 @@
 # doctest's main is compiled once, and what starts real servers.
 doctest_main_lib = static_library('doctest_main', files('support/doctest_main.cpp', 'support/server_process.cpp'),
   include_directories: include_directories('.'), dependencies: [doctest_dep])
-test_dep = declare_dependency(link_with: doctest_main_lib, dependencies: [doctest_dep])
+test_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
+if get_option('b_sanitize').contains('undefined')
+  # These checks double the compile time of test code. The libraries under test keep them.
+  test_args += '-fno-sanitize=null,alignment,vptr,pointer-overflow'
+endif
+optimized_test_dep = declare_dependency(link_with: doctest_main_lib, compile_args: test_args, dependencies: [doctest_dep])
+# Optimizing a unit test takes longer than running it.
+test_dep = declare_dependency(compile_args: '-O0', dependencies: optimized_test_dep)
 subdir('unit')
+test_dep = optimized_test_dep
 # Declared here, not in its folder, so that the binary lies at build/tests/check_vectors.
 check_vectors_src = files('check_vectors/check_arima.cpp', 'check_vectors/check_core.cpp', 'check_vectors/check_dgd.cpp', 'check_vectors/check_discovery.cpp', 'check_vectors/check_event.cpp',
   'check_vectors/check_event_plane.cpp', 'check_vectors/check_global_planner.cpp', 'check_vectors/check_fpm_wire.cpp', 'check_vectors/check_schemas.cpp',
