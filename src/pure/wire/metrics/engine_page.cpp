@@ -62,6 +62,11 @@ constexpr auto series_rows = [] {
         {sglang, running, required, "num_running_reqs"},
         {sglang, waiting, required, "num_queue_reqs"},
         {sglang, waiting, optional, "num_decode_prealloc_queue_reqs"},
+        {sglang, in_transit, optional, "num_prefill_bootstrap_queue_reqs"},
+        {sglang, in_transit, optional, "num_prefill_prealloc_queue_reqs"},
+        {sglang, in_transit, optional, "num_prefill_inflight_queue_reqs"},
+        {sglang, in_transit, optional, "num_decode_transfer_queue_reqs"},
+        {sglang, in_transit, optional, "num_grammar_queue_reqs"},
         {sglang, passes, optional, "cuda_graph_passes_total", "mode", "decode"},
         {sglang, prefill_passes, optional, "cuda_graph_passes_total", "mode", "prefill"},
         {sglang, gpu_seconds, optional, "forward_execution_seconds_total"},
@@ -113,6 +118,7 @@ const std::multimap<std::string, const SeriesRow*>& rows_by_name() {
 const WantedMetrics& engine_metrics() {
     static const WantedMetrics wanted = [] {
         WantedMetrics all;
+        all.prefix = "ray_vllm";
         for (const auto& entry : rows_by_name()) all.samples.push_back(entry.first);
         return all;
     }();
@@ -213,7 +219,8 @@ private:
         return failure("the page has metrics of several servers; scrape each replica directly");
     }
     static tl::unexpected<Error> missing(const SeriesRow& row) {
-        return failure("missing series " + std::string{row.engine->prefix} + ":" + std::string{row.name} +
+        return failure("invalid or missing series " + std::string{row.engine->prefix} + ":" +
+                       std::string{row.name} +
                        "; check the engine's version, and that no proxy filters its metrics");
     }
 
@@ -230,6 +237,8 @@ Result<EnginePage> parse_engine_page(std::string_view text) {
         return failure("the response is HTML, not Prometheus metrics; check the port and path");
     const auto page = parse_metrics_text(text, engine_metrics());
     if (!page) return tl::unexpected{page.error()};
+    if (page->familiar)
+        return failure("Ray metrics are not supported, because one page covers several replicas");
     EnginePageBuilder builder;
     for (const CounterSeries& series : page->counters) {
         const auto [first, last] = rows_by_name().equal_range(series.name);

@@ -31,7 +31,8 @@ enum class Quantity : std::uint8_t {
     // Gauges.
     running,
     waiting,
-    kv_usage,  // 0 to 1
+    in_transit,  // neither running nor waiting for capacity, such as in a KV transfer
+    kv_usage,    // 0 to 1
     kv_tokens,
     kv_capacity,
     context_length,

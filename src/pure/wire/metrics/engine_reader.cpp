@@ -100,6 +100,8 @@ struct EngineReader::State {
                            .input_length = options.input_length};
             add_increase(in.increase, in.before, now, 1.0);
             add_increase(in.increase, last.shared, page.shared, 1.0 / static_cast<double>(page.ranks.size()));
+            // A prefill engine of SGLang counts each first token as ITL.
+            if (out.role == Role::prefill) in.increase.set(Quantity::itl_count, 0.0);
             std::optional<WindowWork> work = windows[rank].advance(in);
             if (!work) continue;
             work->mean.counter_id = pages;

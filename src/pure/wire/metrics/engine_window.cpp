@@ -80,7 +80,11 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     WindowWork work{count(in), {}};
     PassTotals& t = work.totals;
     if (t.passes > 0.0) {
-        t.seconds = std::min(busy_seconds(in, t), unspent_s_);
+        const double seconds = busy_seconds(in, t);
+        t.seconds = std::min(seconds, unspent_s_);
+        // Each API server process of vLLM counts the passes of its own requests. The ITL is still right.
+        if (seconds > t.seconds && t.decodes > 0.0 && !in.engine.itl_at_end)
+            t.passes = std::max(1.0, t.passes * t.seconds / seconds);
         work.mean.wall_time = quotient(t.seconds, t.passes);
         work.mean.scheduled = mean_scheduled(t);
     } else {
@@ -90,9 +94,13 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     t.running = in.now[running];
     quiet_s_ = t.passes <= 0.0 && t.running > 0.0 ? quiet_s_ + in.elapsed : 0.0;
     unspent_s_ = std::min(unspent_s_ - t.seconds, quiet_s_ + longest_straddle_s);
-    // An engine that runs requests without ever having counted a token lacks its counters.
-    const bool counts = in.increase.has(passes) || in.increase.has(prompt_tokens);
-    if (quiet_s_ > (counts ? in.engine.stale_gauges_s : 0.0) && in.now[waiting] <= 0.0) return std::nullopt;
+    // Stale gauges explain a few requests without passes, unless the page has no counters at all.
+    const bool stale =
+        t.running < continuous_requests && (in.increase.has(passes) || in.increase.has(prompt_tokens));
+    if (quiet_s_ > (stale ? in.engine.stale_gauges_s : 0.0) && in.now[waiting] <= 0.0) return std::nullopt;
+    if (t.running <= 0.0)
+        t.running =
+            std::max(in.now[in_transit], t.passes > 0.0 && in.engine.stale_gauges_s > 0.0 ? 1.0 : 0.0);
     work.mean.queued.num_prefill_requests = whole_count(in.now[waiting]);
     work.mean.queued.sum_prefill_tokens = whole_count(in.now[waiting] * input_length(in));
     return work;
@@ -134,13 +142,16 @@ PassTotals EngineWindow::count(const WindowInput& in) {
 // Summed over the requests. vLLM counts it when a request ends, which is late unless the engine only
 // prefills.
 double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t) const {
-    const auto without_queue = [](const Quantities& q) {
-        return std::max(0.0, q[Quantity::prefill_seconds] - q[Quantity::queue_seconds]);
+    // Without streaming, SGLang's TTFT also covers the first decode passes, which its ITL then omits.
+    const auto prefill_only = [](const Quantities& q) {
+        const double early = std::max(0.0, q[Quantity::decode_tokens] - q[Quantity::itl_count]);
+        const double decoding = early * quotient(q[Quantity::itl_seconds], q[Quantity::itl_count]);
+        return std::max(0.0, q[Quantity::prefill_seconds] - q[Quantity::queue_seconds] - decoding);
     };
     if (!in.prefills) return 0.0;
     if (recent_[Quantity::itl_count] <= 0.0 || !in.increase.has(Quantity::prefill_count))
-        return without_queue(in.increase);
-    return quotient(without_queue(recent_), recent_[Quantity::prefill_count]) *
+        return prefill_only(in.increase);
+    return quotient(prefill_only(recent_), recent_[Quantity::prefill_count]) *
            (t.prompt_tokens + t.cached_tokens) / input_length(in);
 }
 
@@ -159,7 +170,9 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t) {
     // While some request decodes, the time between its tokens includes all prefill.
     const double decoding = step_s_ * std::min(t.passes, t.decodes);
     if (d[Quantity::gpu_seconds] > 0.0) return std::max(decoding, d[Quantity::gpu_seconds]);
-    if (t.decodes > 0.0 && step_s_ <= 0.0) return 0.0;
+    const bool timed = t.decodes > 0.0 ? step_s_ > 0.0 : d.has(Quantity::prefill_seconds);
+    if (!timed && continuous) return in.elapsed + quiet_s_;
+    if (!timed && !d.has(Quantity::decode_tokens)) return 0.0;
     if (continuous && t.decodes >= t.passes) return decoding;
     double concurrency = std::max(1.0, quotient(t.decodes + t.requests, t.passes));
     // Prefill passes with more prompts take longer, so a prompt shares its time with more than the mean. This

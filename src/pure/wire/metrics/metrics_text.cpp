@@ -45,6 +45,8 @@ public:
         const auto wanted = parts_.find(name);
         if (wanted == parts_.end() && !std::binary_search(samples_.begin(), samples_.end(), name)) return "";
         auto sample = parse_metrics_line(text);
+        if (wanted == parts_.end() && !(sample && std::isfinite(sample->value) && sample->value >= 0.0))
+            return "";
         if (!sample) return std::string{name} + ": " + sample.error().message;
         if (!std::isfinite(sample->value) || sample->value < 0.0)
             return std::string{name} + ": value is negative or not finite";

@@ -42,6 +42,7 @@ struct WantedMetrics {
     std::vector<std::string> histograms;
     std::string prefix;  // "dynamo_frontend_": tells that the page is of the right kind, whatever it counts
     // Read like counters, but of any type: gauges, or the _sum or _count of a histogram. Sorted.
+    // An invalid sample is left out.
     std::vector<std::string> samples{};
 };
 

@@ -125,7 +125,7 @@ TEST_CASE("engine reader: SGLang counts one tensor rank per engine, from counter
 
 TEST_CASE("engine reader: SGLang's gauges may lag for half a minute before the load is unknown") {
     EachSecond read;
-    const std::string page = sglang_page(5, {R"(tp_rank="0")"});
+    const std::string page = renamed(sglang_page(5, {R"(tp_rank="0")"}), "} 10.0", "} 1.0");
     for (int i = 0; i < 30; ++i) read(page);
     CHECK(is_idle_heartbeat(read(page).reports.at(0).fpm.pass));
     for (int i = 0; i < 10; ++i) read(page);
@@ -159,8 +159,8 @@ TEST_CASE("engine reader: a bad page is refused, and the next one covers its tim
     CHECK(read.refuses("\n<!DOCTYPE html><p>Bad Gateway", "HTML"));
     CHECK(read.refuses("", "--enable-metrics"));
     CHECK(read.refuses(page.substr(0, page.size() - 3), "truncated"));
-    CHECK(read.refuses(renamed(page, "waiting", "other"), "missing series vllm:num_requests_waiting"));
-    CHECK(read.refuses(renamed(page, "0.250000", "NaN"), "line 11"));
+    CHECK(read.refuses(renamed(page, "waiting", "other"), "series vllm:num_requests_waiting"));
+    CHECK(read.refuses(renamed(page, "} 50.000000", "} NaN"), "iteration_tokens_total_count"));
     CHECK(read.refuses(page + renamed(page, "{", R"({pod="b",)"), "several servers"));
     std::string many;
     for (int rank = 0; rank <= 1024; ++rank)
@@ -204,4 +204,73 @@ TEST_CASE("engine reader: a real llama-server's busy time and requests match wha
     }
     CHECK(sum.requests == 217.0);
     CHECK(sum.decodes == doctest::Approx(217.0 * 31.0).epsilon(0.02));
+}
+
+namespace {
+
+// The totals of the third second, from SGLang gauges and counter rates.
+using NamedValues = std::initializer_list<std::pair<const char*, double>>;
+PassTotals sglang_totals(Role role, NamedValues gauges, NamedValues rates) {
+    EachSecond read{wire::EngineReader{{"w", role, role == Role::decode}}};
+    wire::EngineScrape scrape;
+    for (int s = 1; s <= 3; ++s) {
+        std::ostringstream page;
+        for (const auto& [name, value] : gauges) page << "sglang:" << name << ' ' << value << '\n';
+        for (const auto& [name, value] : rates) page << "sglang:" << name << ' ' << value * s << '\n';
+        scrape = read(page.str());
+    }
+    return scrape.reports.at(0).totals.value_or(PassTotals{});
+}
+
+}  // namespace
+
+TEST_CASE("engine reader: without its timer, an SGLang prefill engine has a known time only behind a queue") {
+    for (const double waiting : {0.0, 5.0}) {
+        const PassTotals t =
+            sglang_totals(Role::prefill, {{"num_running_reqs", 0}, {"num_queue_reqs", waiting}},
+                          {{"num_requests_total", 9},
+                           {"prompt_tokens_total", 18'000},
+                           {"inter_token_latency_seconds_count", 9},
+                           {"inter_token_latency_seconds_sum", 0.001}});
+        CHECK(t.decodes == 0.0);
+        CHECK(t.seconds == (waiting > 0.0 ? 1.0 : 0.0));
+        CHECK(t.running == 1.0);
+    }
+}
+
+TEST_CASE("engine reader: requests in a KV transfer are still running") {
+    CHECK(sglang_totals(
+              Role::prefill,
+              {{"num_running_reqs", 0}, {"num_queue_reqs", 0}, {"num_prefill_inflight_queue_reqs", 2}}, {})
+              .running == 2.0);
+}
+
+TEST_CASE("engine reader: tokens that SGLang counts within TTFT are timed once") {
+    for (const double later_tokens : {0.0, 20.0}) {
+        const PassTotals t =
+            sglang_totals(Role::decode, {{"num_running_reqs", 1}, {"num_queue_reqs", 0}},
+                          {{R"(cuda_graph_passes_total{mode="decode_none"})", 40 + later_tokens},
+                           {R"(realtime_tokens_total{mode="decode"})", 40 + later_tokens},
+                           {"prompt_tokens_total", 1000},
+                           {"time_to_first_token_seconds_count", 1},
+                           {"time_to_first_token_seconds_sum", 0.5},
+                           {"inter_token_latency_seconds_count", later_tokens},
+                           {"inter_token_latency_seconds_sum", 0.01 * later_tokens}});
+        CHECK(t.seconds == doctest::Approx(0.5 + 0.01 * later_tokens).epsilon(0.02));
+    }
+}
+
+TEST_CASE("engine reader: passes that several API servers count do not shorten the pass time") {
+    EachSecond read;
+    read(vllm_page(0));
+    const auto scrape = read(renamed(vllm_page(1), "} 50.0", "} 200.0"));
+    CHECK(scrape.reports.at(0).totals == one_second);
+}
+
+TEST_CASE("engine reader: an invalid optional gauge is absent, and a frozen large batch is unknown at once") {
+    CHECK(EachSecond{}(renamed(vllm_page(1), "0.250000", "-nan")).ranks.size() == 1);
+    EachSecond read;
+    read(sglang_page(5, {R"(tp_rank="0")"}));
+    CHECK(read(sglang_page(5, {R"(tp_rank="0")"})).reports.empty());
+    CHECK(read.refuses(renamed(vllm_page(1), "vllm:", "ray_vllm_"), "Ray"));
 }
