@@ -9,10 +9,13 @@
 #include "wire/discovery/discovery_key.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/worker_cards.hpp"
+#include "wire/kube/deletion_cost.hpp"
+#include "wire/kube/endpoint_slice.hpp"
 #include "wire/kube/graph_cost.hpp"
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_metadata.hpp"
+#include "wire/kube/workload.hpp"
 #include "wire/plane/broker_url.hpp"
 #include "wire/plane/endpoint_name.hpp"
 #include "wire/plane/nats_subject.hpp"
@@ -130,6 +133,26 @@ std::string names_problem(std::string_view text) {
     return "";
 }
 
+std::string try_workload(std::string_view name, std::string_view value) {
+    const EndpointSlice slice = parse_endpoint_slice(value);
+    const auto endpoints = service_endpoints({{"a", slice}, {"b", slice}}, std::string{name});
+    if (endpoints && endpoints->size() > slice.endpoints.size()) return "a duplicate endpoint";
+    for (const std::string& path : discovery_paths(value, name)) {
+        if (path.find_first_of(" ?\n") != std::string::npos) return "an unescaped discovery path";
+    }
+    const WorkloadAddress address{find_api_resource(value, name).value_or(ApiResource{}), "ns", "w"};
+    if (!autoscalers_of(address, value).empty() && value.find('{') == std::string_view::npos)
+        return "an autoscaler without an object";
+    for (const KubeCall& patch : plan_deletion_costs(address, value, {std::string{name}}).patches) {
+        if (patch.path.substr(0, patch.path.rfind('/')) != "/api/v1/namespaces/ns/pods")
+            return "a patch of something other than a pod";
+    }
+    const auto workload = parse_workload(address, value, value);
+    if (!workload) return "";
+    const PoolCost cost = CostTracker{CostRules{}}.update({}, workload->pool);
+    return workload->pool.serving < 0 || cost.gpus.value_or(Gpus{1}) < Gpus{1} ? "an invalid count" : "";
+}
+
 std::string try_kubernetes(std::string_view value) {
     const auto records = parse_kube_records(value);
     if (std::string problem = message_problem(records); !problem.empty()) return problem;
@@ -164,8 +187,8 @@ std::string try_discovery(std::string_view bytes) {
     const std::string_view value =
         key.size() < bytes.size() ? bytes.substr(key.size() + 1) : std::string_view{};
     for (const std::string& problem :
-         {try_key(key), try_record(key, value), try_kubernetes(value), broker_problem(key),
-          names_problem(key), message_problem(parse_endpoint_name(key))}) {
+         {try_key(key), try_record(key, value), try_kubernetes(value), try_workload(key, value),
+          broker_problem(key), names_problem(key), message_problem(parse_endpoint_name(key))}) {
         if (!problem.empty()) return problem;
     }
     return "";

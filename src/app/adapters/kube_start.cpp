@@ -13,7 +13,8 @@
 
 #include "app/adapters/kube_access.hpp"
 #include "app/adapters/source_parts.hpp"
-#include "connector/kube/kube_graph.hpp"
+#include "app/config/config_workloads.hpp"
+#include "connector/kube/pool_source.hpp"
 #include "core/fields/config_field.hpp"
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/worker_info.hpp"
@@ -31,11 +32,13 @@ bool may_pass(unsigned status) { return status == 0 || status == 429 || status /
 // One request after the other on a loop of its own, which ends with the last answer.
 class StartReader {
 public:
-    StartReader(net::KubeClient client, wire::GraphAddress address, steady_clock::duration patience,
+    StartReader(net::KubeClient client, wire::GraphAddress address,
+                const connector::WorkloadOptions& workloads, steady_clock::duration patience,
                 boost::asio::io_context& io)
         : io_{io},
           client_{std::move(client)},
-          graph_{client_, std::move(address)},
+          source_{connector::make_pool_source(client_, std::move(address), workloads)},
+          lists_workers_{!workloads.any()},
           timer_{io},
           until_{steady_clock::now() + patience} {}
 
@@ -50,9 +53,9 @@ public:
 
 private:
     void look() {
-        graph_.read([this](net::KubeResult<wire::WorkerGraph> read) {
+        source_->read([this](net::KubeResult<wire::WorkerGraph> read) {
             graph = std::move(read);
-            if (graph) return list_workers();
+            if (graph) return lists_workers_ ? list_workers() : io_.stop();
             if (!may_pass(graph.error().status) || steady_clock::now() + again > until_) return io_.stop();
             timer_.expires_after(again);
             timer_.async_wait([this](const boost::system::error_code&) { look(); });
@@ -62,7 +65,7 @@ private:
     void list_workers() {
         wire::KubeCall call;
         call.path = "/apis/nvidia.com/v1alpha1/namespaces/" +
-                    wire::path_segment(graph_.address().name_space) + "/dynamoworkermetadatas";
+                    wire::path_segment(source_->address().name_space) + "/dynamoworkermetadatas";
         call.verb = "list";
         call.resource = "dynamoworkermetadatas";
         client_.call(call, [this](const net::KubeResult<std::string>& answer) {
@@ -79,7 +82,8 @@ private:
 
     boost::asio::io_context& io_;
     net::KubeClient client_;
-    connector::KubeGraph graph_;
+    std::unique_ptr<connector::PoolSource> source_;
+    bool lists_workers_;
     boost::asio::steady_timer timer_;
     steady_clock::time_point until_;
 };
@@ -91,7 +95,12 @@ DeploymentRead refused(std::string problem, bool wrong) {
     return read;
 }
 
+// Workloads go by the name of the decode workload, or else of the prefill workload.
 std::optional<std::string> graph_name(const AppConfig& c) {
+    for (const Role role : {Role::decode, Role::prefill}) {
+        if (const auto& workload = c.kubernetes.workloads[role])
+            return workload->substr(workload->find('/') + 1);
+    }
     return c.kubernetes.graph ? c.kubernetes.graph : c.deployment.graph_name;
 }
 
@@ -136,6 +145,19 @@ void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, De
     facts.components[role] = pool.runtime_component;
     if (const auto place = wire::endpoint_of_arguments(pool))
         facts.components[role] = pool.runtime_component.value_or(place->component) + '/' + place->endpoint;
+}
+
+DeploymentRead workload_facts(const AppConfig& c, const wire::WorkerGraph& workloads) {
+    DeploymentRead read;
+    DeploymentFacts facts;
+    facts.runtime_name_space = c.deployment.dynamo_namespace;
+    facts.worker_name_space = c.deployment.worker_namespace;
+    for (const Role role : all_roles) {
+        if (has_role(c.planner.mode, role)) read_pool(c, workloads, role, facts, read);
+    }
+    read.wrong = !read.problems.empty();
+    if (!read.wrong) read.facts = std::move(facts);
+    return read;
 }
 
 void read_namespaces(const AppConfig& c, const wire::WorkerGraph& graph, DeploymentFacts& facts) {
@@ -297,12 +319,13 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     const wire::GraphAddress address = graph_address(given.config, *access);
     const auto patience =
         std::chrono::duration_cast<steady_clock::duration>(given.config.kubernetes.start_timeout);
-    StartReader reader{std::move(*client), address, patience, io};
+    StartReader reader{std::move(*client), address, {given.config.kubernetes.workloads}, patience, io};
     reader.run();
     if (!reader.graph) {
         const net::KubeFailure& failed = reader.graph.error();
         return refused("kubernetes: " + failed.message, !may_pass(failed.status));
     }
+    if (scales_workloads(given.config)) return workload_facts(given.config, *reader.graph);
 
     LoadedConfig loaded = given;
     std::optional<std::string> name_space;

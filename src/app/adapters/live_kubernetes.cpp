@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/kube_access.hpp"
+#include "app/config/config_workloads.hpp"
 #include "connector/gated_store.hpp"
 #include "runtime/fleet_driver.hpp"
 #include "wire/kube/graph_names.hpp"
@@ -18,9 +19,11 @@ namespace {
 using connector::KubeFleet;
 
 connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era,
-                                          const wire::GraphAddress& graph) {
+                                          const wire::GraphAddress& graph,
+                                          connector::WorkloadOptions workloads) {
     connector::KubeFleetOptions options;
     options.graph = graph;
+    options.workloads = std::move(workloads);
     options.pools = wanted_pools(config, era);
     for (const Role role : all_roles) options.costs[role] = cost_rules(config, role);
     const bool standard = config.planner.preset == Preset::dynaplan;
@@ -43,13 +46,15 @@ public:
           warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
           place_{graph.name_space + '/' + graph.name},
           client_{std::move(client)},
-          fleet_{io, client_, fleet_options(config, facts.era, graph), callbacks()},
+          fleet_{io, client_, fleet_options(config, facts.era, graph, workload_options(config)),
+                 callbacks(config)},
           store_{store, [this](const decision::Transaction& t) {
                      return driver_ ? driver_->admit(t) : decision::CommitResult::not_ready;
                  }} {}
 
     decision::DecisionStore& store() override { return store_; }
     void start(runtime::Service& service, OnNamespaces on_namespaces) override {
+        service_ = &service;
         driver_.emplace(service, fleet_, log_line);
         on_namespaces_ = std::move(on_namespaces);
         fleet_.start();
@@ -57,6 +62,7 @@ public:
     void stop() override {
         if (driver_) driver_->stop();
         on_namespaces_ = nullptr;
+        service_ = nullptr;
     }
     void look() override {
         if (driver_) driver_->reconcile();
@@ -71,15 +77,22 @@ public:
     [[nodiscard]] const net::KubeCounts& requests() const override { return client_.counts(); }
 
 private:
-    KubeFleet::Callbacks callbacks() {
+    connector::WorkloadOptions workload_options(const AppConfig& config) {
+        return {config.kubernetes.workloads, config.kubernetes.pod_deletion_cost,
+                [this] { return service_ != nullptr && !service_->planner().config().advisory; },
+                [](const std::string& warning) { log_line(true, warning); }};
+    }
+
+    KubeFleet::Callbacks callbacks(const AppConfig& config) {
         KubeFleet::Callbacks callbacks;
         callbacks.on_inventory = [this](const InventoryRead& read) { driver_->observe(read); };
+        callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
+        if (scales_workloads(config)) return callbacks;
         callbacks.on_graph = [this](const wire::WorkerGraph& graph) {
             const auto names = wire::worker_namespaces(graph, base_name_space_);
             if (on_namespaces_ && !names.empty()) on_namespaces_(names);
             if (warns_of_planners_) warn_of_planners(graph);
         };
-        callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
         return callbacks;
     }
 
@@ -101,6 +114,7 @@ private:
     KubeFleet fleet_;
     connector::GatedStore store_;
     std::optional<runtime::FleetDriver> driver_;  // from start() on
+    const runtime::Service* service_ = nullptr;   // from start() to stop()
     OnNamespaces on_namespaces_;
     std::vector<std::string> other_planners_;
 };

@@ -28,14 +28,25 @@ AppField row(std::string_view name, fields::Traits traits, std::string_view help
 
 std::vector<AppField> kubernetes_rows() {
     using K = KubernetesConfig;
+    using Workloads = PerRole<std::optional<std::string>>;
     constexpr double day_s = 86'400.0;
     return {
         row<&K::graph>(
             "graph", {},
             "Name of the deployment's DynamoGraphDeployment; null: DYN_PARENT_DGD_K8S_NAME, which the "
             "operator sets in the planner's pod."),
+        row<&K::workloads, &Workloads::prefill>("prefill_workload", {},
+                                                "The prefill workload, in the same form as decode_workload."),
+        row<&K::workloads, &Workloads::decode>(
+            "decode_workload", {},
+            "The decode or aggregated workload to scale instead of a graph, as KIND/NAME. The kind must have "
+            "a scale subresource."),
+        row<&K::pod_deletion_cost>("pod_deletion_cost", {},
+                                   "Annotate the least-loaded pods before scaling a Deployment down, so that "
+                                   "they are removed first."),
         row<&K::name_space>("namespace", {.environment = "DYN_PARENT_DGD_K8S_NAMESPACE"},
-                            "Kubernetes namespace of the graph. null: POD_NAMESPACE, then the namespace of "
+                            "Kubernetes namespace of the graph, workloads and Services. null: POD_NAMESPACE, "
+                            "then the namespace of "
                             "the credentials, then default."),
         row<&K::api_version>(
             "api_version", {},
@@ -62,8 +73,9 @@ std::vector<AppField> kubernetes_rows() {
         row<&K::leader_election>("leader_election", {},
                                  "Elect a leader with a Lease. null: enabled if RBAC permits it, otherwise "
                                  "disabled with a warning."),
-        row<&K::lease_name>("lease_name", {},
-                            "Name of the leader election Lease. null: derived from the graph's name."),
+        row<&K::lease_name>(
+            "lease_name", {},
+            "Name of the leader election Lease. null: derived from the name of the graph or workload."),
         row<&K::lease_duration>("lease_duration_s", {.unit = "s", .minimum = 1, .maximum = day_s},
                                 "A standby takes over when the Lease has not been renewed for this long."),
     };

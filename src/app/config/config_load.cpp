@@ -13,6 +13,7 @@
 #include "app/config/config_scrape.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
+#include "app/config/config_workloads.hpp"
 #include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
@@ -231,6 +232,7 @@ private:
         if (c.bus.transport == Transport::nats && c.bus.server.empty())
             problem("bus.server", "must not be empty");
         for (const Problem& p : login_problems(c)) problem(p.field, p.message);
+        for (const Problem& p : workload_problems(c)) problem(p.field, p.message);
         const bool listed = c.discovery.backend == DiscoveryBackend::static_list;
         if (listed && !names_any("bus.endpoints") && !names_any("discovery.workers"))
             problem("discovery.workers", "is required by discovery.backend static");
@@ -322,7 +324,7 @@ private:
     void warn_gpu_counts(const PlannerConfig& p) {
         if (out_.config.deployment.environment != DeployedBy::virtual_connector) return;
         for (const Role role : all_roles) {
-            if (!has_role(p.mode, role) || p.gpus(role)) continue;
+            if (!has_role(p.mode, role) || p.gpus(role) || out_.config.kubernetes.workloads[role]) continue;
             out_.warnings.push_back(
                 line_of({place_, 0,
                          std::string{to_string(role)} +

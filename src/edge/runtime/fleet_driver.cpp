@@ -69,7 +69,7 @@ void FleetDriver::adopt(Role role, Replicas desired) {
     const std::optional<Replicas> known = decisions.known().*count;
     if (known == desired) return;
     if (const auto before = desired_[role]; before && before != desired) {
-        log_(true, "the graph was scaled externally: " + std::string{to_string(role)} + " from " +
+        log_(true, "the fleet was scaled externally: " + std::string{to_string(role)} + " from " +
                        std::to_string(before->count()) + " to " + std::to_string(desired.count()) +
                        "; adopting the new count");
     }

@@ -22,8 +22,8 @@ std::string list_of(const std::vector<std::string>& names) {
     return text;
 }
 
-std::string why_not_ready(const wire::WorkerGraph& graph) {
-    std::string text = "the graph is not ready";
+std::string why_not_ready(const std::string& subject, const wire::WorkerGraph& graph) {
+    std::string text = subject + " is not ready";
     if (wire::is_rolling(graph)) text += ", its rolling update is in phase " + graph.rollout;
     const std::vector<std::string> unstable = wire::unstable_pools(graph);
     if (!unstable.empty()) text += ", replica counts differ from the spec in " + list_of(unstable);
@@ -37,7 +37,7 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
     : client_{client},
       options_{std::move(options)},
       callbacks_{std::move(callbacks)},
-      graph_{client, options_.graph},
+      source_{make_pool_source(client, options_.graph, options_.workloads)},
       timer_{io},
       trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
       trouble_{client.server() + " has not responded yet"} {}
@@ -47,19 +47,19 @@ KubeFleet::~KubeFleet() { timer_.cancel(); }
 void KubeFleet::start() { look(); }
 
 void KubeFleet::read(std::function<void(net::KubeResult<wire::WorkerGraph>)> done) {
-    graph_.read([this, alive = std::weak_ptr{alive_},
-                 done = std::move(done)](net::KubeResult<wire::WorkerGraph> graph) {
+    source_->read([this, started = Clock::now(), alive = std::weak_ptr{alive_},
+                   done = std::move(done)](net::KubeResult<wire::WorkerGraph> graph) {
         if (!graph) return done(std::move(graph));
-        take(std::move(*graph));
+        take(std::move(*graph), started);
         if (!alive.expired()) done(*last_);
     });
 }
 
 void KubeFleet::look() {
-    graph_.read([this](net::KubeResult<wire::WorkerGraph> graph) {
+    source_->read([this, started = Clock::now()](net::KubeResult<wire::WorkerGraph> graph) {
         // First, since what follows may end this fleet.
         look_after(options_.poll_every);
-        if (graph) return take(std::move(*graph));
+        if (graph) return take(std::move(*graph), started);
         if (graph.error().message != trouble_ && callbacks_.on_remark)
             callbacks_.on_remark(graph.error().message);
         trouble_ = graph.error().message;
@@ -73,13 +73,17 @@ void KubeFleet::look_after(milliseconds delay) {
     });
 }
 
-void KubeFleet::take(wire::WorkerGraph graph) {
+void KubeFleet::take(wire::WorkerGraph graph, Clock::time_point read_started) {
     trouble_.clear();
     last_ = std::move(graph);
     const Clock::time_point now = Clock::now();
     for (wire::GraphPool& pool : last_->pools) {
         const auto asked = requested_.find(pool.name);
         if (asked == requested_.end()) continue;
+        if (pool.scale) {  // the write takes effect at once, so only an earlier read can miss it
+            if (read_started < asked->second.at) pool.replicas = asked->second.replicas.count();
+            continue;
+        }
         const bool arrived = pool.replicas == asked->second.replicas.count();
         const bool late = now - asked->second.at > options_.lag_max;
         if (late && !arrived && callbacks_.on_remark) {
@@ -111,8 +115,9 @@ void KubeFleet::tell() {
         // A planner that waits for a ready graph also waits for surplus pods to go.
         const bool rolling = options_.grow_when_not_ready ? wire::is_rolling(*last_, **pool) : counts.rolling;
         costs_[role] = trackers_[role].update(*last_, **pool);
+        const auto ready = (*pool)->serving_known ? std::optional{counts.ready} : std::nullopt;
         callbacks_.on_inventory(
-            {role, counts.ready, counts.expected, rolling, costs_[role].gpus, costs_[role].watts});
+            {role, ready, counts.expected, rolling, costs_[role].gpus, costs_[role].watts});
     }
 }
 
@@ -140,7 +145,7 @@ std::optional<Role> KubeFleet::costlier_role() const {
 std::optional<port::FleetRefusal> KubeFleet::refusal(const port::FleetTargets& targets) const {
     if (!trouble_.empty()) return port::FleetRefusal{false, trouble_};
     if (passes(targets, *last_)) return std::nullopt;
-    return port::FleetRefusal{true, why_not_ready(*last_)};
+    return port::FleetRefusal{true, why_not_ready(subject(), *last_)};
 }
 
 void KubeFleet::apply(port::FleetOrder order, std::function<void(const FleetOutcome&)> done) {
@@ -152,9 +157,10 @@ void KubeFleet::apply(port::FleetOrder order, std::function<void(const FleetOutc
 }
 
 void KubeFleet::plan() {
-    graph_.read([this, alive = std::weak_ptr{alive_}](net::KubeResult<wire::WorkerGraph> graph) {
+    source_->read([this, started = Clock::now(),
+                   alive = std::weak_ptr{alive_}](net::KubeResult<wire::WorkerGraph> graph) {
         if (!graph) return fail(graph.error().message);
-        take(std::move(*graph));
+        take(std::move(*graph), started);
         if (!alive.expired()) plan_on(*last_);
     });
 }
@@ -166,7 +172,7 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
                       "nothing to scale: the graph has neither spec.services nor spec.components");
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
-        return finish(Kind::not_ready, why_not_ready(graph));
+        return finish(Kind::not_ready, why_not_ready(subject(), graph));
     std::vector<wire::GraphTarget> targets;
     for (const Role role : all_roles) {
         if (const auto& wanted = work_->order.targets[role])
@@ -174,13 +180,21 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     }
     auto changes = wire::changes_for(graph, targets);
     if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
-    work_->scaling.emplace(graph_.address(), std::move(*changes));
+    work_->scaling.emplace(source_->address(), std::move(*changes));
     if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
-    if (work_->report.empty()) return finish(Kind::unchanged, "the graph already has these replica counts");
+    if (work_->report.empty())
+        return finish(Kind::unchanged, subject() + " already has these replica counts");
     finish(Kind::applied, work_->report);
 }
 
 void KubeFleet::send() {
+    const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
+    const auto remove =
+        next.to < next.from ? work_->order.remove_workers[next.role] : std::vector<std::string>{};
+    source_->prepare_scaling(next.role, remove, [this] { write(); });
+}
+
+void KubeFleet::write() {
     if (!work_->order.may_write()) return fail("this planner is no longer the leader");
     const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     if (const auto role = costlier_role(); role && next.to > next.from) {

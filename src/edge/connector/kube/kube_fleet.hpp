@@ -42,6 +42,7 @@ struct KubeFleetOptions {
     bool shrink_when_not_ready = false;
     std::chrono::milliseconds poll_every{5'000};
     std::chrono::milliseconds lag_max{60'000};
+    WorkloadOptions workloads{};
 };
 
 class KubeFleet final : public port::Fleet {
@@ -68,7 +69,7 @@ public:
     [[nodiscard]] std::optional<port::FleetRefusal> refusal(const port::FleetTargets&) const override;
 
     // Its version is empty until the graph was read.
-    [[nodiscard]] const wire::GraphAddress& address() const { return graph_.address(); }
+    [[nodiscard]] const wire::GraphAddress& address() const { return source_->address(); }
     // Empty while all is well.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& outcomes() const {
@@ -91,22 +92,26 @@ private:
 
     void look();
     void look_after(std::chrono::milliseconds delay);
-    void take(wire::WorkerGraph graph);
+    void take(wire::WorkerGraph graph, Clock::time_point read_started);
     void tell();
     void plan();
     void plan_on(const wire::WorkerGraph&);
     void send();
+    void write();
     void answered(unsigned status, const std::string& message);
     void note(const wire::PoolChange&);
     void fail(const std::string& why);
     void finish(port::FleetOutcome::Kind, std::string text);
+    [[nodiscard]] std::string subject() const {
+        return options_.workloads.any() ? "the workload" : "the graph";
+    }
     [[nodiscard]] bool passes(const port::FleetTargets&, const wire::WorkerGraph&) const;
     [[nodiscard]] std::optional<Role> costlier_role() const;
 
     net::KubeClient& client_;
     KubeFleetOptions options_;
     Callbacks callbacks_;
-    KubeGraph graph_;
+    std::unique_ptr<PoolSource> source_;
     boost::asio::steady_timer timer_;
     std::optional<wire::WorkerGraph> last_;  // with the replicas that were asked for where it lags behind
     std::map<std::string, Requested, std::less<>> requested_;  // by pool

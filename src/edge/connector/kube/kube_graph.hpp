@@ -8,22 +8,21 @@
 #include <memory>
 #include <string>
 
+#include "connector/kube/pool_source.hpp"
 #include "net/kube/kube_client.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_api.hpp"
 
 namespace dynaplan::connector {
 
-class KubeGraph {
+class KubeGraph final : public PoolSource {
 public:
-    using Read = std::function<void(net::KubeResult<wire::WorkerGraph>)>;
-
     // Without a version in the address v1beta1 is taken where it serves graphs, else v1alpha1.
     KubeGraph(net::KubeClient&, wire::GraphAddress);
 
-    void read(Read done);
+    void read(Read done) override;
     // Its version is empty until the graph was read.
-    [[nodiscard]] const wire::GraphAddress& address() const { return *address_; }
+    [[nodiscard]] const wire::GraphAddress& address() const override { return *address_; }
 
 private:
     void read_version(const std::string& version, const Read& done);

@@ -5,7 +5,6 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "connector/kube/kube_graph.hpp"
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
 
@@ -59,15 +58,16 @@ Result<std::string> try_verbs(boost::asio::io_context& io, net::KubeClient& clie
 }  // namespace
 
 Result<std::string> lease_denial(const net::KubeAccess& access, const net::KubeClientOptions& options,
-                                 const LeaseAddress& lease, const wire::GraphAddress& graph) {
+                                 const LeaseAddress& lease, const wire::GraphAddress& graph,
+                                 const WorkloadOptions& workloads) {
     boost::asio::io_context io{1};
     auto client = net::KubeClient::create(io, access, options);
     if (!client) return tl::unexpected{client.error()};
     if (auto denial = try_verbs(io, *client, lease); !denial || denial->empty()) return denial;
     // A starting API server denies everything. A denial counts only after the server has allowed something
     // else.
-    KubeGraph reader{*client, graph};
-    const net::KubeFailure allowed = outcome_of(io, [&reader](const auto& done) { reader.read(done); });
+    const auto reader = make_pool_source(*client, graph, workloads);
+    const net::KubeFailure allowed = outcome_of(io, [&reader](const auto& done) { reader->read(done); });
     if (allowed.status != net::http_status::ok) return failure(allowed.message);
     return try_verbs(io, *client, lease);
 }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "connector/kube/lease_record.hpp"
+#include "connector/kube/pool_source.hpp"
 #include "core/result.hpp"
 #include "net/kube/kube_client.hpp"
 
@@ -11,8 +12,9 @@ namespace dynaplan::connector {
 
 // Why the account may not use the Lease, with the remedy; empty if it may. Blocks, and changes nothing on the
 // server. Fails for an invalid name, or if the server gives no clear answer. The account must be able to read
-// `graph`.
+// `graph`, or the workloads if any are named.
 [[nodiscard]] Result<std::string> lease_denial(const net::KubeAccess&, const net::KubeClientOptions&,
-                                               const LeaseAddress&, const wire::GraphAddress& graph);
+                                               const LeaseAddress&, const wire::GraphAddress& graph,
+                                               const WorkloadOptions&);
 
 }  // namespace dynaplan::connector

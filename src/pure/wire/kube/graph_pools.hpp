@@ -18,6 +18,12 @@ namespace dynaplan::wire {
 
 inline constexpr std::string_view power_limit_annotation = "dynamo.nvidia.com/gpu-power-limit";
 
+struct ScaleSubresource {
+    std::string path;
+    std::string resource;  // as a Role names it
+    bool operator==(const ScaleSubresource&) const = default;
+};
+
 struct GraphPool {
     std::string name;
     std::size_t place = 0;               // in the list of v1beta1, whose patches go by it
@@ -45,6 +51,10 @@ struct GraphPool {
     std::optional<std::int64_t> gpu_power_limit;   // watts per GPU
     std::optional<std::string> served_model;
     std::optional<std::string> runtime_component;
+    // For a pool that is a workload of its own (workload.hpp).
+    std::optional<ScaleSubresource> scale{};
+    bool serving_known = true;
+    bool has_old_replicas = false;
 };
 
 struct WorkerGraph {

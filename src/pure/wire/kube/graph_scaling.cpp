@@ -24,7 +24,7 @@ GraphResult<std::vector<PoolChange>> changes_for(const WorkerGraph& graph,
         if (found.replicas == target.replicas.count()) continue;
         changes.push_back({target.role, found.name,
                            graph.components ? std::optional{found.place} : std::nullopt,
-                           Replicas{found.replicas}, target.replicas});
+                           Replicas{found.replicas}, target.replicas, found.scale});
     }
     std::stable_partition(changes.begin(), changes.end(), [](const PoolChange& c) { return c.to < c.from; });
     return changes;
@@ -38,6 +38,13 @@ GraphScaling::GraphScaling(GraphAddress graph, std::vector<PoolChange> changes)
 KubeCall GraphScaling::call() const {
     DYNAPLAN_ASSERT(state_ == State::writing);
     const PoolChange& next = changes_[applied_];
+    if (next.scale) {
+        KubeCall patch =
+            scale_adapter(graph_, next.pool, next.to);  // every scale subresource takes this body
+        patch.path = next.scale->path;
+        patch.resource = next.scale->resource;
+        return patch;
+    }
     if (!no_adapter_) return scale_adapter(graph_, next.pool, next.to);
     return scale_graph(graph_, next.pool, next.place, next.to);
 }
@@ -50,7 +57,7 @@ void GraphScaling::answered(unsigned status) {
     if (status / 100 == 2) {
         no_adapter_ = false;
         if (++applied_ == changes_.size()) state_ = State::done;
-    } else if (status == not_found && !no_adapter_) {
+    } else if (status == not_found && !no_adapter_ && !changes_[applied_].scale) {
         no_adapter_ = true;
     } else if (status == conflict || (status == unprocessable && no_adapter_ && changes_[applied_].place)) {
         state_ = State::stale;

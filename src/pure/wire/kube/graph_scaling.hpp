@@ -30,6 +30,7 @@ struct PoolChange {
     std::optional<std::size_t> place;  // in the list of v1beta1
     Replicas from{0};
     Replicas to{0};
+    std::optional<ScaleSubresource> scale{};  // replaces both the adapter and the graph
     bool operator==(const PoolChange&) const = default;
 };
 

@@ -21,7 +21,7 @@ bool is_rolling(const WorkerGraph& graph) {
 }
 
 bool is_rolling(const WorkerGraph& graph, const GraphPool& pool) {
-    return is_rolling(graph) || pool.updated < pool.serving;
+    return is_rolling(graph) || pool.has_old_replicas || pool.updated < pool.serving;
 }
 
 std::vector<std::string> unstable_pools(const WorkerGraph& graph) {
@@ -37,7 +37,7 @@ RoleCounts counts_of(const WorkerGraph& graph, Role role, std::string_view fallb
     if (pool == nullptr) return {Replicas{0}, Replicas{0}, is_rolling(graph)};
     const bool as_many_serve = pool->serving == pool->replicas;
     return {Replicas{pool->serving}, Replicas{pool->replicas},
-            is_rolling(graph) || (as_many_serve && !is_stable(*pool))};
+            is_rolling(graph) || pool->has_old_replicas || (as_many_serve && !is_stable(*pool))};
 }
 
 bool counts_stable(const WorkerGraph& graph, const WantedPools& wanted) {

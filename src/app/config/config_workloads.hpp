@@ -1,0 +1,18 @@
+// Checks the settings that scale Kubernetes workloads instead of a DynamoGraphDeployment.
+#pragma once
+
+#include <vector>
+
+#include "app/config/config_app.hpp"
+#include "core/fields/config_field.hpp"
+
+namespace dynaplan::app {
+
+inline bool scales_workloads(const AppConfig& config) {
+    return config.kubernetes.workloads.prefill || config.kubernetes.workloads.decode;
+}
+
+// The problems that can be found without an API server.
+std::vector<Problem> workload_problems(const AppConfig&);
+
+}  // namespace dynaplan::app

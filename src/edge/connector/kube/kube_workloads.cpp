@@ -1,0 +1,177 @@
+#include "connector/kube/kube_workloads.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/http/http_status.hpp"
+#include "net/http/url.hpp"
+#include "wire/kube/deletion_cost.hpp"
+#include "wire/kube/graph_state.hpp"
+
+namespace dynaplan::connector {
+
+namespace {
+
+constexpr std::uint64_t reads_per_autoscaler_check = 12;
+
+wire::KubeCall read_request(std::string path, std::string verb = "get",
+                            std::string resource = "(API discovery)") {
+    return {"GET", std::move(path), "", "", std::move(verb), std::move(resource)};
+}
+
+}  // namespace
+
+KubeWorkloads::KubeWorkloads(net::KubeClient& client, wire::GraphAddress address, WorkloadOptions options)
+    : client_{client}, address_{std::move(address)}, options_{std::move(options)} {
+    for (const Role role : all_roles) {
+        const auto& name = options_.names[role];
+        if (!name) continue;
+        const std::size_t slash = name->find('/');
+        targets_.push_back(
+            {role, name->substr(0, slash), {{}, address_.name_space, name->substr(slash + 1)}});
+    }
+}
+
+void KubeWorkloads::send(wire::KubeCall call, std::function<void(const Response&)> done) {
+    client_.call(std::move(call),
+                 [alive = std::weak_ptr{alive_}, done = std::move(done)](const Response& response) {
+                     if (!alive.expired()) done(response);
+                 });
+}
+
+void KubeWorkloads::read(Read done) { read_next(std::make_shared<Progress>(Progress{std::move(done)})); }
+
+void KubeWorkloads::read_next(const ProgressPtr& progress) {
+    wire::WorkerGraph& graph = progress->graph;
+    if (graph.pools.size() == targets_.size()) {
+        graph.name = address_.name;
+        graph.ready_condition = wire::unstable_pools(graph).empty();
+        check_autoscalers();
+        return progress->done(std::move(graph));
+    }
+    if (next_target(progress).address.resource.scalable) return read_workload(progress);
+    send(read_request("/apis"), [this, progress](const Response& groups) {
+        if (!groups) return fail(progress, groups.error());
+        progress->discovery_paths = wire::discovery_paths(*groups, next_target(progress).type);
+        discover(progress, 0);
+    });
+}
+
+void KubeWorkloads::discover(const ProgressPtr& progress, std::size_t path) {
+    if (path == progress->discovery_paths.size()) {
+        const std::string unknown = "the API server has no resource type '" + next_target(progress).type +
+                                    "'; see kubectl api-resources";
+        if (const auto& failed = progress->discovery_failure)
+            return fail(progress,
+                        {failed->status, unknown + " (discovery is incomplete: " + failed->message + ')'});
+        return fail(progress, {net::http_status::not_found, unknown});
+    }
+    send(read_request(progress->discovery_paths[path]), [this, progress, path](const Response& list) {
+        if (!list && list.error().status == 0) return fail(progress, list.error());
+        // An aggregated API that is down must not hide the groups after it.
+        if (!list) progress->discovery_failure = list.error();
+        Target& target = next_target(progress);
+        const auto found = list ? wire::find_api_resource(*list, target.type) : std::nullopt;
+        if (!found) return discover(progress, path + 1);
+        target.address.resource = *found;
+        if (found->scalable) return read_workload(progress);
+        fail(progress, {net::http_status::not_found,
+                        found->kind + " (" + found->group_version +
+                            ") has no scale subresource; name an object that kubectl scale accepts"});
+    });
+}
+
+void KubeWorkloads::read_workload(const ProgressPtr& progress) {
+    const wire::WorkloadAddress& at = next_target(progress).address;
+    send(read_request(at.path(), "get", at.resource.plural), [this, progress, at](const Response& object) {
+        if (!object && object.error().status == net::http_status::not_found) {
+            return fail(progress, {net::http_status::not_found,
+                                   at.display_name() + " not found in namespace '" + at.name_space +
+                                       "'; check the name and kubernetes.namespace"});
+        }
+        if (!object) return fail(progress, object.error());
+        send(read_request(at.path() + "/scale", "get", at.resource.plural + "/scale"),
+             [this, progress, body = *object](const Response& scale) {
+                 if (!scale) return fail(progress, scale.error());
+                 add_pool(progress, body, *scale);
+             });
+    });
+}
+
+void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& object,
+                             const std::string& scale) {
+    Target& target = next_target(progress);
+    auto workload = wire::parse_workload(target.address, object, scale);
+    if (!workload) return fail(progress, {0, workload.error().message});
+    wire::WorkerGraph& graph = progress->graph;
+    if (!graph.pools.empty() && graph.pools.front().name == workload->pool.name) {
+        return fail(progress,
+                    {net::http_status::unprocessable,
+                     workload->pool.name + " cannot serve both roles; name two workloads, or set mode: agg"});
+    }
+    target.pod_selector = workload->pod_selector;
+    workload->pool.role = to_string(target.role);
+    graph.pools.push_back(std::move(workload->pool));
+    if (!workload->status_current) {  // the graph's status lags if that of any workload does
+        graph.generation = 1;
+        graph.observed_generation = 0;
+    }
+    read_next(progress);
+}
+
+void KubeWorkloads::fail(const ProgressPtr& progress, net::KubeFailure why) {
+    why.message = std::string{to_string(next_target(progress).role)} + "_workload: " + why.message;
+    progress->done(tl::unexpected{std::move(why)});
+}
+
+void KubeWorkloads::check_autoscalers() {
+    if (!options_.checks_autoscalers() || reads_++ % reads_per_autoscaler_check != 0) return;
+    const std::string resource = "horizontalpodautoscalers";
+    const std::string path =
+        "/apis/autoscaling/v1/namespaces/" + wire::path_segment(address_.name_space) + '/' + resource;
+    send(read_request(path, "list", resource), [this](const Response& list) {
+        if (!list) return;  // the permission is optional
+        for (Target& target : targets_) {
+            const auto known = std::exchange(target.autoscalers, wire::autoscalers_of(target.address, *list));
+            for (const std::string& name : target.autoscalers) {
+                if (std::count(known.begin(), known.end(), name) > 0) continue;
+                options_.on_warning("the HorizontalPodAutoscaler '" + name + "' also scales " +
+                                    target.address.display_name() +
+                                    "; delete it or its ScaledObject, or set advisory: true");
+            }
+        }
+    });
+}
+
+void KubeWorkloads::prepare_scaling(Role role, const std::vector<std::string>& remove,
+                                    const std::function<void()>& done) {
+    if (!options_.pod_deletion_cost) return done();
+    const Target& target = targets_.front().role == role ? targets_.front() : targets_.back();
+    const std::string path = "/api/v1/namespaces/" + wire::path_segment(address_.name_space) +
+                             "/pods?labelSelector=" + net::percent_encoded(target.pod_selector);
+    send(read_request(path, "list", "pods"), [this, at = target.address, remove, done](const Response& pods) {
+        if (!pods) {
+            options_.on_warning("pod_deletion_cost: " + pods.error().message);
+            return done();
+        }
+        wire::DeletionCostPlan plan = wire::plan_deletion_costs(at, *pods, remove);
+        for (const std::string& worker : plan.skipped) {
+            options_.on_warning("pod_deletion_cost: skipped worker '" + worker + "', which is not a pod of " +
+                                at.display_name() + " or has a deletion cost that Dynaplan did not set");
+        }
+        patch_pods(std::move(plan.patches), done);
+    });
+}
+
+void KubeWorkloads::patch_pods(std::vector<wire::KubeCall> patches, const std::function<void()>& done) {
+    if (patches.empty()) return done();
+    wire::KubeCall next = std::move(patches.back());
+    patches.pop_back();
+    send(std::move(next), [this, rest = std::move(patches), done](const Response& response) {
+        if (response || response.error().status == net::http_status::not_found) return patch_pods(rest, done);
+        options_.on_warning("pod_deletion_cost: " + response.error().message);
+        done();
+    });
+}
+
+}  // namespace dynaplan::connector

@@ -1,0 +1,62 @@
+// Presents one workload per role as a graph. Resolves each kind once, through API discovery.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "connector/kube/pool_source.hpp"
+#include "wire/kube/workload.hpp"
+
+namespace dynaplan::connector {
+
+class KubeWorkloads final : public PoolSource {
+public:
+    KubeWorkloads(net::KubeClient&, wire::GraphAddress, WorkloadOptions);
+
+    void read(Read done) override;
+    [[nodiscard]] const wire::GraphAddress& address() const override { return address_; }
+    // Sets pod deletion costs. They are only a preference, so a failure is a warning.
+    void prepare_scaling(Role, const std::vector<std::string>& remove,
+                         const std::function<void()>& done) override;
+
+private:
+    using Response = net::KubeResult<std::string>;
+    struct Target {
+        Role role{};
+        std::string type;
+        wire::WorkloadAddress address;  // its resource is not scalable until it is resolved
+        std::string pod_selector{};
+        std::vector<std::string> autoscalers{};
+    };
+    // One read in progress. The next target is the first that has no pool yet.
+    struct Progress {
+        Read done;
+        wire::WorkerGraph graph{};
+        std::vector<std::string> discovery_paths{};
+        std::optional<net::KubeFailure> discovery_failure{};
+    };
+    using ProgressPtr = std::shared_ptr<Progress>;
+
+    void send(wire::KubeCall, std::function<void(const Response&)> done);
+    Target& next_target(const ProgressPtr& progress) { return targets_[progress->graph.pools.size()]; }
+    void read_next(const ProgressPtr&);
+    void discover(const ProgressPtr&, std::size_t path);
+    void read_workload(const ProgressPtr&);
+    void add_pool(const ProgressPtr&, const std::string& object, const std::string& scale);
+    void fail(const ProgressPtr&, net::KubeFailure);
+    void check_autoscalers();
+    void patch_pods(std::vector<wire::KubeCall>, const std::function<void()>& done);
+
+    net::KubeClient& client_;
+    wire::GraphAddress address_;
+    WorkloadOptions options_;
+    std::vector<Target> targets_;
+    std::uint64_t reads_ = 0;
+    std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+};
+
+}  // namespace dynaplan::connector

@@ -1,0 +1,45 @@
+// The Kubernetes objects behind a fleet: one DynamoGraphDeployment, or one workload per role.
+// Runs on the loop's thread. The client must outlive it. No callback comes after destruction.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/kube/kube_client.hpp"
+#include "wire/kube/graph_pools.hpp"
+
+namespace dynaplan::connector {
+
+class PoolSource {
+public:
+    using Read = std::function<void(net::KubeResult<wire::WorkerGraph>)>;
+
+    PoolSource() = default;
+    virtual ~PoolSource() = default;
+    PoolSource(const PoolSource&) = delete;
+    PoolSource& operator=(const PoolSource&) = delete;
+
+    virtual void read(Read done) = 0;
+    [[nodiscard]] virtual const wire::GraphAddress& address() const = 0;
+    // Called after a read and before a role's replica count is written, with the workers to remove.
+    virtual void prepare_scaling(Role, const std::vector<std::string>&, const std::function<void()>& done) {
+        done();
+    }
+};
+
+struct WorkloadOptions {
+    PerRole<std::optional<std::string>> names{};  // KIND/NAME
+    bool pod_deletion_cost = false;
+    std::function<bool()> checks_autoscalers = [] { return false; };
+    std::function<void(const std::string&)> on_warning = [](const std::string&) {};
+
+    [[nodiscard]] bool any() const { return names.prefill || names.decode; }
+};
+
+// The workloads in the address's namespace if any are named, otherwise the graph.
+std::unique_ptr<PoolSource> make_pool_source(net::KubeClient&, wire::GraphAddress, WorkloadOptions);
+
+}  // namespace dynaplan::connector

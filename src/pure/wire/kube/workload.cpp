@@ -1,0 +1,168 @@
+#include "wire/kube/workload.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "wire/base/json_at_path.hpp"
+#include "wire/kube/kube_api.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+using nlohmann::json;
+
+std::string ascii_lowered(std::string_view text) {
+    std::string out{text};
+    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return out;
+}
+
+// Null, which iterates as an empty list, if the member is absent.
+const json& members_at(const json& root, std::initializer_list<std::string_view> names) {
+    static const json none;
+    const json* found = at_path(root, names);
+    return found != nullptr ? *found : none;
+}
+
+std::string api_group(const std::string& group_version) {
+    const std::size_t slash = group_version.find('/');
+    return slash == std::string::npos ? "" : group_version.substr(0, slash);
+}
+
+// The sum over all containers. An invalid quantity is returned as written, for the error message.
+std::optional<std::string> template_gpus(const json& pod) {
+    std::optional<std::int64_t> total;
+    for (const json& container : members_at(pod, {"spec", "containers"})) {
+        std::map<std::string, std::string> quantities;
+        for (const char* bound : {"requests", "limits"}) {
+            for (const auto& [name, value] : members_at(container, {"resources", bound}).items()) {
+                if (value.is_primitive() && (name.ends_with("/gpu") || name.starts_with("nvidia.com/mig-")))
+                    quantities[name] = value.is_string() ? value.get<std::string>() : value.dump();
+            }
+        }
+        for (const auto& [name, text] : quantities) {
+            std::uint16_t count = 0;
+            const auto parsed = std::from_chars(text.data(), text.data() + text.size(), count);
+            if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size()) return text;
+            total = total.value_or(0) + count;
+        }
+    }
+    return total ? std::optional{std::to_string(*total)} : std::nullopt;
+}
+
+void read_workload_templates(const json& object, GraphPool& pool) {
+    const json* pod = at_path(object, {"spec", "template"});
+    if (const json* group = at_path(object, {"spec", "leaderWorkerTemplate"})) {
+        pool.nodes = std::max<std::int64_t>(1, count_at(*group, {"size"}).value_or(1));
+        pod = at_path(*group, {"workerTemplate"});
+        if (const json* leader = at_path(*group, {"leaderTemplate"}); leader != nullptr && pod != nullptr) {
+            pool.follower_gpus = template_gpus(*pod).value_or("0");
+            pod = leader;
+        }
+    }
+    if (pod == nullptr) return;
+    pool.gpus = template_gpus(*pod);
+    pool.power_annotation = text_at(*pod, {"metadata", "annotations", power_limit_annotation});
+}
+
+void read_workload_status(const ApiResource& resource, const json& status, GraphPool& pool) {
+    // These kinds omit a count of 0. Other kinds may not have the field at all.
+    const bool omits_zero =
+        resource.kind == "Deployment" || resource.kind == "StatefulSet" || resource.kind == "LeaderWorkerSet";
+    auto ready = count_at(status, {"readyReplicas"});
+    if (!ready) ready = count_at(status, {"availableReplicas"});
+    const std::int64_t total = count_at(status, {"replicas"}).value_or(0);
+    const std::int64_t updated = count_at(status, {"updatedReplicas"}).value_or(omits_zero ? 0 : total);
+    // A StatefulSet counts a terminating pod as present and ready, but not as updated.
+    const auto revision = text_at(status, {"updateRevision"});
+    const bool one_revision = revision && revision == text_at(status, {"currentRevision"});
+    pool.has_old_replicas = updated < total && !one_revision;
+    pool.serving_known = ready || omits_zero;
+    pool.serving = pool.serving_known ? ready.value_or(0) : pool.replicas;
+    if (!pool.has_old_replicas) pool.serving = std::min(pool.serving, pool.replicas);
+    pool.updated = pool.has_old_replicas ? updated : pool.serving;
+}
+
+}  // namespace
+
+std::vector<std::string> discovery_paths(std::string_view group_list, std::string_view type) {
+    const std::size_t dot = type.find('.');
+    const std::string qualifier = dot == std::string_view::npos ? "" : ascii_lowered(type.substr(dot + 1));
+    std::vector<std::string> paths;
+    if (qualifier.empty() || qualifier == "v1.") paths.emplace_back("/api/v1");
+    const json list = json_of(group_list);
+    for (const json& group : members_at(list, {"groups"})) {
+        const std::string name = text_at(group, {"name"}).value_or("");
+        for (const json& entry : members_at(group, {"versions"})) {
+            const std::string version = text_at(entry, {"version"}).value_or("");
+            if (qualifier.empty() || qualifier == name || qualifier == (version + '.').append(name))
+                paths.push_back("/apis/" + path_segment(name) + '/' + path_segment(version));
+        }
+    }
+    return paths;
+}
+
+std::optional<ApiResource> find_api_resource(std::string_view resource_list, std::string_view type) {
+    const std::string wanted = ascii_lowered(type.substr(0, type.find('.')));
+    const json list = json_of(resource_list);
+    const json& resources = members_at(list, {"resources"});
+    for (const json& resource : resources) {
+        const std::string plural = text_at(resource, {"name"}).value_or("");
+        const std::string kind = text_at(resource, {"kind"}).value_or("");
+        const json& short_names = members_at(resource, {"shortNames"});
+        const bool matches = plural == wanted || ascii_lowered(kind) == wanted ||
+                             text_at(resource, {"singularName"}) == wanted ||
+                             std::count(short_names.begin(), short_names.end(), json(wanted)) > 0;
+        if (!matches || plural.find('/') != std::string::npos) continue;
+        const bool scalable = std::any_of(resources.begin(), resources.end(), [&](const json& other) {
+            return text_at(other, {"name"}) == plural + "/scale";
+        });
+        return ApiResource{text_at(list, {"groupVersion"}).value_or(""), plural, kind,
+                           members_at(resource, {"namespaced"}) == json(true), scalable};
+    }
+    return std::nullopt;
+}
+
+std::string WorkloadAddress::path() const {
+    return (api_group(resource.group_version).empty() ? "/api/" : "/apis/") + resource.group_version +
+           (resource.namespaced ? "/namespaces/" + path_segment(name_space) : "") + '/' +
+           path_segment(resource.plural) + '/' + path_segment(name);
+}
+
+std::string WorkloadAddress::display_name() const { return ascii_lowered(resource.kind) + '/' + name; }
+
+Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view object,
+                                std::string_view scale) {
+    const json whole = json_of(object);
+    const json counts = json_of(scale);
+    if (!text_at(whole, {"metadata", "name"}) || text_at(counts, {"kind"}) != "Scale")
+        return failure(address.display_name() + ": the API server's response is not a Kubernetes object");
+    Workload workload;
+    GraphPool& pool = workload.pool;
+    pool.name = address.display_name();
+    pool.scale = ScaleSubresource{address.path() + "/scale", address.resource.plural + "/scale"};
+    pool.replicas = count_at(counts, {"spec", "replicas"}).value_or(0);  // 0 is omitted
+    read_workload_templates(whole, pool);
+    read_workload_status(address.resource, members_at(whole, {"status"}), pool);
+    const auto observed = count_at(whole, {"status", "observedGeneration"});
+    workload.status_current = !observed || observed >= count_at(whole, {"metadata", "generation"});
+    workload.pod_selector = text_at(counts, {"status", "selector"}).value_or("");
+    return workload;
+}
+
+std::vector<std::string> autoscalers_of(const WorkloadAddress& address, std::string_view autoscaler_list) {
+    const json list = json_of(autoscaler_list);
+    std::vector<std::string> names;
+    for (const json& item : members_at(list, {"items"})) {
+        const json& target = members_at(item, {"spec", "scaleTargetRef"});
+        if (text_at(target, {"kind"}) == address.resource.kind && text_at(target, {"name"}) == address.name &&
+            api_group(text_at(target, {"apiVersion"}).value_or("")) ==
+                api_group(address.resource.group_version))
+            names.push_back(text_at(item, {"metadata", "name"}).value_or(""));
+    }
+    return names;
+}
+
+}  // namespace dynaplan::wire
