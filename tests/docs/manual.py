@@ -19,6 +19,7 @@ TESTED_BY = {
     "docs/guides/install.md": "tests/install/installation.py",
     "docs/guides/kubernetes.md": "tests/integration/kubernetes/guide_test.py",
     "docs/examples/drain-scheduler/": "tests/program/drain_program_test.py",
+    "docs/guides/vllm.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/examples/nats-and-etcd/": "tests/program/examples_test.py",
     "docs/examples/shell-scheduler/": "tests/program/examples_test.py",
 }

@@ -283,6 +283,14 @@ def put_discovery():
         "endpoint_name": ("dynamo.backend.generate", ""),
         "kubernetes_worker": ("pod-0", '{"metadata":{"name":"pod-0"},"spec":{"data":{"model_cards":{"k":%s},"endpoints":null,'
                               '"event_channels":[]}}}' % (model % (card, "null"))),
+        "endpoint_slice": ("http", '{"ports":[{"name":"http","port":80}],"endpoints":[{"addresses":["::1"],'
+                           '"conditions":{"ready":true}}]}'),
+        "api_resources": ("d", '{"groups":[{"name":"a","versions":[{"version":"v1"}]}],"resources":[{"name":"d"},'
+                          '{"name":"d/scale"}]}'),
+        "workload": ("w", '{"kind":"Scale","metadata":{"name":"w"},"spec":{"replicas":2,'
+                     '"template":{"spec":{"containers":[{"resources":{"limits":{"a/gpu":"2"}}}]}}},"status":{"readyReplicas":1}}'),
+        "pod_list": ("p", '{"items":[{"metadata":{"name":"p","labels":{"pod-template-hash":"h"},'
+                     '"ownerReferences":[{"kind":"ReplicaSet","name":"w-h"}]}}]}'),
         "kubernetes_records": ("k", '{"model_cards":{"k":%s,"l":7}}' % (model % (card, "null"))),
         "kubernetes_text": ("k", json.dumps('{"endpoints":{}}')),
         "graph_of_services": ("g", '{"metadata":{"name":"g","annotations":{"nvidia.com/current-worker-hash":"h"}},"spec":{"services"'

@@ -100,6 +100,16 @@ class Chart(PodCase):
         self.assertEqual((config["metric_reporting_prometheus_port"], container["ports"][0]["containerPort"]), (9100, 9100))
         self.assertIsNone(config["journal"]["dir"])
 
+    def test_the_role_names_each_workload(self):
+        for kind, group, resource in (("sts", "apps", "statefulsets"), ("LeaderWorkerSet", "leaderworkerset.x-k8s.io", "leaderworkersets"),
+                                      ("pools.v1beta1.example.com", "example.com", "pools")):
+            with self.subTest(kind):
+                self.install(graph="", config={"mode": "prefill", "kubernetes": {"prefill_workload": f"{kind}/p"}})
+                rules = self.api.get("roles", "dynaplan")["rules"]
+                self.assertIn({"apiGroups": [group], "resources": [resource], "resourceNames": ["p"], "verbs": ["get"]}, rules)
+                self.assertIn(["p-dynaplan-prefill"], [rule.get("resourceNames") for rule in rules])
+                self.assertNotIn(["pods"], [rule["resources"] for rule in rules])
+
     def test_invalid_values_are_refused(self):
         for values, message in (({"graph": ""}, "graph"), ({"image": {}}, "repository"), ({"replicas": 0}, "replicas"),
                                 ({"replicaCount": 2}, "replicaCount"), ({"serviceAccount": {"create": False}}, "serviceAccount.name"),
@@ -107,6 +117,8 @@ class Chart(PodCase):
                                 ({"persistence": {"existingClaim": "mine"}}, "persistence.enabled"),
                                 ({"replicas": 2, "config": {"kubernetes": {"leader_election": False}}}, "requires leader election"),
                                 ({"config": {"kubernetes": {"graph": "other"}}}, "set graph instead"),
+                                ({"config": {"kubernetes": {"decode_workload": "deploy/a"}}}, "set either graph"),
+                                ({"graph": "", "config": {"kubernetes": {"decode_workload": "pool/a"}}}, "PLURAL.GROUP/NAME"),
                                 ({"config": {"metric_reporting_prometheus_port": 9000}}, "metrics.port")):
             with self.subTest(values):
                 result = self.helm("template", CHART, check=False, **values)

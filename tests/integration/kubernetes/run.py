@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the tests in this folder that need a Kubernetes cluster, with one control plane per Dynamo era."""
+"""Runs the tests in this folder that need a Kubernetes cluster, with one control plane per Dynamo era and one without Dynamo."""
 
 import argparse
 import importlib
@@ -21,7 +21,7 @@ from harness.case import ClusterCase  # noqa: E402
 from harness.control_plane import ControlPlane  # noqa: E402
 from harness.support import ROOT  # noqa: E402
 
-ERAS = ("august", "april")
+ERAS = ("august", "april", "plain")
 
 
 class Result(unittest.TestResult):

@@ -17,6 +17,7 @@ GROUPS = {
     "roles": "rbac.authorization.k8s.io/v1", "rolebindings": "rbac.authorization.k8s.io/v1", "poddisruptionbudgets": "policy/v1",
     "customresourcedefinitions": "apiextensions.k8s.io/v1", "localsubjectaccessreviews": "authorization.k8s.io/v1",
     "servicemonitors": "monitoring.coreos.com/v1", "prometheusrules": "monitoring.coreos.com/v1", WORKERS: "nvidia.com/v1alpha1",
+    "statefulsets": "apps/v1", "horizontalpodautoscalers": "autoscaling/v2",
 }
 CLUSTER_SCOPED = {"namespaces", "nodes", "customresourcedefinitions"}
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)

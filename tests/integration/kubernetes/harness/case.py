@@ -46,8 +46,8 @@ def slow(test):
     return test
 
 
-def shipped_rbac() -> dict[str, dict]:
-    return {obj["kind"]: obj for obj in yaml.safe_load_all((ROOT / "tools/deploy/rbac.yaml").read_text())}
+def shipped_rbac(file: str = "rbac.yaml") -> dict[str, dict]:
+    return {obj["kind"]: obj for obj in yaml.safe_load_all((ROOT / "tools/deploy" / file).read_text())}
 
 
 def set_flags(settings: dict) -> list[str]:
@@ -72,7 +72,7 @@ class ClusterCase(unittest.TestCase):
         self.api.create({"kind": "ServiceAccount", "metadata": {"name": "default"}})
         self.engines = self.closing(Engines(self.era))
         self._changed, self._stopping, self._controller_error = threading.Event(), threading.Event(), None
-        self.operator = self.closing(Operator(self.api, self._changed))
+        self.operator = None if self.era == "plain" else self.closing(Operator(self.api, self._changed))
         self.kubelet = self.closing(Kubelet(self.api, self.engines, self._changed))
         thread = threading.Thread(target=self._run_controllers, daemon=True)
         thread.start()
@@ -82,7 +82,7 @@ class ClusterCase(unittest.TestCase):
     def _run_controllers(self) -> None:
         while not self._stopping.wait(0.03):
             self._changed.clear()
-            for controller in (self.operator, self.kubelet):
+            for controller in filter(None, (self.operator, self.kubelet)):
                 try:
                     controller.reconcile()
                 except (ApiError, *CONNECTION_ERRORS) as error:  # A stale cache or an outage: the next round retries.
@@ -175,7 +175,8 @@ class ClusterCase(unittest.TestCase):
         review = {"kind": "LocalSubjectAccessReview", "spec": {
             "user": f"system:serviceaccount:{self.namespace}:dynaplan",
             "resourceAttributes": {"namespace": self.namespace, "group": rules[-1]["apiGroups"][0], "resource": resource,
-                                   "subresource": subresource, "verb": rules[-1]["verbs"][0]}}}
+                                   "subresource": subresource, "verb": rules[-1]["verbs"][0],
+                                   "name": rules[-1].get("resourceNames", [""])[0]}}}
         until(lambda: self.api.create(review)["status"]["allowed"], "the Role is in effect")
 
     def token(self, account: str = "dynaplan", **spec) -> str:

@@ -57,7 +57,7 @@ class ControlPlane(contextlib.ExitStack):
                    "--audit-policy-file=audit.json", "--audit-log-path=audit.log")
         self.wait_for("/readyz")
         self.spawn("kube-controller-manager", "--kubeconfig=admin.conf", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=200",
-                   "--kube-api-burst=400", "--controllers=deployment,replicaset,endpointslice")
+                   "--kube-api-burst=400", "--controllers=deployment,replicaset,statefulset,endpointslice")
 
     @contextlib.contextmanager
     def outage(self):
@@ -104,7 +104,7 @@ class ControlPlane(contextlib.ExitStack):
         return str(self.folder / f"{name}.crt"), str(self.folder / f"{name}.key")
 
     def api(self, namespace: str, token: str = "") -> Api:
-        return Api(self.port, self.ca_file, token or self.admin_token, GRAPH_VERSION[self.era], namespace)
+        return Api(self.port, self.ca_file, token or self.admin_token, GRAPH_VERSION.get(self.era, ""), namespace)
 
     def kubeconfig(self, namespace: str, user: dict, cluster: dict | None = None) -> dict:
         server = {"server": self.url, "certificate-authority": str(self.ca_file)} | (cluster or {})

@@ -32,6 +32,8 @@ def read(path) -> dict:
 
 
 def definitions(era: str) -> list[dict]:
+    if era not in GRAPH_VERSION:
+        return []
     if DATA and (DATA / "crds" / era).is_dir():
         return [read(path) for path in sorted((DATA / "crds" / era).glob("*.yaml*"))]
     scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas", "labelSelectorPath": ".status.selector"}

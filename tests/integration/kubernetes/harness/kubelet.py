@@ -16,6 +16,9 @@ class Kubelet:
         self.running: dict[str, tuple[str, str]] = {}
         self.registered: set[str] = set()
         self.hosts = itertools.cycle(range(1, 255))
+        self.paused = False
+        self.on_start = lambda pod, address: None
+        self.on_reconcile = lambda pods: None
 
     def close(self) -> None:
         self.pods.close()
@@ -25,6 +28,8 @@ class Kubelet:
         self.limits[pool] = pods
 
     def reconcile(self) -> None:
+        if self.paused:
+            return
         pods = self.pods.objects
         self.running = {name: group for name, group in self.running.items() if name in pods}
         for name in self.registered - pods.keys():
@@ -37,6 +42,7 @@ class Kubelet:
             if name not in self.running and (limit is None or list(self.running.values()).count(group) < limit):
                 self.start(name, pod)
                 self.running[name] = group
+        self.on_reconcile(pods)
 
     def start(self, name: str, pod: dict) -> None:
         containers = pod["spec"]["containers"]
@@ -45,6 +51,7 @@ class Kubelet:
             self.api.create({"kind": "DynamoWorkerMetadata", "metadata": {"name": name}, "spec": {"data": records}})
             self.registered.add(name)
         address = f"192.0.2.{next(self.hosts)}"  # Only a record: EndpointSlices reject loopback addresses.
+        self.on_start(pod, address)
         self.api.patch("pods", f"{name}/status", {"status": {
             "phase": "Running", "podIP": address, "podIPs": [{"ip": address}], "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": c["name"], "image": c["image"], "ready": True, "state": {"running": {}}} for c in containers]}})

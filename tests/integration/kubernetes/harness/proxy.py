@@ -41,7 +41,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         for header in (("Content-Type", "application/json"), ("Transfer-Encoding", "chunked"), ("Connection", "close")):
             self.send_header(*header)
         self.end_headers()
-        while chunk := response.read1():
+        while chunk := response.readline():
+            for old, new in self.server.replacements.items():
+                chunk = chunk.replace(old, new)
             self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
         self.wfile.write(b"0\r\n\r\n")
 
@@ -57,6 +59,7 @@ class FaultProxy(http.server.ThreadingHTTPServer):
         self.api = api
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.choose = lambda method, path: None
+        self.replacements: dict[bytes, bytes] = {}  # Applied to response bodies.
         self.closed = threading.Event()
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
 

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: dynaplan
-description: Autoscaler for the prefill and decode workers of a DynamoGraphDeployment
+description: Autoscaler for LLM engines in a DynamoGraphDeployment or another Kubernetes workload
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,4 +1,5 @@
-# Required. The DynamoGraphDeployment to scale, in the release's namespace.
+# The DynamoGraphDeployment to scale, in the release's namespace.
+# To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
 graph: ""
 
 image:

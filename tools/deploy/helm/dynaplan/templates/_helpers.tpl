@@ -34,6 +34,12 @@ labels:
 {{- if and $kubernetes.graph (ne $kubernetes.graph .Values.graph) -}}
 {{- fail "set graph instead of config.kubernetes.graph" -}}
 {{- end -}}
+{{- if eq (empty .Values.graph) (empty (include "dynaplan.workloads" .)) -}}
+{{- fail "set either graph, or config.kubernetes.decode_workload or prefill_workload" -}}
+{{- end -}}
+{{- if not .Values.graph -}}
+{{- $_ := set $config "environment" ($config.environment | default "kubernetes") -}}
+{{- end -}}
 {{- $_ := set $config "metric_reporting_prometheus_port" .Values.metrics.port -}}
 {{- if and (gt (int .Values.replicas) 1) (ne (dig "decisions" "store" "" $config) "etcd") -}}
 {{- if eq (toString $kubernetes.leader_election) "false" -}}

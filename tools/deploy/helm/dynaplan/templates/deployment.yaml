@@ -57,10 +57,12 @@ spec:
             {{- end }}
           workingDir: /var/lib/dynaplan
           env:
+            {{- if .Values.graph }}
             - name: DYN_PARENT_DGD_K8S_NAME
               value: {{ .Values.graph | quote }}
             - name: DYN_DISCOVERY_BACKEND
               value: kubernetes
+            {{- end }}
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE

@@ -5,6 +5,9 @@ metadata:
   name: {{ include "dynaplan.name" . }}
   {{- include "dynaplan.metadata" . | nindent 2 }}
 rules:
+  {{- if include "dynaplan.workloads" . }}
+  {{- include "dynaplan.workloadRules" . | trim | nindent 2 }}
+  {{- else }}
   - apiGroups: [nvidia.com]
     resources: [dynamographdeployments]
     verbs: [get, patch]
@@ -26,6 +29,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
+  {{- end }}
   {{- with .Values.rbac.extraRules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

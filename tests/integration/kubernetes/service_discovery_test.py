@@ -1,0 +1,66 @@
+"""Scrape targets from the EndpointSlices of a Service."""
+
+import socket
+
+from harness.support import until
+from harness.workloads import CALM, FakeVllm, WorkloadCase, workload_rules
+
+NO_WORKLOAD = {"environment": "virtual", "decisions.store": "memory", "kubernetes.decode_workload": None, "advisory": True}
+
+
+class FakeVllm6(FakeVllm):
+    address_family = socket.AF_INET6
+
+
+class ServiceDiscovery(WorkloadCase):
+    def endpoint(self, number: int, **conditions) -> dict:
+        self.closing(FakeVllm(CALM, f"127.0.0.{number}", self.engine_port))
+        return {"addresses": [f"192.0.2.{number}"], "conditions": conditions, "targetRef": {"kind": "Pod", "name": f"pod-{number}"}}
+
+    def create_slice(self, name: str, *endpoints: dict, service: str = "vllm", family: str = "IPv4", port: int = 0) -> None:
+        self.api.create({"kind": "EndpointSlice", "metadata": {"name": name, "labels": {"kubernetes.io/service-name": service}},
+                         "addressType": family, "endpoints": endpoints,
+                         "ports": [{"name": "admin", "port": self.port()}, {"name": "api", "port": port or self.engine_port}]})
+
+    def watch(self, rules=None, **entry):
+        return self.serve(NO_WORKLOAD | {"scrape.targets": [{"service": "vllm"} | entry]}, rules)
+
+    def test_each_serving_pod_counts_once(self):
+        shared = self.endpoint(1, ready=True)
+        self.create_slice("a", shared | {"addresses": ["2001:db8::1"]}, family="IPv6")
+        self.create_slice("b", shared, self.endpoint(2), self.endpoint(3, ready=False))
+        self.create_slice("c", shared, self.endpoint(4, ready=True, serving=False))
+        self.create_slice("other", self.endpoint(6), service="other")
+        planner = self.watch(port="api")
+        self.wait_workers(planner, ["pod-1", "pod-2"])
+        self.api.delete("endpointslices", "b")
+        self.api.patch("endpointslices", "c", [{"op": "replace", "path": "/endpoints/1/conditions/serving", "value": True}])
+        self.wait_workers(planner, ["pod-1", "pod-4"])
+
+    def test_a_terminating_pod_is_scraped_but_is_no_replica(self):
+        self.create_slice("a", self.endpoint(1), self.endpoint(2, ready=False, serving=True, terminating=True))
+        planner = self.watch(port="api")
+        self.wait_workers(planner, ["pod-1", "pod-2"])
+        until(lambda: planner.state()["inventory"]["decode"]["ready"] == 1, "one replica is ready")
+
+    def test_ipv6_endpoint_without_a_pod(self):
+        try:
+            engine = self.closing(FakeVllm6(CALM, "::1"))
+        except OSError:
+            self.skipTest("no IPv6 loopback")
+        self.create_slice("a", {"addresses": ["2001:db8::1"]}, family="IPv6", port=engine.port)
+        self.wait_workers(self.watch(port="api"), [f"[::1]:{engine.port}"])
+
+    def test_ports(self):
+        self.create_slice("a", self.endpoint(1))
+        self.wait_workers(self.watch(port=self.engine_port), ["pod-1"])
+        self.watch().err.until(r"cannot tell which port.*one of: admin \(\d+\), api")
+        self.watch(port="web").err.until("no TCP port is named 'web'")
+
+    def test_recovers_from_a_missing_permission_and_a_missing_service(self):
+        planner = self.watch(workload_rules()[:1])
+        planner.err.until("must allow the verb 'list' on the resource 'endpointslices'")
+        self.grant(workload_rules())
+        planner.err.until("/vllm: no EndpointSlices found; check")
+        self.create_workload(replicas=2)
+        self.wait_workers(planner, list(self.vllm))

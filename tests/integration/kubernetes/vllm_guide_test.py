@@ -1,0 +1,84 @@
+"""Runs the vLLM guide, and the KEDA trigger of the Kubernetes guide."""
+
+import contextlib
+import json
+import math
+import re
+import shutil
+import urllib.parse
+import urllib.request
+
+import yaml
+from live_programs import Program
+
+import guide_test
+from harness.support import ROOT, until
+from harness.workloads import CALM, OVERLOAD, QUICK, WorkloadCase, workload_rules
+
+GUIDE = (ROOT / "docs/guides/vllm.md").read_text()
+EXPOSE, INSTALL, CONNECT, SHOW, PRE_STOP, ENABLE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
+
+
+class VllmGuide(WorkloadCase):
+    def shell(self, script: str, **options):
+        return self.run_tool("env", "REGISTRY=registry.invalid", "sh", "-euc", script.replace("8000", str(self.engine_port)), **options)
+
+    def install(self, script: str, settings: dict):
+        self.create_workload()
+        self.shell(EXPOSE + script)
+        return self.run_pod(self.planner_pods()[0], settings)
+
+    def test_from_advice_to_scaling(self):
+        advisor = self.install(INSTALL, QUICK)
+        # Logs and port forwarding need a real kubelet, so only their target is checked.
+        self.run_tool("kubectl", "get", *{line.split()[2] for line in CONNECT.splitlines()})
+        self.rate = OVERLOAD
+        advice = until(lambda: self.shell(SHOW.replace("127.0.0.1:9086", advisor.listen), check=False).stdout, "there is a recommendation")
+        self.assertGreater(float(advice.split()[1]), 1)
+        self.assertEqual(self.desired(), 1)
+        self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
+        self.assertEqual(advisor.stop(), 0)
+
+        self.rate = CALM
+        self.shell(PRE_STOP + ENABLE)
+        self.assertEqual(self.api.get("roles", "dynaplan")["rules"], workload_rules())
+        planner = self.run_pod(self.planner_pods()[0], QUICK)
+        self.assert_follows_load(self.desired)
+        planner.err.until(re.search("`(decision 0: .*?)`", GUIDE)[1])
+        self.assertEqual([event["requestURI"] for event in self.audit()
+                          if event["responseStatus"]["code"] == 403 or "nvidia.com" in event["requestURI"]], [])
+
+    def test_plain_manifests_with_default_intervals(self):
+        self.install(MANIFESTS, {})
+        self.rate = OVERLOAD
+        until(lambda: self.desired() > 1, "the Deployment scales up")
+
+    def start_prometheus(self, target: str) -> str:
+        config, address = self.folder / "prometheus.yaml", f"127.0.0.1:{self.port()}"
+        config.write_text(json.dumps({"scrape_configs": [{"job_name": "dynaplan", "scrape_interval": "1s", "static_configs": [
+            {"targets": [target], "labels": {"namespace": "llm"}}]}]}))
+        self.closing(Program("prometheus", f"--config.file={config}", f"--storage.tsdb.path={self.folder / 'tsdb'}",
+                             f"--web.listen-address={address}"))
+        return f"http://{address}"
+
+    def test_the_keda_query_follows_the_load(self):
+        if not shutil.which("prometheus"):
+            self.skipTest("prometheus is not installed")
+        (trigger,) = yaml.safe_load(re.search(r"```yaml\n(apiVersion: keda.*?)```", guide_test.GUIDE, re.S)[1])["spec"]["triggers"]
+        planner = self.install(INSTALL, QUICK)
+        url = f"{self.start_prometheus(planner.listen)}/api/v1/query?query={urllib.parse.quote(trigger['metadata']['query'])}"
+
+        def query() -> list[float] | None:
+            with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=60) as response:
+                return [float(sample["value"][1]) for sample in json.load(response)["data"]["result"]]
+
+        def autoscale() -> int:
+            """Does what an HPA with an AverageValue target does."""
+            (value,) = until(query, "the query has a result")
+            self.set_desired(math.ceil(value / float(trigger["metadata"]["threshold"])))
+            return self.desired()
+
+        self.assertEqual(autoscale(), 1)
+        self.assert_follows_load(autoscale)
+        planner.stop()
+        until(lambda: query() == [], "the result is empty, not 0")

@@ -1,0 +1,60 @@
+{{/* The workloads of the configuration, decode first, separated by spaces. Empty for a graph. */}}
+{{- define "dynaplan.workloads" -}}
+{{- $kubernetes := (.Values.config | default dict).kubernetes | default dict -}}
+{{- list $kubernetes.decode_workload $kubernetes.prefill_workload | compact | join " " -}}
+{{- end }}
+
+{{/* PLURAL.GROUP for a kind. A chart cannot use API discovery, so other kinds must have that form already. */}}
+{{- define "dynaplan.resource" -}}
+{{- if regexMatch "^deploy(ments?)?((\\.v1)?\\.apps)?$" . -}}
+deployments.apps
+{{- else if regexMatch "^(sts|statefulsets?)((\\.v1)?\\.apps)?$" . -}}
+statefulsets.apps
+{{- else if regexMatch "^(lws|leaderworkersets?)(\\.|$)" . -}}
+leaderworkersets.leaderworkerset.x-k8s.io
+{{- else if contains "." . -}}
+{{- regexReplaceAll "^([^.]+)\\.v[0-9][a-z0-9]*\\." . "${1}." -}}
+{{- else -}}
+{{- fail (printf "cannot create a Role for the kind %q: write the workload as PLURAL.GROUP/NAME" .) -}}
+{{- end -}}
+{{- end }}
+
+{{- define "dynaplan.workloadRules" -}}
+{{- $config := .Values.config -}}
+{{- $workloads := include "dynaplan.workloads" . | splitList " " -}}
+{{- range $workloads }}
+{{- if not (contains "/" .) }}
+{{- fail (printf "write the workload %q as KIND/NAME, such as deployment/vllm" .) }}
+{{- end }}
+{{- $resource := include "dynaplan.resource" (dir . | lower) | splitn "." 2 }}
+- apiGroups: [{{ quote $resource._1 }}]
+  resources: [{{ $resource._0 }}]
+  resourceNames: [{{ base . | quote }}]
+  verbs: [get]
+- apiGroups: [{{ quote $resource._1 }}]
+  resources: [{{ $resource._0 }}/scale]
+  resourceNames: [{{ base . | quote }}]
+  verbs: [get{{ if not $config.advisory }}, patch{{ end }}]
+{{- end }}
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [list, watch]
+{{- $suffix := has $config.mode (list "prefill" "decode") | ternary (print "-" $config.mode) "" }}
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [{{ $config.kubernetes.lease_name | default (print (first $workloads | base) "-dynaplan" $suffix) | quote }}]
+  verbs: [get, update]
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [create]
+{{- if not $config.advisory }}
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list]
+{{- if $config.kubernetes.pod_deletion_cost }}
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list, patch]
+{{- end }}
+{{- end }}
+{{- end }}

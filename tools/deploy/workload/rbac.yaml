@@ -1,0 +1,54 @@
+# Permissions to scale the Deployment vllm. Change the resourceNames to match your workload.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dynaplan
+  labels: {app.kubernetes.io/name: dynaplan}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dynaplan
+  labels: {app.kubernetes.io/name: dynaplan}
+rules:
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [vllm]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments/scale]
+    resourceNames: [vllm]
+    verbs: [get, patch]
+  # Finds the pods of a Service.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
+  # Elects a leader. RBAC cannot restrict `create` by name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [vllm-dynaplan]
+    verbs: [get, update]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  # Optional: warns of an autoscaler with the same target.
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [list]
+  # Only for kubernetes.pod_deletion_cost.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: dynaplan
+  labels: {app.kubernetes.io/name: dynaplan}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: dynaplan
+subjects:
+  - kind: ServiceAccount
+    name: dynaplan
