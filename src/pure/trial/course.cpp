@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <map>
 
 namespace dynaplan::trial {
 
@@ -35,31 +36,35 @@ public:
             std::vector<Millis> ttft;
             std::vector<Millis> itl;
         };
-        std::vector<Lists> lists(course_.stretches.size());
+        const std::size_t count = course_.stretches.size();
+        for (const sim::Scorebook::Done& d : fleet_.book().done()) {
+            if (const std::size_t i = index(d.arrived); i < count) ++course_.stretches[i].known;
+        }
+        std::map<std::size_t, Lists> incomplete;
         const sim::FleetConfig& c = fleet_.config();
         for (const sim::Scorebook::Done& d : fleet_.book().done()) {
             const std::size_t i = index(d.arrived);
-            if (i >= lists.size()) continue;
-            lists[i].ttft.push_back(d.ttft);
-            lists[i].itl.push_back(d.itl);
-            ++course_.stretches[i].known;
-            course_.stretches[i].missed += d.ttft > c.ttft || d.itl > c.itl;
+            if (i >= count) continue;
+            Stretch& s = course_.stretches[i];
+            Lists& lists = incomplete[i];
+            lists.ttft.push_back(d.ttft);
+            lists.itl.push_back(d.itl);
+            s.missed += d.ttft > c.ttft || d.itl > c.itl;
+            if (std::ssize(lists.ttft) < s.known) continue;
+            s.ttft = mean(lists.ttft);
+            s.itl = mean(lists.itl);
+            s.ttft_p95 = p95(lists.ttft);
+            s.itl_p95 = p95(lists.itl);
+            incomplete.erase(i);
         }
         const std::vector<TimePoint> overdue = fleet_.overdue();
         for (const auto* unanswered : {&fleet_.book().refusals(), &fleet_.book().losses(), &overdue}) {
             for (const TimePoint at : *unanswered) {
                 const std::size_t i = index(at);
-                if (i >= lists.size()) continue;
+                if (i >= count) continue;
                 ++course_.stretches[i].known;
                 ++course_.stretches[i].missed;
             }
-        }
-        for (std::size_t i = 0; i < lists.size(); ++i) {
-            Stretch& s = course_.stretches[i];
-            s.ttft = mean(lists[i].ttft);
-            s.itl = mean(lists[i].itl);
-            s.ttft_p95 = p95(lists[i].ttft);
-            s.itl_p95 = p95(lists[i].itl);
         }
     }
 
