@@ -314,6 +314,12 @@ def put_metrics():
         "wrong_elements": '1,null,{"metric":{"a":1},"value":[1,"2"]},{"metric":{},"histogram":[1,{}]},{"metric":{},"value":["1","2"]}',
     }.items():
         put("prometheus", name, ('{"status":"success","data":{"resultType":"vector","result":[' + result + "]}}").encode())
+    put("history", "matrix", b'{"status":"success","warnings":["w"],"data":{"result":['
+                             b'{"metric":{"a":"b"},"values":[[1,"2"],[2.5,"NaN"],[3,"1e3"]]}]}}')
+    put("history", "error", b'{"status":"error","error":"too many samples \\u0007"}')
+    put("history", "period", b"1d12h/2026-03-08T18:00:00+01:00")
+    put("history", "unix_period", b"1772323200/1772409600")
+    put("history", "selector", b"""{a="b\\"", c=~'d|e',f!=g}""")
     put("prometheus", "error", b'{"status":"error","errorType":"bad_data","error":"1:3: parse \\u0007 error","warnings":["w"]}')
     put("prometheus", "html", b"<html>\n<head><title>502 Bad Gateway</title></head></html>")
     put("prometheus", "scalar", b'{"status":"success","data":{"resultType":"scalar","result":[1,"2"]}}')

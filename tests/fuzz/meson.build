@@ -17,6 +17,7 @@ fuzz_targets = {
   'event_frames': files('event_frames_target.cpp'),
   'discovery': files('discovery_target.cpp'),
   'profile': files('profile_target.cpp'),
+  'history': files('history_target.cpp'),
   'prometheus': files('prometheus_target.cpp'),
   'lease': files('lease_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

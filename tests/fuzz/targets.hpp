@@ -42,6 +42,8 @@ std::string try_discovery(std::string_view bytes);
 std::string try_profile(std::string_view bytes);
 // Prometheus' answers to a query; what was read survives writing.
 std::string try_prometheus(std::string_view bytes);
+// Range query responses, periods and label selectors.
+std::string try_history(std::string_view bytes);
 // Pages of metrics; what was read survives writing.
 std::string try_metrics_text(std::string_view bytes);
 // The /metrics pages of an engine.
@@ -55,7 +57,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 18> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 19> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -69,6 +71,7 @@ inline constexpr std::array<Target, 18> targets{{{"fpm", try_fpm},
                                                  {"event_frames", try_event_frames},
                                                  {"discovery", try_discovery},
                                                  {"profile", try_profile},
+                                                 {"history", try_history},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
                                                  {"exec_credential", try_exec_credential},

@@ -7,7 +7,8 @@ wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_dec
 # Traces of requests, as others publish and record them.
 wire_request_src = files('base/date_time.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
   'trace/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
-  'trace/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp')
+  'trace/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
+  'trace/history_scope.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
   'plane/envelope_json.cpp', 'step/explanation.cpp', 'kube/graph_cost.cpp', 'kube/graph_facts.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'kube/graph_reading.cpp', 'kube/graph_scaling.cpp', 'kube/graph_state.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
@@ -19,7 +20,8 @@ wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp'
 wire_profile_src = files('profile/npy.cpp', 'profile/npy_header.cpp', 'profile/npz.cpp', 'profile/pre_swept.cpp', 'profile/profile_columns.cpp')
 # Metrics of others: Prometheus' answers, and pages of metrics.
 wire_metrics_src = files('metrics/engine_page.cpp', 'metrics/engine_reader.cpp', 'metrics/engine_window.cpp',
-  'metrics/metric_value.cpp', 'metrics/metrics_line.cpp', 'metrics/metrics_text.cpp', 'metrics/prometheus_answer.cpp')
+  'metrics/metric_value.cpp', 'metrics/metrics_line.cpp', 'metrics/metrics_text.cpp', 'metrics/prometheus_answer.cpp',
+  'metrics/prometheus_range.cpp')
 wire_units = custom_target(command: unify, output: units.format('wire').split(),
   input: [wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src, wire_metrics_src,
     wire_planner_src])

@@ -1,0 +1,24 @@
+// Reads request counts and mean lengths per step from Prometheus. Blocks until all queries have finished.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "traffic/history_metrics.hpp"
+
+namespace dynaplan::traffic {
+
+struct HistoryTable {
+    static constexpr std::int64_t max_rows = 200'000;
+    using Column = std::vector<std::optional<double>>;  // one entry per point of the grid; empty if unknown
+
+    HistoryMetrics metrics{};
+    TimeGrid grid{};
+    Column requests{};
+    Column isl{};
+    Column osl{};
+};
+
+Result<HistoryTable> read_history_table(RangeServer server, const HistoryQuery& query);
+
+}  // namespace dynaplan::traffic

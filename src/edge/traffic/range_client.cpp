@@ -1,0 +1,116 @@
+#include "traffic/range_client.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+#include <vector>
+
+#include "net/http/http_client.hpp"
+#include "net/http/url.hpp"
+#include "traffic/fetch_round.hpp"
+
+namespace dynaplan::traffic {
+
+struct RangeClient::Connection {
+    boost::asio::io_context io;
+    Result<net::HttpClient> http = failure("not connected");
+};
+
+RangeClient::RangeClient(RangeServer server)
+    : server_{std::move(server)},
+      deadline_{std::chrono::steady_clock::now() + server_.total_timeout},
+      connection_{std::make_unique<Connection>()} {}
+
+RangeClient::~RangeClient() = default;
+
+Result<void> RangeClient::connect() {
+    net::HttpClientOptions options{.base_url = server_.url, .headers = server_.headers};
+    options.tls.certificate_authority = server_.ca_bundle;
+    options.tls.insecure = !server_.verify_tls;
+    connection_->http = net::HttpClient::create(connection_->io, std::move(options));
+    if (!connection_->http) return tl::unexpected{connection_->http.error()};
+    const auto answer = get("/api/v1/query_range?query=1&start=60&end=120&step=60", server_.contact_timeout);
+    if (answer) return {};
+    return failure(answer.error().message +
+                   "; check the base URL of Prometheus, its path prefix and the credentials");
+}
+
+tl::expected<wire::RangeAnswer, wire::RangeError> RangeClient::get(std::string target,
+                                                                   std::chrono::seconds timeout) {
+    const auto refuse = [](std::string message, bool too_large = false) {
+        return tl::unexpected{wire::RangeError{{std::move(message)}, too_large}};
+    };
+    for (const auto& [name, value] : server_.parameters)
+        target.append("&").append(net::percent_encoded(name)).append("=").append(net::percent_encoded(value));
+    FetchTimes times;
+    times.each = times.together = timeout;
+    std::vector<Fetched> results;
+    FetchRound round{connection_->io,
+                     {{&*connection_->http, {.target = std::move(target)}}},
+                     times,
+                     {[] { return 0.5; }, {}, [&](std::vector<Fetched> all) { results = std::move(all); }}};
+    connection_->io.restart();
+    while (results.empty()) {
+        if (server_.cancelled && server_.cancelled()) return refuse("interrupted");
+        if (std::chrono::steady_clock::now() > deadline_)
+            return refuse("the queries took more than " + std::to_string(server_.total_timeout.count()) +
+                          " s; use a shorter period or raise traffic.query_timeout_s");
+        connection_->io.run_one_for(std::chrono::milliseconds{100});
+    }
+    const Fetched& fetched = results.front();
+    if (fetched.outcome == Fetched::Outcome::late)
+        return refuse("no response within " + std::to_string(timeout.count()) +
+                      " s (raise traffic.query_timeout_s for a slow server)");
+    if (fetched.outcome == Fetched::Outcome::failed)
+        return refuse(fetched.trouble, fetched.trouble.find("response exceeds") != std::string::npos);
+    auto answer = wire::parse_prometheus_range(fetched.answer.body);
+    if (fetched.answer.status != 200) {
+        const std::string status = "HTTP status " + std::to_string(fetched.answer.status);
+        if (answer || fetched.answer.content_type.find("json") == std::string::npos) return refuse(status);
+        return refuse(status + ": " + answer.error().message, answer.error().too_large);
+    }
+    constexpr std::size_t max_warnings = 5;
+    for (std::size_t i = 0; answer && i < answer->warnings.size() && warnings_.size() < max_warnings; ++i)
+        warnings_.insert(answer->warnings[i]);
+    return answer;
+}
+
+Result<void> RangeClient::range(const std::string& promql, const TimeGrid& grid, const OnPoint& on_point) {
+    // Prometheus allows 11,000 points. The limit of 2 days keeps each query quick on a large fleet.
+    std::int64_t chunk = std::clamp<std::int64_t>(172'800 / grid.step, 1, 11'000);
+    const std::string target =
+        "/api/v1/query_range?query=" + net::percent_encoded(promql) + "&step=" + std::to_string(grid.step);
+    for (std::int64_t first = 0; first < grid.points;) {
+        chunk = std::min(chunk, grid.points - first);
+        const auto answer = get(target + "&start=" + std::to_string(grid.time(first)) +
+                                    "&end=" + std::to_string(grid.time(first + chunk - 1)),
+                                server_.query_timeout);
+        if (!answer) {
+            if (!answer.error().too_large) return failure(answer.error().message);
+            if (chunk == 1)
+                return failure(answer.error().message + "; select fewer series or raise the server's limit");
+            chunk /= 2;
+            continue;
+        }
+        for (const wire::RangeSeries& series : answer->series) {
+            for (const wire::RangePoint& p : series.points) {
+                // A caching proxy may round times down to a multiple of the step.
+                const auto point = static_cast<std::int64_t>(
+                    std::ceil((p.at - static_cast<double>(grid.time(0))) / static_cast<double>(grid.step)));
+                if (point >= first && point < first + chunk)
+                    on_point(series.labels, static_cast<std::size_t>(point), p.value);
+            }
+        }
+        first += chunk;
+    }
+    return {};
+}
+
+Result<wire::RangeAnswer> RangeClient::samples(const std::string& promql, std::int64_t time) {
+    auto answer = get("/api/v1/query?query=" + net::percent_encoded(promql) + "&time=" + std::to_string(time),
+                      server_.query_timeout);
+    if (!answer) return failure(answer.error().message);
+    return std::move(*answer);
+}
+
+}  // namespace dynaplan::traffic
