@@ -84,6 +84,8 @@ foreach name : ['report_program_test', 'simulate_program_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 120, depends: [dynaplan, make_journal],
     args: [files('program/' + name + '.py'), dynaplan, make_journal, meson.project_source_root()])
 endforeach
+test('history_program_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
+  args: [files('program/history_program_test.py'), dynaplan])
 subdir('browser')
 subdir('docs')
 subdir('stored')

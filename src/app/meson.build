@@ -19,7 +19,7 @@ app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, bus_dep, connecto
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
   'input/files.cpp', 'input/journal_files.cpp', 'input/profile_files.cpp', 'input/request_files.cpp', 'input/runtime_trace.cpp',
-  'input/trace_files.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp',
+  'input/trace_files.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp', 'input/prometheus_history.cpp',
   'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
   'adapters/live_global_store.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
@@ -49,6 +49,7 @@ app_cli_src = files(
   'cli/simulate/command_simulate.cpp', 'cli/simulate/fleet_flags.cpp', 'cli/simulate/simulate_json.cpp',
   'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',
   'cli/simulate/simulated_engine.cpp', 'cli/simulate/simulated_recording.cpp', 'cli/simulate/simulated_workload.cpp',
+  'cli/simulate/simulate_verdict.cpp',
 )
 app_cli_units = custom_target(command: unify, output: units.format('app_cli').split(),
   input: app_cli_src)

@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import uuid
@@ -200,6 +201,14 @@ class Predictor(Case):
             (self.traces / "bad").write_bytes(content)
             self.assertIn(reason, self.warm("bad").get("error", ""))
         self.assertEqual(self.current(), before)
+
+    def test_a_url_is_never_fetched(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            url = f"http://127.0.0.1:{server.getsockname()[1]}"
+            self.assertIn("must be a file", self.warm(url)["error"])
+            self.assert_refused(self.request({"load_predictor_warmup_trace": url}), 422, "load_predictor_warmup_trace")
+            server.setblocking(False)
+            self.assertRaises(BlockingIOError, server.accept)
 
     def test_the_longest_trace_replays(self) -> None:
         (self.traces / "long.csv").write_bytes(trace([9] * 4096))

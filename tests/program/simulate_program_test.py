@@ -55,6 +55,25 @@ class SimulateProgram(unittest.TestCase):
         self.assertEqual(never_short["shortfall"], 0)
         self.assertGreaterEqual(never_short["gpu_hours_over_clairvoyant"], 1)
 
+    def test_autoscaling_pays_for_a_short_peak(self) -> None:
+        rates = [1] * 5 + [1.5, 2, 3, 4, 5, 6, 7, 7, 6, 4, 2] + [1] * 30
+        rows = (f"{60 * minute},{60 * rate},1000,2" for minute, rate in enumerate(rates))
+        (self.folder / "peak.csv").write_text("\n".join(["time,requests,isl,osl", *rows, ""]))
+        said = json.loads(self.simulate("peak.csv", "--seeds", "1", "--set", "mode=prefill", "--set", "ttft=5000", "--startup", "10",
+                                        "--pass-time", "6,1000,20,0.1", "--json").stdout)
+        verdict = said["verdict"]
+        self.assertEqual(verdict["outcome"], "pays", verdict)
+        self.assertGreaterEqual(verdict["static"]["attainment"], verdict["policy"]["attainment"] - 0.01)
+        self.assertLess(verdict["static"]["gpu_hours"], said["rows"][-1]["gpu_hours"])
+        for other in (verdict["static"], verdict["hpa"]):
+            self.assertAlmostEqual(other["saving"], 1 - said["rows"][0]["gpu_hours"] / other["gpu_hours"], places=4)
+
+    def test_the_last_line_says_when_autoscaling_does_not_help(self) -> None:
+        light = ("constant", "--rate", "0.5", "--osl", "10", "--minutes", "3", "--seeds", "2")
+        self.assertRegex(self.simulate(*light).stdout, r"Autoscaling would not pay .*\(1 prefill, 1 decode\).*\n$")
+        self.assertRegex(self.simulate(*light, "--set", "ttft=2").stdout, r"Autoscaling cannot meet these targets.*\n$")
+        self.assertNotIn("verdict", json.loads(self.simulate(*light, "--no-baselines", "--json").stdout))
+
     def test_a_seed_means_the_same_run_with_any_number_of_threads(self) -> None:
         one = self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "1", "--json").stdout
         self.assertEqual(one, self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "4", "--json").stdout)

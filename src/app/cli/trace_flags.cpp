@@ -18,7 +18,8 @@ void add_trace_flags(CLI::App& command, wire::RequestTraceOptions& options) {
     add("--date-order", options.date_order, "ORDER", "Order of dates such as 04/05/2026: dmy or mdy");
     add("--header-line", options.header_line, "N",
         "Line of the trace's header; with 0, columns are named 1, 2, 3, ...");
-    add("--row-seconds", options.row_seconds, "SECONDS", "Duration of a trace row that has a count or rate");
+    add("--row-seconds", options.row_seconds, "SECONDS",
+        "Duration of a trace row that has a count or rate, or of a Prometheus step");
     command
         .add_flag("--keep-outliers", options.keep_outliers,
                   "Keep trace rows whose time is far from all others")
@@ -27,6 +28,16 @@ void add_trace_flags(CLI::App& command, wire::RequestTraceOptions& options) {
         .add_flag("--skip-bad-rows", options.skip_bad_rows,
                   "Continue when more than 1 % of trace rows are unusable")
         ->group(advanced);
+}
+
+void add_history_flags(CLI::App& command, HistoryOptions& options) {
+    command
+        .add_option("--period", options.period,
+                    "History to read from Prometheus: 7d, 7d/END or START/END (default: 1d)")
+        ->type_name("PERIOD");
+    command
+        .add_option("--selector", options.selector, "Label matchers for Prometheus, such as model_name=llama")
+        ->type_name("MATCHERS");
 }
 
 }  // namespace dynaplan::app

@@ -120,8 +120,8 @@ std::vector<AppField> metric_rows() {
             "docs/concepts/capacity.md."),
         row<&C::metrics, &M::warmup_trace>(
             "", "load_predictor_warmup_trace", {},
-            "Request trace that initializes the predictors: a file, a directory or a glob (** is recursive). "
-            "See docs/reference/traces.md for the formats."),
+            "Request trace that initializes the predictors: a file, a directory, a glob (** is recursive) "
+            "or a Prometheus URL. See docs/reference/traces.md for the formats."),
         row<&C::metrics, &M::reporting_port>(
             "", "metric_reporting_prometheus_port",
             {.unit = "port", .minimum = 0, .maximum = port_max, .environment = "PLANNER_PROMETHEUS_PORT"},
@@ -317,6 +317,12 @@ std::vector<AppField> service_rows() {
             "Duration of a row that has a count or rate. Default: detected."),
         row<&C::warmup, &WarmupConfig::keep_outliers>("warmup", "keep_outliers", {},
                                                       "Keep rows whose time is far from all others."),
+        row<&C::warmup, &WarmupConfig::period>(
+            "warmup", "period", {},
+            "History to read from a Prometheus URL: 7d, 7d/END or START/END. Default: 1d."),
+        row<&C::warmup, &WarmupConfig::selector>("warmup", "selector", {},
+                                                 "Label matchers for a Prometheus URL, such as "
+                                                 "namespace=prod. Default: the series of model_name."),
         row<&C::journal, &J::dir>("journal", "dir", {}, "Journal directory. null disables the journal."),
         row<&C::journal, &J::segment_mb>("journal", "segment_mb",
                                          {.unit = "MB", .minimum = 1, .maximum = 1e6},

@@ -150,6 +150,7 @@ private:
             first_path_ = path;
             first_unit_ = info.time_unit;
             out_.format = format;
+            out_.origin = to_string(format);
             out_.clock = info.clock;
         }
         if (format != out_.format)

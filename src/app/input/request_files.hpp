@@ -33,7 +33,9 @@ struct RequestFiles {
 
     std::vector<File> files;
     wire::RequestFormat format{};
+    std::string origin;  // for messages: the format, or the metrics and their period
     wire::TraceClock clock{};
+    Seconds unknown{0.0};                  // gaps that were cut out of the period
     wire::TimeExtent::Group period;        // without outliers
     std::vector<std::string> assumptions;  // one line for each way in which files were read
     std::vector<std::string> warnings;

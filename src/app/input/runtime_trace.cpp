@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "app/input/prometheus_history.hpp"
 #include "app/input/traffic_history.hpp"
 #include "core/event.hpp"
 #include "port/disk.hpp"
@@ -105,6 +106,8 @@ std::int64_t windows_needed(const PlannerConfig& config) {
 
 Result<std::vector<Traffic>> read_runtime_trace(const std::optional<std::string>& folder,
                                                 const std::string& path, const PlannerConfig& config) {
+    if (is_http_url(path))
+        return failure("must be a file; only load_predictor_warmup_trace accepts a URL, at startup");
     if (!folder) return failure("needs runtime_warmup_trace_dir in the planner's configuration");
     const auto text = read_text(open_inside(*folder, path));
     if (!text) return tl::unexpected{text.error()};

@@ -16,7 +16,7 @@ std::string TrafficHistory::summary() const {
                                    requests(traffic.requests), files.front().path);
     if (files.size() > 1)
         text += fmt::format(" and {} more file{}", files.size() - 1, files.size() == 2 ? "" : "s");
-    text += fmt::format(" ({})", to_string(format));
+    text += fmt::format(" ({})", origin);
     if (traffic.requests_cut > 0.0)
         text += "; dropped a partial last window with " + requests(traffic.requests_cut);
     return text;
@@ -61,7 +61,7 @@ TraceResult<TrafficHistory> read_traffic_history(const std::string& source, Seco
     if (!paths) return tl::unexpected{TraceError{paths.error(), false}};
     auto trace = scan_request_files(*paths, options);
     if (!trace) return tl::unexpected{trace.error()};
-    return traffic_history_of(std::move(*trace), interval, rules, wire::TrafficWindows::windows_max_default);
+    return traffic_history_of(std::move(*trace), interval, rules);
 }
 
 }  // namespace dynaplan::app

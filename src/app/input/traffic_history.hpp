@@ -32,7 +32,8 @@ struct TrafficHistory : RequestFiles {
 TraceResult<TrafficHistory> read_traffic_history(const std::string& source, Seconds interval,
                                                  const wire::WindowRules& rules,
                                                  const wire::RequestTraceOptions& options = {});
-TraceResult<TrafficHistory> traffic_history_of(RequestFiles trace, Seconds interval,
-                                               const wire::WindowRules& rules, std::size_t windows_max);
+TraceResult<TrafficHistory> traffic_history_of(
+    RequestFiles trace, Seconds interval, const wire::WindowRules& rules,
+    std::size_t windows_max = wire::TrafficWindows::windows_max_default);
 
 }  // namespace dynaplan::app

@@ -62,7 +62,7 @@ Result<void> WarmUp::give_to(plan::Planner& planner) const {
     return {};
 }
 
-Result<WarmUp> read_warm_up(const AppConfig& config) {
+Result<WarmUp> read_warm_up(const AppConfig& config, const HistoryReader& read_history) {
     const PlannerConfig& planner = config.planner;
     const std::string trace = config.metrics.warmup_trace.value_or("");
     WarmUp warm_up;
@@ -74,6 +74,7 @@ Result<WarmUp> read_warm_up(const AppConfig& config) {
     const wire::WindowRules rules =
         reference ? wire::WindowRules{wire::EmptyWindows::left_out, wire::CutWindow::as_it_is}
                   : wire::WindowRules{};
+    const bool is_url = is_http_url(trace);
     const WarmupConfig& given = config.warmup;
     const wire::RequestTraceOptions options{.columns = given.columns,
                                             .time_unit = given.time_unit,
@@ -82,11 +83,20 @@ Result<WarmUp> read_warm_up(const AppConfig& config) {
                                             .date_order = given.date_order,
                                             .header_line = given.header_line,
                                             .row_seconds = given.row_seconds,
-                                            .keep_outliers = given.keep_outliers || reference,
-                                            .skip_bad_rows = true,
+                                            .keep_outliers = given.keep_outliers || (reference && !is_url),
+                                            .skip_bad_rows = !is_url,
                                             .from_config = true};
     if (const auto valid = options.validate(); !valid) return tl::unexpected{valid.error()};
-    auto history = read_traffic_history(trace, planner.throughput_adjustment_interval, rules, options);
+    const Seconds interval = planner.throughput_adjustment_interval;
+    const HistoryRequest request{trace, {given.period, given.selector}, options, interval};
+    if (const auto valid = check_history_request(request); !valid)
+        return failure("load_predictor_warmup_trace: " + valid.error().message);
+    if (is_url && !read_history) return warm_up;
+    const auto into_windows = [&](RequestFiles rows) {
+        return traffic_history_of(std::move(rows), interval, rules);
+    };
+    auto history = is_url ? read_history(request, config).and_then(into_windows)
+                          : read_traffic_history(trace, interval, rules, options);
     if (!history) {
         const std::string why = "load_predictor_warmup_trace: " + history.error().message;
         // The contents of a log change, and must not keep the planner from restarting.

@@ -3,11 +3,13 @@
 // in its state.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "app/config/config_app.hpp"
+#include "app/input/prometheus_history.hpp"
 #include "core/result.hpp"
 #include "core/traffic.hpp"
 #include "plan/planner.hpp"
@@ -26,8 +28,12 @@ struct WarmUp {
     Result<void> give_to(plan::Planner&) const;
 };
 
+using HistoryReader = std::function<TraceResult<RequestFiles>(const HistoryRequest&, const AppConfig&)>;
+
 // An error is one of the configuration (exit code 2); under `policy.warmup_trace: reference` it is a warning.
 // Easy targets forecast nothing and read nothing.
-Result<WarmUp> read_warm_up(const AppConfig& config);
+// A failed Prometheus query is a warning. With a null `read_history`, a URL is only validated.
+Result<WarmUp> read_warm_up(const AppConfig& config,
+                            const HistoryReader& read_history = read_prometheus_history);
 
 }  // namespace dynaplan::app

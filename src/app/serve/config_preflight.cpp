@@ -181,7 +181,7 @@ private:
     }
 
     void check_warm_up() {
-        auto warm_up = read_warm_up(config_);
+        auto warm_up = read_warm_up(config_, nullptr);
         if (!warm_up) {
             const bool names_files = config_.metrics.profile_results_dir || config_.metrics.warmup_trace;
             refuse(names_files ? Scope::this_host : Scope::everywhere, warm_up.error().message);

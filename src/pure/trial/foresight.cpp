@@ -164,7 +164,10 @@ StaticFleet best_static(const Setup& setup, std::uint64_t seed) {
 }
 
 StaticFleet smallest_static(const Setup& setup, std::uint64_t seed, const Outcome& ample) {
-    const double least = ample.card.requests.attainment - attainment_given_away;
+    return smallest_static(setup, seed, ample, ample.card.requests.attainment - attainment_given_away);
+}
+
+StaticFleet smallest_static(const Setup& setup, std::uint64_t seed, const Outcome& ample, double least) {
     StaticFleet best{size_of(ample), ample};
     // Decode goes first: its attainment drops sharply, which leaves most of the allowance to prefill.
     for (const Role role : {Role::decode, Role::prefill}) {

@@ -41,5 +41,7 @@ StaticFleet static_fleet(const Setup&, std::uint64_t seed, PerRole<Replicas> rep
 StaticFleet best_static(const Setup&, std::uint64_t seed);
 // The smallest one within `attainment_given_away` of `ample`, the outcome of never_short().
 StaticFleet smallest_static(const Setup&, std::uint64_t seed, const Outcome& ample);
+// The same for an attainment of `least` or more.
+StaticFleet smallest_static(const Setup&, std::uint64_t seed, const Outcome& ample, double least);
 
 }  // namespace dynaplan::trial

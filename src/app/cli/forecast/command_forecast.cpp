@@ -10,10 +10,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "app/cli/forecast/forecast_page.hpp"
 #include "app/cli/trace_flags.hpp"
+#include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
 #include "app/input/traffic_history.hpp"
 #include "core/fields/config_field.hpp"
@@ -28,6 +30,8 @@ const std::vector<std::string> predictors{"constant", "kalman", "arima", "prophe
 struct Arguments {
     std::string trace;
     wire::RequestTraceOptions reader;
+    HistoryOptions history;
+    std::optional<std::string> config;
     std::string predictor = "all";
     std::string series = "num_req";
     double interval_s = PlannerConfig{}.throughput_adjustment_interval.count();
@@ -113,12 +117,13 @@ std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
     return out;
 }
 
-std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a) {
+std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a, Seconds unknown) {
     nlohmann::ordered_json out{{"series", a.series},
                                {"interval_s", a.interval_s},
                                {"horizon", a.horizon},
                                {"quantile", a.quantile},
-                               {"evaluated", rows.front().score.evaluated}};
+                               {"evaluated", rows.front().score.evaluated},
+                               {"unknown_s", unknown.count()}};
     for (const ForecastTrial& r : rows) {
         out["predictors"].push_back({{"predictor", r.predictor},
                                      {"mape", r.score.mape},
@@ -133,15 +138,33 @@ std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a) {
     return out.dump() + "\n";
 }
 
+Result<AppConfig> prometheus_settings(const Arguments& a) {
+    if (!is_http_url(a.trace)) {
+        if (a.config) return failure("--config requires a Prometheus URL");
+        return AppConfig{};
+    }
+    const LoadedConfig loaded = load_config({a.config, {}, process_environment(), true});
+    if (!loaded.ok()) return failure(fmt::format("{}", fmt::join(loaded.problems, "\n")));
+    return loaded.config;
+}
+
 int run(const Arguments& a) {
     constexpr int failed = 1;
     constexpr int stopped = 130;
-    if (const auto valid = a.reader.validate(); !valid) {
+    const Seconds interval{a.interval_s};
+    const HistoryRequest request{a.trace, a.history, a.reader, interval};
+    const auto config = check_history_request(request).and_then([&] { return prometheus_settings(a); });
+    if (!config) {
         constexpr int invalid_usage = 2;
-        std::fprintf(stderr, "forecast: %s\n", valid.error().message.c_str());
+        std::fprintf(stderr, "forecast: %s\n", config.error().message.c_str());
         return invalid_usage;
     }
-    const auto history = read_traffic_history(a.trace, Seconds{a.interval_s}, {}, a.reader);
+    const auto into_windows = [&](RequestFiles rows) {
+        return traffic_history_of(std::move(rows), interval, {});
+    };
+    const auto history = is_http_url(a.trace)
+                             ? read_prometheus_history(request, *config).and_then(into_windows)
+                             : read_traffic_history(a.trace, interval, {}, a.reader);
     if (!history) {
         std::fprintf(stderr, "forecast: %s\n", history.error().message.c_str());
         return failed;
@@ -174,7 +197,7 @@ int run(const Arguments& a) {
             return failed;
         }
     }
-    const std::string answer = a.json ? json(rows, a) : text(rows, a);
+    const std::string answer = a.json ? json(rows, a, history->unknown) : text(rows, a);
     std::fwrite(answer.data(), 1, answer.size(), stdout);
     return 0;
 }
@@ -186,7 +209,13 @@ void add_forecast_command(CLI::App& app, int& exit_code) {
     const auto a = std::make_shared<Arguments>();
     std::vector<std::string> names = predictors;
     names.emplace_back("all");
-    forecast->add_option("TRACE", a->trace, "Request trace: a file, glob or directory")->required();
+    forecast->add_option("TRACE", a->trace, "Request trace: a file, glob, directory or Prometheus URL")
+        ->required();
+    add_history_flags(*forecast, a->history);
+    forecast
+        ->add_option("--config", a->config,
+                     "Configuration to take Prometheus credentials and model_name from")
+        ->type_name("FILE");
     forecast->add_option("--predictor", a->predictor, "Predictor to test")
         ->check(CLI::IsMember(names))
         ->capture_default_str();

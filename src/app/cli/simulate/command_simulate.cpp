@@ -94,6 +94,13 @@ int run(Arguments& a) {
     for (const std::string& line : simulation->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
     for (const std::string& warning : simulation->warnings)
         std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
+    if (requests > 1e6 && a.run.baselines) {
+        std::fprintf(stderr,
+                     "simulating %.1f million requests about 50 times; use --minutes or --no-baselines for a "
+                     "quicker result\n",
+                     requests / 1e6);
+    }
 
     const Comparison comparison = compare(simulation->contestants, a.run);
     if (comparison.interrupted) return stopped;
@@ -106,20 +113,23 @@ int run(Arguments& a) {
         const auto written = write_page(*a.html, simulation_page(*simulation, a.run, comparison, rows));
         if (!written) return complain(failed, written.error().message);
     }
-    const std::string answer = a.json ? summary_json(*simulation, a.run, rows)
-                                      : introduction(*simulation, a.run, rows) + summary_text(rows) + legend;
+    std::string answer = a.json ? summary_json(*simulation, a.run, comparison, rows)
+                                : introduction(*simulation, a.run, rows) + summary_text(rows) + legend;
+    if (const auto verdict = verdict_of(comparison); verdict && !a.json) answer += verdict->text();
     std::fwrite(answer.data(), 1, answer.size(), stdout);
     return done;
 }
 
 void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
-    simulate.add_option("WORKLOAD", w.source,
-                        fmt::format("Request trace, or a load shape: {} (default: sine)", workload_shapes));
+    simulate.add_option(
+        "WORKLOAD", w.source,
+        fmt::format("Request trace, Prometheus URL, or a load shape: {} (default: sine)", workload_shapes));
     const auto add = [&](const char* name, auto& value, const char* help, double least, double most) {
         return simulate.add_option(name, value, help)->check(CLI::Range(least, most));
     };
     constexpr const char* advanced = "Advanced options";
-    add("--minutes", w.minutes, "Duration (default: 60, or the whole trace up to 24 hours)", 0.1, 1e6);
+    add("--minutes", w.minutes, "Duration (default: 60, a trace up to 24 hours, or all of --period)", 0.1,
+        1e6);
     add("--rate", w.rate, "Base requests/s of a shape (default: 10)", 0.0, 1e5);
     add("--peak", w.peak, "Peak requests/s of a shape (default: 3 times --rate)", 0.0, 1e5);
     add("--isl", w.isl, "Mean input length of a shape, in tokens (default: 3000)", 1.0, 1e6);
@@ -138,6 +148,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     CLI::App* simulate = app.add_subcommand("simulate", "Compare policies on a simulated fleet");
     const auto a = std::make_shared<Arguments>();
     add_workload_options(*simulate, a->request.workload);
+    add_history_flags(*simulate, a->request.workload.history);
     add_trace_flags(*simulate, a->request.workload.reader);
     a->flags.add_to(*simulate, false);
     simulate->add_option("--policy", a->policies, "Also compare a policy with these settings (repeatable)")

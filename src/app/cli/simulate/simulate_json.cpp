@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <cmath>
+#include <utility>
 
 #include "core/reasons.hpp"
 #include "observe/report_page.hpp"
@@ -51,12 +52,26 @@ ordered_json json_of(const SummaryRow& r) {
     return out;
 }
 
+ordered_json json_of(const ScalingVerdict& verdict) {
+    ordered_json out{{"outcome", verdict.outcome},
+                     {"text", fmt::format("{}", fmt::join(verdict.sentences, " "))}};
+    for (const auto& [key, r] :
+         {std::pair{"policy", &verdict.policy}, {"static", &verdict.fixed}, {"hpa", &verdict.hpa}}) {
+        out[key] = {{"gpu_hours", rounded(r->gpu_hours)}, {"attainment", rounded(r->attainment)}};
+        if (r != &verdict.policy)
+            out[key].update({{"about", r->about}, {"saving", rounded(verdict.saving(*r))}});
+    }
+    return out;
+}
+
 ordered_json head_of(const Simulation& s, const RunOptions& o, const std::vector<SummaryRow>& rows) {
     const trial::Setup& setup = s.contestants.front().setup;
     ordered_json out{{"workload", s.workload},
                      {"engines", s.engines},
                      {"mode", to_string(setup.fleet.mode)},
                      {"length_s", rounded(setup.length.count())},
+                     {"unknown_s", s.unknown.count()},
+                     {"omitted_s", rounded(s.omitted.count())},
                      {"target_ttft_ms", setup.fleet.ttft.count()},
                      {"target_itl_ms", setup.fleet.itl.count()},
                      {"startup_s", rounded(setup.fleet.role.decode.startup.typical.count())},
@@ -104,15 +119,21 @@ ordered_json course_of(const std::string& name, const trial::Outcome& outcome) {
 }  // namespace
 
 std::string summary_json(const Simulation& simulation, const RunOptions& options,
-                         const std::vector<SummaryRow>& rows) {
-    return head_of(simulation, options, rows).dump(-1, ' ', false, ordered_json::error_handler_t::replace) +
-           "\n";
+                         const Comparison& comparison, const std::vector<SummaryRow>& rows) {
+    ordered_json out = head_of(simulation, options, rows);
+    if (const auto verdict = verdict_of(comparison)) out["verdict"] = json_of(*verdict);
+    return out.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 std::string simulation_page(const Simulation& simulation, const RunOptions& options,
                             const Comparison& comparison, const std::vector<SummaryRow>& rows) {
     ordered_json data = head_of(simulation, options, rows);
     data["notes"] = simulation.notes;
+    if (const auto verdict = verdict_of(comparison)) {
+        data["notes"].push_back(
+            fmt::format("The smallest static fleet with comparable SLO attainment has {}. {}",
+                        verdict->fixed.about, fmt::join(verdict->sentences, " ")));
+    }
     data["stretch_s"] = trial::course_stretch.count();
     data["courses"] = ordered_json::array();
     for (const Comparison::Policy& p : comparison.policies)

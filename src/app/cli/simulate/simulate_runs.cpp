@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "app/cli/simulate/simulate_verdict.hpp"
 #include "app/input/files.hpp"
 
 namespace dynaplan::app {
@@ -59,6 +60,29 @@ void add_baselines(const trial::Setup& setup, std::uint64_t seed, Comparison::Ba
     });
 }
 
+// Returns false if interrupted.
+bool add_comparable_static(const trial::Setup& setup, const trial::Outcome& policy, const RunOptions& options,
+                           Comparison::Baselines& b) {
+    const trial::Outcome& ample = b.never_short.front();
+    const double least =
+        std::min(policy.card.requests.attainment, ample.card.requests.attainment) - comparable_attainment;
+    std::vector<trial::StaticFleet>& fleets = b.comparable_static;
+    fleets.resize(b.never_short.size());
+    fleets.front() = trial::smallest_static(setup, options.seed, ample, least);
+    // The search shrinks one role after the other, so it can miss a cheaper split.
+    const trial::ScoreCard& best = b.best_static.front().outcome.card;
+    if (best.requests.good > 0 && best.requests.attainment >= least &&
+        best.gpu_hours < fleets.front().outcome.card.gpu_hours) {
+        fleets = b.best_static;
+        return !interrupted();
+    }
+    std::vector<Job> jobs;
+    for (std::size_t i = 1; i < fleets.size(); ++i)
+        jobs.emplace_back(
+            [&, i] { fleets[i] = trial::static_fleet(setup, options.seed + i, fleets.front().replicas); });
+    return run_all(jobs, options.threads);
+}
+
 }  // namespace
 
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
@@ -85,6 +109,9 @@ Comparison compare(const std::vector<Contestant>& contestants, const RunOptions&
         }
     }
     all.interrupted = !run_all(first, options.threads) || !run_all(jobs, options.threads);
+    if (all.baselines && !all.interrupted)
+        all.interrupted = !add_comparable_static(
+            contestants.front().setup, all.policies.front().outcomes.front(), options, *all.baselines);
     return all;
 }
 

@@ -38,6 +38,7 @@ struct Comparison {
         Outcomes never_short;
         Outcomes clairvoyant;
         std::vector<trial::StaticFleet> best_static;
+        std::vector<trial::StaticFleet> comparable_static;  // matches the first policy's attainment
         std::vector<trial::HpaRun> hpa;
     };
     std::vector<Policy> policies;

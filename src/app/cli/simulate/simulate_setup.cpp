@@ -44,6 +44,9 @@ public:
     explicit Maker(const SimulationRequest& request) : request_{request} {}
 
     Result<Simulation> make() {
+        const WorkloadOptions& w = request_.workload;
+        if (auto valid = check_history_request({w.source.value_or(""), w.history, w.reader}); !valid)
+            return tl::unexpected{valid.error()};
         if (request_.fleet.recording) {
             auto recording = read_recording(*request_.fleet.recording);
             if (!recording) return tl::unexpected{recording.error()};
@@ -97,9 +100,18 @@ private:
         if (!loaded.ok()) return failure(joined(loaded.problems));
         Contestant c{policy.name, {}};
         c.setup.planner = loaded.config.planner;
-        auto warm_up = read_warm_up(loaded.config);
+        auto warm_up =
+            read_warm_up(loaded.config, [this](const HistoryRequest& wanted, const AppConfig& config) {
+                for (const auto& [earlier, history] : histories_) {
+                    if (earlier == wanted) return history;
+                }
+                return histories_.emplace_back(wanted, read_prometheus_history(wanted, config)).second;
+            });
         if (!warm_up) return tl::unexpected{warm_up.error()};
-        if (policy.name.empty()) made_.warnings = warm_up->warnings;
+        if (policy.name.empty()) config_ = loaded.config;
+        for (const std::string& warning : warm_up->warnings) {
+            if (std::ranges::count(made_.warnings, warning) == 0) made_.warnings.push_back(warning);
+        }
         plan::Planner probe{c.setup.planner};
         if (const auto usable = warm_up->give_to(probe); !usable) return tl::unexpected{usable.error()};
         c.setup.knowledge = {std::move(warm_up->windows), std::move(warm_up->prefill),
@@ -222,11 +234,20 @@ private:
     }
 
     Result<void> play_workload(trial::Setup& setup) {
-        auto workload = make_workload(request_.workload);
+        auto workload = make_workload(request_.workload, config_);
         if (!workload) return tl::unexpected{workload.error()};
         setup.fleet.traffic = std::move(workload->traffic);
         setup.length = workload->length;
         made_.workload = std::move(workload->about);
+        made_.unknown = workload->unknown;
+        made_.omitted = workload->omitted;
+        if (made_.unknown > Seconds{0.0})
+            made_.notes.push_back(
+                fmt::format("not simulated: {:g} min with unknown traffic", made_.unknown.count() / 60.0));
+        if (made_.omitted > Seconds{0.0})
+            made_.notes.push_back(
+                fmt::format("not simulated: the last {:.1f} min of the input; see --minutes",
+                            made_.omitted.count() / 60.0));
         made_.assumptions = std::move(workload->assumptions);
         for (std::string& warning : workload->warnings) made_.warnings.push_back(std::move(warning));
         return {};
@@ -272,6 +293,9 @@ private:
 
     const SimulationRequest& request_;
     std::optional<ReadRecording> recording_;
+    AppConfig config_;
+    // Policies with the same warm-up get the same history, although the present moves on.
+    std::vector<std::pair<HistoryRequest, TraceResult<RequestFiles>>> histories_;
     sim::FleetConfig fleet_;
     Simulation made_;
 };

@@ -62,6 +62,8 @@ struct Simulation {
     std::vector<std::string> notes;
     std::vector<std::string> warnings;
     std::vector<std::string> assumptions;  // how the request trace was read
+    Seconds unknown{0.0};                  // see Workload
+    Seconds omitted{0.0};
 };
 
 // All that is wrong, one line each, in the error's message.

@@ -135,6 +135,21 @@ std::vector<SummaryRow> summarise(const Comparison& comparison) {
     return rows;
 }
 
+std::optional<ScalingVerdict> verdict_of(const Comparison& comparison) {
+    if (!comparison.baselines) return std::nullopt;
+    const Comparison::Baselines& b = *comparison.baselines;
+    const auto result = [](const SummaryRow& r) {
+        return FleetResult{r.name, r.about, r.gpu_hours, r.attainment};
+    };
+    Cards cards;
+    for (const trial::StaticFleet& f : b.comparable_static) cards.push_back(&f.outcome.card);
+    SummaryRow fixed = row_of("static fleet", cards);
+    fixed.about = size_text(b.comparable_static.front().replicas);
+    const Comparison::Policy& policy = comparison.policies.front();
+    return judge_scaling(result(row_of(policy.name, cards_of(policy.outcomes))), result(fixed),
+                         result(hpa_row(b.hpa)), row_of("", cards_of(b.never_short)).attainment);
+}
+
 std::string summary_text(const std::vector<SummaryRow>& rows) {
     std::size_t width = 8;
     for (const SummaryRow& r : rows) width = std::max(width, label_of(r).size());

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/cli/simulate/simulate_runs.hpp"
+#include "app/cli/simulate/simulate_verdict.hpp"
 
 namespace dynaplan::app {
 
@@ -46,6 +47,9 @@ struct SummaryRow {
 
 // Policies in the order given, then the fleets to compare with.
 std::vector<SummaryRow> summarise(const Comparison&);
+
+// Empty without baselines.
+std::optional<ScalingVerdict> verdict_of(const Comparison&);
 
 // For people, with a line on what the columns mean.
 std::string summary_text(const std::vector<SummaryRow>&);

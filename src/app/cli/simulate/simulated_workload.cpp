@@ -46,18 +46,22 @@ sim::Load load_of(sim::Shape shape, const WorkloadOptions& o, Seconds length) {
     return load;
 }
 
-Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, Workload workload) {
-    const auto files = find_trace_files(source);
+Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, const AppConfig& config,
+                            Workload workload) {
+    const bool is_url = is_http_url(source);
+    const auto files = is_url ? std::vector<std::string>{} : find_trace_files(source);
     if (!files) {
-        return failure(fmt::format("{}; WORKLOAD must be a request trace or one of {}", files.error().message,
-                                   workload_shapes));
+        return failure(fmt::format("{}; WORKLOAD must be a request trace, a Prometheus URL or one of {}",
+                                   files.error().message, workload_shapes));
     }
     if (auto usable = check_trace_options(o); !usable) return tl::unexpected{usable.error()};
-    const auto trace = scan_request_files(*files, o.reader);
+    const auto trace = is_url ? read_prometheus_history({source, o.history, o.reader}, config)
+                              : scan_request_files(*files, o.reader);
     if (!trace) return failure(trace.error().message);
     workload.warnings = trace->warnings;
     workload.assumptions = trace->assumptions;
-    workload.about = fmt::format("{} ({})", source, to_string(trace->format));
+    workload.about = fmt::format("{} ({})", source, trace->origin);
+    workload.unknown = trace->unknown;
 
     workload.traffic.trace.rate = o.scale;
     workload.traffic.trace.speed = o.speed;
@@ -65,12 +69,20 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     // A few seconds for the last answers.
     constexpr Seconds rest{10.0};
     const Seconds whole = end / o.speed + rest;
-    workload.length = o.minutes ? Seconds{60.0 * *o.minutes} : std::min(whole, trace_length_most);
-    if (!o.minutes && whole > trace_length_most) {
+    workload.length = o.minutes ? Seconds{60.0 * *o.minutes} : whole;
+    if (is_url) {
+        // Traffic after the period is unknown, not idle.
+        if (workload.length > whole)
+            workload.warnings.push_back(
+                fmt::format("--minutes: the history ends after {:g} min", end.count() / o.speed / 60.0));
+        workload.length = std::min(workload.length, whole);
+    } else if (!o.minutes && whole > trace_length_most) {
+        workload.length = trace_length_most;
         workload.warnings.push_back(
             fmt::format("{}: simulating the first 24 of {:.0f} hours; use --minutes or --speed to cover more",
                         source, whole.count() / 3600.0));
     }
+    workload.omitted = std::max(end - workload.length * o.speed, Seconds{0.0});
     // Keep the simulated rows, and the time of the next one: --scale spreads copies up to it.
     std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
     std::optional<Seconds> next;
@@ -94,7 +106,7 @@ Result<void> check_trace_options(const WorkloadOptions& o) {
     return failure("--rate and --peak apply only to load shapes; use --scale with a trace");
 }
 
-Result<Workload> make_workload(const WorkloadOptions& o) {
+Result<Workload> make_workload(const WorkloadOptions& o, const AppConfig& config) {
     constexpr std::int64_t isl_most = 1'000'000;
     constexpr std::int64_t osl_most = 100'000;
     Workload workload;
@@ -103,7 +115,7 @@ Result<Workload> make_workload(const WorkloadOptions& o) {
     workload.traffic.kv_hit_rate = o.kv_hit_rate;
     const std::string source = o.source.value_or("sine");
     const auto shape = shape_named(source);
-    if (!shape) return read_trace(source, o, std::move(workload));
+    if (!shape) return read_trace(source, o, config, std::move(workload));
     if (o.scale != 1.0 || o.speed != 1.0)
         return failure("--scale and --speed apply only to traces; use --rate and --peak with a load shape");
     workload.length = Seconds{60.0 * o.minutes.value_or(60.0)};

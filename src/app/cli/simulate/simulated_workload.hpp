@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "app/config/config_app.hpp"
+#include "app/input/prometheus_history.hpp"
 #include "core/result.hpp"
 #include "core/units.hpp"
 #include "sim/arrivals.hpp"
@@ -28,6 +30,7 @@ struct WorkloadOptions {
     double speed = 1.0;  // so many times as fast
     double kv_hit_rate = 0.0;
     wire::RequestTraceOptions reader{};
+    HistoryOptions history{};
 };
 
 struct Workload {
@@ -36,13 +39,15 @@ struct Workload {
     std::string about;                  // "conversation.jsonl (Mooncake JSONL)"
     std::vector<std::string> warnings;  // what of the trace is not used
     std::vector<std::string> assumptions;
+    Seconds unknown{0.0};  // gaps in the history
+    Seconds omitted{0.0};  // of the trace, after the end of the run
 };
 
 inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step, spike, onoff";
 
 // An error: the source is neither a shape nor a trace that can be read, tells of no request, or has options
 // of the other kind.
-Result<Workload> make_workload(const WorkloadOptions&);
+Result<Workload> make_workload(const WorkloadOptions&, const AppConfig& config = {});
 // What is wrong with the options where requests come from a trace or a recording.
 Result<void> check_trace_options(const WorkloadOptions&);
 

@@ -1,0 +1,84 @@
+#include "app/cli/simulate/simulate_verdict.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+namespace dynaplan::app {
+
+namespace {
+
+constexpr double worthwhile_saving = 0.05;
+constexpr double tolerated_attainment_loss = 0.03;
+
+std::string difference_text(const ScalingVerdict& verdict, const FleetResult& other) {
+    const double percent = std::round(100.0 * verdict.saving(other));
+    const double points = 100.0 * (verdict.policy.attainment - other.attainment);
+    const std::string cost = percent == 0.0 ? "as many GPU-hours as"
+                                            : fmt::format("{:.0f} % {} GPU-hours than", std::abs(percent),
+                                                          percent > 0.0 ? "fewer" : "more");
+    const std::string quality = std::abs(points) < 0.05 ? "the same"
+                                                        : fmt::format("{:.1f} points {}", std::abs(points),
+                                                                      points > 0.0 ? "higher" : "lower");
+    return fmt::format("{} uses {} the {}, with {} SLO attainment.", verdict.policy.name, cost, other.name,
+                       quality);
+}
+
+}  // namespace
+
+double ScalingVerdict::saving(const FleetResult& other) const {
+    return other.gpu_hours > 0.0 ? 1.0 - policy.gpu_hours / other.gpu_hours : 0.0;
+}
+
+std::string ScalingVerdict::text() const {
+    std::string out = fmt::format(
+        "\nAgainst the smallest static fleet with comparable SLO attainment, and an HPA tuned in "
+        "hindsight:\n");
+    for (const FleetResult* r : {&policy, &fixed, &hpa}) {
+        out += fmt::format("  {:<12} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", r->name, r->gpu_hours,
+                           100.0 * r->attainment, r->about.empty() ? "" : "  " + r->about);
+    }
+    return fmt::format("{}{}\n", out, fmt::join(sentences, "\n"));
+}
+
+ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
+                             double reachable) {
+    ScalingVerdict verdict{policy, fixed, hpa};
+    const auto cheaper = [&](const FleetResult& r) {
+        return r.gpu_hours <= (1.0 - worthwhile_saving) * fixed.gpu_hours;
+    };
+    const auto as_good = [&](const FleetResult& r) {
+        return r.attainment >= fixed.attainment - tolerated_attainment_loss;
+    };
+    std::string conclusion;
+    if (reachable < 0.5) {
+        verdict.outcome = "targets_unreachable";
+        conclusion = fmt::format(
+            "Autoscaling cannot meet these targets: even the overprovisioned fleet attains only {:.1f} %. "
+            "Check ttft, itl and the engine.",
+            100.0 * reachable);
+    } else if (!cheaper(policy)) {
+        verdict.outcome = "does_not_pay";
+        conclusion =
+            cheaper(hpa) && hpa.attainment >= fixed.attainment - comparable_attainment
+                ? "Autoscaling would not pay with this configuration, although the tuned HPA saves GPU-hours."
+                : fmt::format(
+                      "Autoscaling would not pay for this traffic and configuration: a static fleet ({}) "
+                      "does as well.",
+                      fixed.about);
+    } else if (as_good(policy)) {
+        verdict.outcome = "pays";
+        conclusion = "Autoscaling would pay for this traffic.";
+    } else {
+        verdict.outcome = "trade_off";
+        conclusion = "Autoscaling would pay only if the lower SLO attainment is acceptable.";
+    }
+    verdict.sentences = {difference_text(verdict, fixed), difference_text(verdict, hpa)};
+    if (policy.attainment < reachable - tolerated_attainment_loss)
+        verdict.sentences.push_back(
+            fmt::format("The overprovisioned fleet attains {:.1f} %.", 100.0 * reachable));
+    verdict.sentences.push_back(conclusion);
+    return verdict;
+}
+
+}  // namespace dynaplan::app

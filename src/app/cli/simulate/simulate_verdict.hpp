@@ -1,0 +1,35 @@
+// Decides whether autoscaling pays: the configured policy against a static fleet and the tuned HPA.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace dynaplan::app {
+
+// A static fleet is comparable if its attainment is at most this far below the policy's.
+inline constexpr double comparable_attainment = 0.01;
+
+struct FleetResult {
+    std::string name{};
+    std::string about{};
+    double gpu_hours = 0.0;
+    double attainment = 0.0;
+};
+
+struct ScalingVerdict {
+    FleetResult policy{};
+    FleetResult fixed{};
+    FleetResult hpa{};
+    std::string outcome{};  // pays, does_not_pay, trade_off or targets_unreachable
+    std::vector<std::string> sentences{};
+
+    // The share of the other fleet's GPU-hours that the policy saves. Negative if it uses more.
+    [[nodiscard]] double saving(const FleetResult& other) const;
+    [[nodiscard]] std::string text() const;
+};
+
+// `fixed` is the cheapest comparable static fleet. `reachable` is the attainment with ample capacity.
+ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
+                             double reachable);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,118 @@
+"""Counters of made-up fleets, and a real Prometheus that is backfilled with them."""
+
+import pathlib
+import subprocess
+
+from live_programs import Program
+
+VLLM = ("vllm:request_success_total", "vllm:prompt_tokens_total", "vllm:generation_tokens_total")
+VLLM_HISTOGRAMS = ("vllm:request_prompt_tokens_count", "vllm:request_prompt_tokens_sum", "vllm:request_generation_tokens_sum")
+SGLANG = ("sglang:num_requests_total", "sglang:prompt_tokens_total", "sglang:generation_tokens_total")
+FRONTEND = tuple("dynamo_frontend_" + name for name in (
+    "requests_total", "input_sequence_tokens_sum", "output_sequence_tokens_sum",
+    "input_sequence_tokens_count", "output_sequence_tokens_count"))
+
+
+def varying(minute: int) -> tuple[int, int, int]:
+    """Requests, ISL and OSL of one minute. Every 11th minute is idle."""
+    return 4 * ((minute * 7 + 3) % 11), 500 + 10 * (minute % 13), 4 + minute % 5
+
+
+def steady(_: int) -> tuple[int, int, int]:
+    return 24, 500, 4
+
+
+def prefill(minute: int) -> tuple[int, int, int]:
+    return *varying(minute)[:2], 1
+
+
+class Backfill:
+    """Gives each fleet its own period, so that one server holds all of them."""
+
+    def __init__(self, start: int):
+        self.start = self.end = start
+        self.lines = []
+        self.periods = {}
+
+    def fleet(self, name: str, minutes: int = 60) -> None:
+        self.start = self.end + 7200
+        self.end = self.start + 60 * minutes
+        self.periods[name] = f"{self.start}/{self.end}"
+
+    def target(self, names, load=varying, *, scrape=15, alive=None, unscraped=(), restart=None, phase=0.0, earlier=1000,
+               **labels) -> None:
+        """`names` are the counters of requests, input tokens and output tokens; any others count requests. Times are minutes."""
+        labels = {"job": "llm", "instance": "a", "model" if names[0].startswith("dynamo") else "model_name": "llama", **labels}
+        text = ",".join(f'{name}="{value}"' for name, value in labels.items())
+        first, last = alive or (0, (self.end - self.start) // 60)
+        for column, name in enumerate(names):
+            total = earlier * (load(0)[column] if column in (1, 2) else 1)
+            for second in range(60 * first, 60 * last + 1, scrape):
+                if second // 60 not in unscraped:
+                    self.lines.append(f"{name}{{{text}}} {total} {self.start + second - phase}\n")
+                if second / 60 == restart:
+                    total = 0.0
+                row = load(second // 60)
+                total += row[0] * scrape / 60 * (row[column] if column in (1, 2) else 1)
+
+    def serve(self, folder: pathlib.Path, *flags: str) -> Program:
+        (folder / "samples").write_text("".join(self.lines) + "# EOF\n")
+        (folder / "prometheus.yml").write_text("{}")
+        subprocess.run(["promtool", "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=2000h", folder / "samples",
+                        folder / "data"], check=True, stdout=subprocess.DEVNULL, timeout=120)
+        return Program("prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data",
+                       "--storage.tsdb.retention.time=10y", "--web.listen-address=127.0.0.1:0", *flags)
+
+
+def all_fleets(start: int) -> Backfill:
+    b = Backfill(start)
+    b.fleet("long", 11_100)
+    b.target(VLLM, scrape=60)
+    for name, names in (("vllm", VLLM), ("histograms", VLLM_HISTOGRAMS), ("sglang", SGLANG), ("frontend", FRONTEND),
+                        ("ray", [n.replace(":", "_") for n in VLLM]), ("gateway", [n.replace(":", "_") for n in SGLANG]),
+                        ("llama.cpp", ["llamacpp:prompt_tokens_total"]), ("no lengths", VLLM[:1])):
+        b.fleet(name)
+        b.target(names)
+    b.fleet("unaligned")
+    b.target(VLLM, scrape=60, phase=23.4)
+    b.fleet("restart")
+    b.target(VLLM, restart=30.25)
+    b.fleet("frontend and engines")
+    b.target([*FRONTEND, "dynamo_frontend_requests_started_total"])
+    b.target(VLLM, instance="b")
+    b.fleet("vllm roles")
+    b.target(VLLM[:1], finished_reason="length", instance="b")
+    b.target(["unused", *VLLM[1:]], prefill, instance="b")
+    b.target(VLLM)
+    b.fleet("sglang roles and ranks")
+    for rank in "01":
+        b.target(SGLANG, engine_type="decode", tp_rank=rank)
+        b.target(SGLANG, engine_type="prefill", tp_rank=rank, instance="b")
+    b.fleet("two jobs")
+    b.target(VLLM)
+    b.target(VLLM, job="pods")
+    b.fleet("data parallel")
+    for rank in "01":
+        b.target(VLLM, lambda minute: (varying(minute)[0] / 2, *varying(minute)[1:]), engine=rank)
+    b.fleet("classifier")
+    b.target(VLLM, prefill)
+    b.fleet("models")
+    b.target(VLLM)
+    b.target(VLLM, steady, model_name="Qwen/Qwen3", instance="b")
+    b.fleet("pods")
+    b.target(VLLM, steady)
+    for name, alive in (("b", (10, 20)), ("c", (15, 35)), ("b", (40, 50))):
+        b.target(VLLM, steady, instance=name, alive=alive, earlier=0)
+    b.fleet("outage")
+    b.target(VLLM, steady, unscraped=range(30, 40))
+    b.fleet("partial outage")
+    b.target(VLLM, steady)
+    b.target(VLLM, steady, instance="b", unscraped=range(30, 40))
+    b.fleet("retention")
+    b.target(VLLM, steady, alive=(20, 60))
+    b.fleet("slow scrapes")
+    b.target(VLLM, steady, scrape=300)
+    b.fleet("idle")
+    b.target(VLLM, lambda _: (0, 0, 0))
+    b.fleet("empty")
+    return b
