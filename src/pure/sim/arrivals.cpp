@@ -91,18 +91,16 @@ Arrivals::Arrivals(const TrafficConfig& config, TimePoint start, const Random& r
     : load_{config.load},
       isl_{config.isl},
       osl_{config.osl},
+      listed_{config.trace, isl_, osl_, start, random.fork(3)},
       is_listed_{!config.trace.empty()},
       start_{start},
       candidate_{start},
       gaps_{random.fork(1)},
-      lengths_{random.fork(2)} {
-    if (is_listed_) listed_ = draw(config.trace, isl_, osl_, start, random.fork(3));
-}
+      lengths_{random.fork(2)} {}
 
 std::optional<Arrival> Arrivals::next_listed() {
-    if (listed_next_ == listed_.size() || listed_[listed_next_].at - start_ >= load_.until)
-        return std::nullopt;
-    return listed_[listed_next_++];
+    const auto arrival = listed_.next();
+    return arrival && arrival->at - start_ < load_.until ? arrival : std::nullopt;
 }
 
 std::optional<Arrival> Arrivals::next() {

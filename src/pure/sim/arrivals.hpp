@@ -62,8 +62,7 @@ private:
     Load load_;
     Lengths isl_;
     Lengths osl_;
-    std::vector<Arrival> listed_;
-    std::size_t listed_next_ = 0;
+    ListedArrivals listed_;
     bool is_listed_;
     TimePoint start_;
     TimePoint candidate_;

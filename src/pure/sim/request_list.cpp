@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <utility>
+
+#include "core/assert.hpp"
 
 namespace dynaplan::sim {
 
@@ -11,66 +14,13 @@ namespace {
 constexpr double requests_most = 5e7;
 constexpr double length_most = 1e9;  // tokens
 
-// Draws the arrivals of one entry after the other.
-class Drawer {
-public:
-    Drawer(const RequestList& list, const Lengths& isl, const Lengths& osl, TimePoint start,
-           const Random& random)
-        : list_{list}, isl_{isl}, osl_{osl}, start_{start}, times_{random.fork(1)}, lengths_{random.fork(2)} {
-        arrivals_.reserve(static_cast<std::size_t>(list.expected() * 1.1) + 16);
-    }
-
-    void take(const ListedRequests& entry, Seconds next) {
-        const double wanted = entry.requests * list_.rate;
-        if (entry.length.count() > 0.0) {
-            if (!(wanted > 0.0)) return;
-            const Seconds gap = entry.length / wanted;
-            for (Seconds t = gap * times_.exponential(); t < entry.length; t += gap * times_.exponential())
-                put(entry, entry.at + t);
-            return;
-        }
-        const auto whole = static_cast<std::int64_t>(wanted);
-        const bool one_more = times_.chance(wanted - static_cast<double>(whole));
-        const std::int64_t n = whole + (one_more ? 1 : 0);
-        const auto together = static_cast<std::int64_t>(std::ceil(entry.requests));
-        for (std::int64_t i = 0; i < n; ++i)
-            put(entry, i < together ? entry.at : entry.at + (next - entry.at) * times_.uniform());
-    }
-
-    std::vector<Arrival> finish() {
-        std::stable_sort(arrivals_.begin(), arrivals_.end(),
-                         [](const Arrival& a, const Arrival& b) { return a.at < b.at; });
-        return std::move(arrivals_);
-    }
-
-private:
-    void put(const ListedRequests& entry, Seconds at) {
-        const bool exact = entry.requests == 1.0 && entry.length.count() == 0.0;
-        const std::int64_t isl = length(entry.isl, exact, isl_);
-        const std::int64_t osl = length(entry.osl, exact, osl_);
-        arrivals_.push_back({start_ + at / list_.speed, isl, osl});
-    }
-    std::int64_t length(double told, bool exact, const Lengths& around) {
-        if (told < 1.0) return around.draw(lengths_);
-        return exact ? std::llround(told) : Lengths{told, around.sigma, around.most}.draw(lengths_);
-    }
-
-    const RequestList& list_;
-    const Lengths& isl_;
-    const Lengths& osl_;
-    TimePoint start_;
-    Random times_;
-    Random lengths_;
-    std::vector<Arrival> arrivals_;
-};
-
 bool usable(double x) { return std::isfinite(x) && x >= 0.0; }
 
 }  // namespace
 
 double RequestList::expected() const {
     double n = 0.0;
-    for (const ListedRequests& e : entries) n += e.requests;
+    for (const ListedRequests& e : rows()) n += e.requests;
     return n * rate;
 }
 
@@ -78,7 +28,7 @@ std::vector<std::string> problems(const RequestList& list) {
     std::vector<std::string> found;
     if (!(list.rate > 0.0) || !(list.speed > 0.0) || !std::isfinite(list.rate) || !std::isfinite(list.speed))
         found.emplace_back("trace: rate and speed must be above 0");
-    const bool sound = std::ranges::all_of(list.entries, [](const ListedRequests& e) {
+    const bool sound = std::ranges::all_of(list.rows(), [](const ListedRequests& e) {
         return usable(e.at.count()) && usable(e.length.count()) && usable(e.requests) && usable(e.isl) &&
                usable(e.osl) && e.isl <= length_most && e.osl <= length_most;
     });
@@ -88,15 +38,63 @@ std::vector<std::string> problems(const RequestList& list) {
     return found;
 }
 
-std::vector<Arrival> draw(const RequestList& list, const Lengths& isl, const Lengths& osl, TimePoint start,
-                          const Random& random) {
-    std::vector<ListedRequests> entries = list.entries;
-    std::stable_sort(entries.begin(), entries.end(),
-                     [](const ListedRequests& a, const ListedRequests& b) { return a.at < b.at; });
-    Drawer drawer{list, isl, osl, start, random};
-    for (std::size_t i = 0; i < entries.size(); ++i)
-        drawer.take(entries[i], i + 1 < entries.size() ? entries[i + 1].at : entries[i].at);
-    return drawer.finish();
+void RequestList::freeze() {
+    DYNAPLAN_ASSERT(!frozen || entries.empty());
+    if (frozen) return;
+    if (!std::ranges::is_sorted(entries, {}, &ListedRequests::at))
+        std::ranges::stable_sort(entries, {}, &ListedRequests::at);
+    frozen = std::make_shared<const std::vector<ListedRequests>>(std::exchange(entries, {}));
+}
+
+ListedArrivals::ListedArrivals(RequestList list, const Lengths& isl, const Lengths& osl, TimePoint start,
+                               const Random& random)
+    : list_{std::move(list)},
+      isl_{isl},
+      osl_{osl},
+      start_{start},
+      times_{random.fork(1)},
+      lengths_{random.fork(2)} {
+    list_.freeze();
+}
+
+std::optional<Arrival> ListedArrivals::next() {
+    const std::vector<ListedRequests>& rows = list_.rows();
+    for (; row_ < rows.size(); ++row_) {
+        if (!drawn_.empty() && drawn_.begin()->first <= start_ + rows[row_].at / list_.speed) break;
+        take(rows[row_], rows[std::min(row_ + 1, rows.size() - 1)].at);
+    }
+    if (drawn_.empty()) return std::nullopt;
+    return drawn_.extract(drawn_.begin()).mapped();
+}
+
+void ListedArrivals::take(const ListedRequests& entry, Seconds next_entry) {
+    const double wanted = entry.requests * list_.rate;
+    if (entry.length.count() > 0.0) {
+        if (!(wanted > 0.0)) return;
+        const Seconds gap = entry.length / wanted;
+        for (Seconds t = gap * times_.exponential(); t < entry.length; t += gap * times_.exponential())
+            put(entry, entry.at + t);
+        return;
+    }
+    const auto whole = static_cast<std::int64_t>(wanted);
+    const bool one_more = times_.chance(wanted - static_cast<double>(whole));
+    const std::int64_t n = whole + (one_more ? 1 : 0);
+    const auto together = static_cast<std::int64_t>(std::ceil(entry.requests));
+    for (std::int64_t i = 0; i < n; ++i)
+        put(entry, i < together ? entry.at : entry.at + (next_entry - entry.at) * times_.uniform());
+}
+
+void ListedArrivals::put(const ListedRequests& entry, Seconds at) {
+    const bool exact = entry.requests == 1.0 && entry.length.count() == 0.0;
+    const std::int64_t isl = length(entry.isl, exact, isl_);
+    const std::int64_t osl = length(entry.osl, exact, osl_);
+    const Arrival arrival{start_ + at / list_.speed, isl, osl};
+    drawn_.emplace_hint(drawn_.end(), arrival.at, arrival);
+}
+
+std::int64_t ListedArrivals::length(double told, bool exact, const Lengths& around) {
+    if (told < 1.0) return around.draw(lengths_);
+    return exact ? std::llround(told) : Lengths{told, around.sigma, around.most}.draw(lengths_);
 }
 
 }  // namespace dynaplan::sim

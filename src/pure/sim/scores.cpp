@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 namespace dynaplan::sim {
 
@@ -49,7 +50,7 @@ Scores Scorebook::scores(TimePoint from, TimePoint to, std::int64_t overdue) con
     std::int64_t ttft_met = 0;
     std::int64_t itl_met = 0;
     std::vector<Millis> ttft;
-    std::vector<Millis> itl;
+    ttft.reserve(done_.size());
     for (const Done& d : done_) {
         if (!within(d.arrived)) continue;
         ttft_met += d.ttft <= ttft_;
@@ -57,7 +58,6 @@ Scores Scorebook::scores(TimePoint from, TimePoint to, std::int64_t overdue) con
         s.good += d.ttft <= ttft_ && d.itl <= itl_;
         s.output_tokens += d.tokens;
         ttft.push_back(d.ttft);
-        itl.push_back(d.itl);
     }
     s.finished = static_cast<std::int64_t>(ttft.size());
     const std::int64_t known = s.finished + overdue + s.refused + s.lost;
@@ -67,6 +67,11 @@ Scores Scorebook::scores(TimePoint from, TimePoint to, std::int64_t overdue) con
     s.ttft_median = quantile(ttft, 0.5);
     s.ttft_p95 = quantile(ttft, 0.95);
     s.ttft_p99 = quantile(ttft, 0.99);
+    std::vector<Millis> itl = std::move(ttft);  // reuses the memory
+    itl.clear();
+    for (const Done& d : done_) {
+        if (within(d.arrived)) itl.push_back(d.itl);
+    }
     s.itl_median = quantile(itl, 0.5);
     s.itl_p95 = quantile(itl, 0.95);
     s.itl_p99 = quantile(itl, 0.99);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <limits>
 #include <vector>
 
@@ -75,7 +76,7 @@ public:
     [[nodiscard]] const std::vector<TargetChange>& targets() const { return targets_; }
     [[nodiscard]] const std::vector<ReplicaCount>& counts() const { return counts_; }
     // In the order in which they were finished.
-    [[nodiscard]] const std::vector<Done>& done() const { return done_; }
+    [[nodiscard]] const std::deque<Done>& done() const { return done_; }
     // When those arrived that were refused or lost, in two runs of time.
     [[nodiscard]] const std::vector<TimePoint>& refusals() const { return refused_; }
     [[nodiscard]] const std::vector<TimePoint>& losses() const { return lost_; }
@@ -88,10 +89,10 @@ public:
 private:
     Millis ttft_;
     Millis itl_;
-    std::vector<TimePoint> arrivals_;
+    std::deque<TimePoint> arrivals_;
     std::vector<TimePoint> refused_;
     std::vector<TimePoint> lost_;
-    std::vector<Done> done_;
+    std::deque<Done> done_;
     std::vector<TargetChange> targets_;
     std::vector<ReplicaCount> counts_;
     std::int64_t cut_ = 0;

@@ -19,7 +19,10 @@ const Lengths around_isl{1000.0, 0.5, 30'000};
 const Lengths around_osl{100.0, 0.5, 4'000};
 
 std::vector<Arrival> drawn(const RequestList& list, std::uint64_t seed = 1) {
-    return draw(list, around_isl, around_osl, at_seconds(100.0), Random{seed});
+    ListedArrivals arrivals{list, around_isl, around_osl, at_seconds(100.0), Random{seed}};
+    std::vector<Arrival> all;
+    while (const auto next = arrivals.next()) all.push_back(*next);
+    return all;
 }
 
 // A request every 10 s, with lengths that tell which it was.

@@ -187,6 +187,7 @@ private:
             return failure("--columns, --time-unit and the other trace options require a request trace");
         const std::vector<std::string> wrong = sim::problems(setup.fleet);
         if (!wrong.empty()) return failure(joined(wrong));
+        setup.fleet.traffic.trace.freeze();
         if (sim::arrivals_of(setup.fleet, request_.seed, setup.fleet.start + setup.length).empty())
             return failure(
                 fmt::format("no requests arrive within {:g} s; increase --scale, --rate or --minutes",
