@@ -18,6 +18,7 @@ app_config_dep = declare_dependency(link_with: app_config_lib, include_directori
 app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
+  'input/mapped_segment.cpp', 'input/temporary_spool.cpp',
   'input/files.cpp', 'input/journal_files.cpp', 'input/profile_files.cpp', 'input/request_files.cpp', 'input/runtime_trace.cpp',
   'input/trace_files.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp', 'input/prometheus_history.cpp',
   'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',

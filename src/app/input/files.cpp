@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "wire/base/gzip.hpp"
-#include "wire/journal/journal.hpp"
+#include "wire/journal/journal_reader.hpp"
 #include "wire/step/json_event.hpp"
 #include "wire/trace/fpm_trace.hpp"
 #include "wire/trace/fpm_trace_path.hpp"
@@ -102,14 +102,21 @@ Result<InputFile> InputFile::open(const std::string& path) {
     if (const auto filled = input.fill(); !filled) return tl::unexpected{filled.error()};
     if (input.piece_.empty()) return failure(path + ": is empty");
     input.kind_ = kind_of(input.piece_);
-    if (input.kind_ == InputKind::journal) input.head_ = input.piece_.substr(0, looked_at);
+    if (input.kind_ == InputKind::journal) {
+        const auto reader = wire::JournalReader::open(input.piece_);
+        input.head_ = input.piece_.substr(0, reader ? reader->offset() : looked_at);
+    }
     if (S_ISREG(status.st_mode)) {
-        input.file_.reset();
-        input.piece_ = std::string{};
+        input.close();
         input.first_ = false;
         input.closed_ = true;
     }
     return input;
+}
+
+void InputFile::close() {
+    file_.reset();
+    std::string{}.swap(piece_);  // an assignment would keep the capacity
 }
 
 Result<void> InputFile::fill() {
@@ -137,7 +144,7 @@ Result<std::string> InputFile::read_all(std::uint64_t limit) {
         const auto piece = read();
         if (!piece) return tl::unexpected{piece.error()};
         if (piece->empty()) {
-            file_.reset();
+            close();
             return all;
         }
         if (all.size() + piece->size() > limit)

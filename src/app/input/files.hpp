@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::string_view head() const { return head_; }
     // The next piece; empty at the end.
     Result<std::string_view> read();
-    void close() { file_.reset(); }  // nothing more is read
+    void close();  // nothing more is read
     // The rest at once; refuses more than `limit` bytes.
     Result<std::string> read_all(std::uint64_t limit);
 

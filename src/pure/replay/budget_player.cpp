@@ -21,7 +21,7 @@ bool is_budget_journal(std::string_view segment) {
 
 std::vector<std::string> BudgetPlayer::take_remarks() { return std::exchange(remarks_, {}); }
 
-Result<void> BudgetPlayer::play(std::string_view segment) {
+Result<void> BudgetPlayer::play(std::string_view segment, const std::function<void(std::size_t)>& on_offset) {
     auto reader = wire::JournalReader::open(segment);
     if (!reader) return tl::unexpected{reader.error()};
     // A gap: the state at a restart is not the one at the end of the last life.
@@ -32,6 +32,7 @@ Result<void> BudgetPlayer::play(std::string_view segment) {
     while (!difference_) {
         const auto item = reader->next(none);
         if (!item) return tl::unexpected{item.error()};
+        if (on_offset) on_offset(item->offset);
         Result<void> taken;
         switch (item->kind) {
             case wire::JournalItemKind::checkpoint:

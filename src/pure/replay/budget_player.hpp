@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,7 +27,8 @@ public:
         std::string replayed;  // empty: the arbiter said nothing more
     };
     // Plays a whole segment. An error says what is wrong with it; a difference ends the replay.
-    Result<void> play(std::string_view segment);
+    // `on_offset` receives the offset of each record.
+    Result<void> play(std::string_view segment, const std::function<void(std::size_t)>& on_offset = {});
 
     [[nodiscard]] const std::optional<Difference>& difference() const { return difference_; }
     [[nodiscard]] std::uint64_t lines_verified() const { return verified_; }

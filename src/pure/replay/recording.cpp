@@ -1,12 +1,36 @@
 #include "replay/recording.hpp"
 
-#include <limits>
+#include <algorithm>
 #include <utility>
 #include <variant>
 
+#include "wire/journal/journal_fpm.hpp"
+
 namespace dynaplan::replay {
 
-void Recording::begin_file(std::string name) { files_.push_back({std::move(name), {}}); }
+RecordedEntry RecordedEntry::decode(std::string_view record) {
+    wire::ByteCursor in{record};
+    RecordedEntry entry;
+    entry.is_pass = in.u8() != 0;
+    if (entry.is_pass) {
+        entry.engine = in.varint();
+        entry.observed_ms = static_cast<std::int64_t>(in.varint());
+    } else {
+        entry.line = in.varint();
+        entry.at = in.f64();
+    }
+    entry.body = in.rest();
+    return entry;
+}
+
+void Recording::begin_file(std::string name) {
+    files_.push_back({std::move(name), spool_.end(), spool_.end(), 0});
+}
+
+void Recording::append_record() {
+    spool_.append(record_);
+    files_.back().end = spool_.end();
+}
 
 std::uint32_t Recording::engine_of(const wire::TraceRecord& record) {
     const auto is = [&](const RecordedEngine& e) {
@@ -24,12 +48,21 @@ std::uint32_t Recording::engine_of(const wire::TraceRecord& record) {
 void Recording::take(const wire::TraceRecord& record, std::uint64_t line) {
     if (record.observed_at_unix_ms < 0)
         return refuse("out_of_range", line, "observed_at_unix_ms is before 1970");
-    if (passes_.size() >= std::numeric_limits<std::uint32_t>::max())
-        return refuse("too_many_reports", line, "more than 2^32 FPMs");
-    const std::uint32_t engine = engine_of(record);
-    ++engines_[engine].reports;
-    files_.back().entries.push_back({static_cast<std::uint32_t>(passes_.size()), true});
-    passes_.push_back({record.observed_at_unix_ms, engine, record.fpm.pass});
+    const std::uint32_t index = engine_of(record);
+    RecordedEngine& engine = engines_[index];
+    const ScheduledRequests& s = record.fpm.pass.scheduled;
+    ++engine.reports;
+    ++files_.back().passes;
+    if (s.sum_prefill_tokens > 0) ++engine.passes_with_prefill;
+    engine.prefill_tokens_max = std::max(engine.prefill_tokens_max, s.sum_prefill_tokens);
+    const std::int64_t room = INT64_MAX - s.sum_decode_kv_tokens;  // the sum must not overflow
+    engine.kv_tokens_max =
+        std::max(engine.kv_tokens_max, s.sum_decode_kv_tokens + std::min(room, s.sum_prefill_kv_tokens));
+    record_.assign(1, '\1');
+    wire::put_varint(record_, index);
+    wire::put_varint(record_, static_cast<std::uint64_t>(record.observed_at_unix_ms));
+    wire::pack_fpm(record_, record.fpm);
+    append_record();
 }
 
 void Recording::take_line(std::string_view text, std::uint64_t line) {
@@ -44,8 +77,11 @@ void Recording::take_line(std::string_view text, std::uint64_t line) {
     }
     has_traffic_ = has_traffic_ || std::holds_alternative<TrafficObserved>(event_.body);
     has_inventory_ = has_inventory_ || std::holds_alternative<InventoryRead>(event_.body);
-    files_.back().entries.push_back({static_cast<std::uint32_t>(lines_.size()), false});
-    lines_.push_back({event_, line});
+    record_.assign(1, '\0');
+    wire::put_varint(record_, line);
+    wire::put_f64(record_, seconds_of(event_.at));
+    record_ += text;
+    append_record();
 }
 
 void Recording::refuse(std::string_view cause, std::uint64_t line, std::string_view message) {

@@ -25,13 +25,14 @@ std::string shown(const std::vector<std::string>& effects) {
 }  // namespace
 
 ScenarioPlayer::ScenarioPlayer(std::string name, Assume assume, RunReport& report, Refusals& refusals,
-                               Configure configure, Begin begin)
+                               Configure configure, Begin begin, Spool effects)
     : name_{std::move(name)},
       assume_{assume},
       report_{report},
       refusals_{refusals},
       configure_{std::move(configure)},
-      begin_{std::move(begin)} {}
+      begin_{std::move(begin)},
+      effects_{std::move(effects)} {}
 
 void ScenarioPlayer::refuse(std::string_view cause, std::uint64_t number, std::string_view message) {
     refusals_.add(cause, name_, number, message);
@@ -126,22 +127,30 @@ void ScenarioPlayer::keep_effects() {
     for (const Moment& moment : feed_->moments()) {
         if (moment.event.body.index() != event_.body.index() &&
             !std::holds_alternative<TickDue>(moment.event.body)) {
-            wire::append_event_json(effects_.emplace_back(), moment.event);  // an answer of the coordinator
+            std::string line;
+            wire::append_event_json(line, moment.event);  // an answer of the coordinator
+            effects_.append(line);
         }
-        for (std::size_t i = 0; i < moment.effects.size(); ++i)
-            wire::append_effect_json(effects_.emplace_back(), moment.effects[i], moment.fates[i]);
+        for (std::size_t i = 0; i < moment.effects.size(); ++i) {
+            std::string line;
+            wire::append_effect_json(line, moment.effects[i], moment.fates[i]);
+            effects_.append(line);
+        }
     }
 }
 
 void ScenarioPlayer::expect(std::string_view text, std::uint64_t number) {
-    const auto missed = match_expectation(text, effects_);
+    std::vector<std::string> effects;
+    for (Spool::Reader reader = effects_.read(); const auto line = reader.next();)
+        effects.emplace_back(*line);
+    const auto missed = match_expectation(text, effects);
     if (!missed) {
         refuse("expect_line", number, missed.error().message);
         misses_.push_back({number, why_, std::string{text}, missed.error().message});
     } else {
         ++expectations_;
         if (!missed->empty())
-            misses_.push_back({number, why_, std::string{text}, *missed + "\n" + shown(effects_)});
+            misses_.push_back({number, why_, std::string{text}, *missed + "\n" + shown(effects)});
     }
     effects_.clear();
 }

@@ -29,6 +29,7 @@
 #include "replay/refusals.hpp"
 #include "replay/run_report.hpp"
 #include "replay/session.hpp"
+#include "replay/spool.hpp"
 #include "replay/tape.hpp"
 #include "wire/step/json_event.hpp"
 
@@ -62,7 +63,7 @@ public:
     using Begin = std::function<Tape*(Session&, const ScenarioConfig&, TimePoint)>;
 
     ScenarioPlayer(std::string name, Assume assume, RunReport& report, Refusals& refusals,
-                   Configure configure, Begin begin);
+                   Configure configure, Begin begin, Spool effects = {});
 
     // An Error is a configuration that cannot be used: nothing more is to be played.
     Result<void> take_line(std::string_view line, std::uint64_t number);
@@ -92,7 +93,7 @@ private:
     wire::StepLineParser parser_;
     Event event_;
     std::string why_;
-    std::vector<std::string> effects_;  // since the last expectation
+    Spool effects_;  // since the last expectation
     std::vector<Miss> misses_;
     std::int64_t expectations_ = 0;
 };

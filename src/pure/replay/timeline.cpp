@@ -1,149 +1,180 @@
 #include "replay/timeline.hpp"
 
 #include <algorithm>
-#include <set>
+#include <deque>
+#include <map>
+#include <queue>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
+
+#include "core/assert.hpp"
+#include "wire/journal/journal_fpm.hpp"
 
 namespace dynaplan::replay {
 
 namespace {
 
 constexpr double ms_per_second = 1000.0;
-
-bool earlier(const Timeline::Item& a, const Timeline::Item& b) { return a.at < b.at; }
+constexpr auto gap_max_ms = static_cast<std::int64_t>(gap_max.count() * ms_per_second);
 
 // A report far ahead of its neighbors would make all later ones late, and one far before all others would
 // move the origin. Many of them mean that the engines' clocks differ, and are kept.
-std::vector<const RecordedPass*> stray_reports(const Recording& recording, const Recording::File& file) {
+// Returns their positions among the FPMs of the file, in ascending order.
+std::vector<std::uint64_t> stray_reports(const Recording& recording, const Recording::File& file) {
     constexpr std::int64_t far_ms = 10'000;
     constexpr std::size_t neighbors = 7;
-    std::vector<const RecordedPass*> all;
-    for (const Recording::Entry& entry : file.entries) {
-        if (entry.is_pass) all.push_back(&recording.passes()[entry.index]);
-    }
-    std::vector<const RecordedPass*> strays;
+    Spool::Reader reader = recording.read(file);
+    std::deque<std::int64_t> ahead;
+    std::vector<std::uint64_t> strays;
     std::optional<std::int64_t> first;
     std::int64_t latest = 0;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-        const std::int64_t at = all[i]->observed_ms;
+    for (std::uint64_t i = 0; i < file.passes; ++i) {
+        while (const auto record = reader.next()) {
+            if (const auto entry = RecordedEntry::decode(*record); entry.is_pass)
+                ahead.push_back(entry.observed_ms);
+            if (ahead.size() > neighbors) break;
+        }
+        const std::int64_t at = ahead.front();
+        ahead.pop_front();
         bool stray = first && *first - at > far_ms;
-        if (at - latest > far_ms && i + 1 < all.size()) {
-            std::vector<std::int64_t> next(std::min(neighbors, all.size() - i - 1));
-            for (std::size_t k = 0; k < next.size(); ++k) next[k] = all[i + 1 + k]->observed_ms;
+        if (at - latest > far_ms && !ahead.empty()) {
+            std::vector<std::int64_t> next{ahead.begin(), ahead.end()};
             std::ranges::sort(next);
             const std::int64_t median = next[next.size() / 2];
             stray = at - median > far_ms && latest - median <= far_ms;
         }
         if (stray) {
-            strays.push_back(all[i]);
+            strays.push_back(i);
+            if (strays.size() > std::max<std::uint64_t>(3, file.passes / 100)) return {};
         } else {
             first = first.value_or(at);
             latest = std::max(latest, at);
         }
     }
-    if (strays.size() > std::max<std::size_t>(3, all.size() / 100)) strays.clear();
     return strays;
 }
 
+struct FpmPeriod {
+    std::int64_t first_ms = INT64_MAX;
+    std::int64_t last_ms = 0;
+    std::uint64_t count = 0;
+
+    void add(const FpmPeriod& other) {
+        first_ms = std::min(first_ms, other.first_ms);
+        last_ms = std::max(last_ms, other.last_ms);
+        count += other.count;
+    }
+};
+
+template <class T>
+using MinHeap = std::priority_queue<T, std::vector<T>, std::greater<>>;
+
 }  // namespace
 
-Timeline::Timeline(Recording& recording, const RoleTable& table, Mode mode) : recording_{recording} {
-    std::vector<std::optional<Role>> roles;
+// A file during the merge.
+struct Timeline::Source {
+    const Recording::File* file = nullptr;
+    std::unique_ptr<Spool::Reader> reader{};
+    std::vector<std::uint64_t> strays{};
+    std::uint64_t passes_read = 0;
+    double earliest = -2 * gap_max.count();  // no unread entry is placed before this time
+};
+
+Timeline::Timeline(Recording& recording, const RoleTable& table, Mode mode, Spool merged)
+    : recording_{recording}, merged_{std::move(merged)} {
     for (const RecordedEngine& engine : recording.engines()) {
-        roles.push_back(table.role_of(engine.component));
-        roles_.push_back(roles.back().value_or(Role::decode));
-        if (!roles.back()) {
+        std::optional<Role>& role = roles_.emplace_back(table.role_of(engine.component));
+        if (!role) {
             recording_.refusals().add("unknown_role: component '" + engine.component + "'", engine.reports);
-        } else if (!has_role(mode, *roles.back())) {
-            recording_.refusals().add("other_role: " + std::string{to_string(*roles.back())} + " in mode " +
-                                          std::string{to_string(mode)},
-                                      engine.reports);
+        } else if (!has_role(mode, *role)) {
+            recording_.refusals().add(
+                "other_role: " + std::string{to_string(*role)} + " in mode " + std::string{to_string(mode)},
+                engine.reports);
+            role.reset();
         }
     }
-    collect(roles, mode);
-    order_within_files();
-    if (!std::is_sorted(items_.begin(), items_.end(), earlier))
-        std::stable_sort(items_.begin(), items_.end(), earlier);
-    for (const Item& item : items_) passes_ += item.is_pass ? 1 : 0;
+    merge(survey());
 }
 
-// Reports first, since time counts from the first of them.
-void Timeline::collect(const std::vector<std::optional<Role>>& roles, Mode mode) {
-    std::set<const RecordedPass*> strays;
+// Finds the strays and the period with the most FPMs. Returns no sources if no FPM is usable.
+std::vector<Timeline::Source> Timeline::survey() {
+    std::vector<Source> sources;
+    std::map<std::int64_t, FpmPeriod> buckets;  // of length gap_max, so none contains a longer gap
     for (const Recording::File& file : recording_.files()) {
-        for (const RecordedPass* stray : stray_reports(recording_, file)) strays.insert(stray);
-    }
-    const auto used = [&](const RecordedPass& p) {
-        return roles[p.engine] && has_role(mode, *roles[p.engine]);
-    };
-    std::vector<std::int64_t> times;
-    for (const RecordedPass& p : recording_.passes()) {
-        if (used(p) && !strays.contains(&p)) times.push_back(p.observed_ms);
-    }
-    std::sort(times.begin(), times.end());
-    // The stretch with the most reports.
-    const auto gap_ms = static_cast<std::int64_t>(gap_max.count() * ms_per_second);
-    std::size_t best_begin = 0;
-    std::size_t best_end = 0;
-    for (std::size_t begin = 0, i = 1; i <= times.size(); ++i) {
-        if (i < times.size() && times[i] - times[i - 1] <= gap_ms) continue;
-        if (i - begin > best_end - best_begin) {
-            best_begin = begin;
-            best_end = i;
+        Spool::Reader reader = recording_.read(file);
+        sources.push_back({&file, std::make_unique<Spool::Reader>(reader), stray_reports(recording_, file)});
+        for (std::uint64_t i = 0; const auto record = reader.next();) {
+            const auto entry = RecordedEntry::decode(*record);
+            if (!entry.is_pass || std::ranges::binary_search(sources.back().strays, i++)) continue;
+            const std::int64_t ms = entry.observed_ms;
+            if (roles_[entry.engine]) buckets[ms / gap_max_ms].add({ms, ms, 1});
         }
-        begin = i;
     }
-    if (best_end == 0) return;
-    origin_ms_ = times[best_begin];
-    const std::int64_t last_ms = times[best_end - 1];
-    const auto seconds = [&](std::int64_t ms) {
+    if (buckets.empty()) return {};
+    FpmPeriod best;
+    FpmPeriod current;
+    for (const auto& [index, bucket] : buckets) {
+        if (bucket.first_ms - current.last_ms > gap_max_ms) current = {};
+        current.add(bucket);
+        if (current.count > best.count) best = current;
+    }
+    origin_ms_ = best.first_ms;
+    last_ms_ = best.last_ms;
+    return sources;
+}
+
+// The time at which the next entry of a file is replayed. Empty if it is skipped.
+std::optional<double> Timeline::place(const RecordedEntry& entry, Source& source) {
+    const auto seconds = [this](std::int64_t ms) {
         return static_cast<double>(ms - origin_ms_) / ms_per_second;
     };
-    const double latest_line = seconds(last_ms) + gap_max.count();
-
-    std::uint64_t jumped = 0;
-    for (std::size_t f = 0; f < recording_.files().size(); ++f) {
-        const Recording::File& file = recording_.files()[f];
-        for (const Recording::Entry& entry : file.entries) {
-            Item item{0.0, entry.index, static_cast<std::uint32_t>(f), entry.is_pass};
-            if (entry.is_pass) {
-                const RecordedPass& p = recording_.passes()[entry.index];
-                if (!used(p)) continue;
-                if (p.observed_ms < origin_ms_ || p.observed_ms > last_ms || strays.contains(&p)) {
-                    ++jumped;
-                    continue;
-                }
-                item.at = seconds(p.observed_ms);
-            } else {
-                const RecordedLine& line = recording_.lines()[entry.index];
-                item.at = seconds_of(line.event.at);
-                if (item.at < -gap_max.count() || item.at > latest_line) {
-                    recording_.refusals().add("time_jump", file.name, line.line,
-                                              "t is more than 7 days from the FPM timestamps");
-                    continue;
-                }
-            }
-            items_.push_back(item);
+    double at = entry.at;
+    if (entry.is_pass) {
+        const bool stray = std::ranges::binary_search(source.strays, source.passes_read++);
+        if (!roles_[entry.engine]) return std::nullopt;
+        if (stray || entry.observed_ms < origin_ms_ || entry.observed_ms > last_ms_) {
+            recording_.refusals().add("time_jump", 1);
+            return std::nullopt;
         }
+        at = seconds(entry.observed_ms);
+        ++passes_;
+    } else if (at < -gap_max.count() || at > seconds(last_ms_) + gap_max.count()) {
+        recording_.refusals().add("time_jump", source.file->name, entry.line,
+                                  "t is more than 7 days from the FPM timestamps");
+        return std::nullopt;
     }
-    recording_.refusals().add("time_jump", jumped);
+    if (at < source.earliest) ++late_;
+    source.earliest = std::max(source.earliest, at - disorder_max.count());
+    return std::max(at, source.earliest);
 }
 
-void Timeline::order_within_files() {
-    std::size_t file = SIZE_MAX;
-    double latest = 0.0;
-    for (Item& item : items_) {
-        if (item.file != file) {
-            file = item.file;
-            latest = item.at;
+// Always reads from the file that is furthest behind, so only entries within disorder_max of it are pending.
+// Entries with equal times keep the order of their files and lines.
+void Timeline::merge(std::vector<Source> sources) {
+    using TimeAndFile = std::pair<double, std::size_t>;
+    MinHeap<TimeAndFile> unread;
+    MinHeap<std::tuple<TimeAndFile, std::size_t, std::string>> pending;
+    for (std::size_t file = 0; file < sources.size(); ++file) unread.emplace(sources[file].earliest, file);
+    while (!unread.empty()) {
+        const std::size_t file = unread.top().second;
+        unread.pop();
+        Source& source = sources[file];
+        if (const auto record = source.reader->next()) {
+            if (const auto at = place(RecordedEntry::decode(*record), source)) {
+                std::string placed;
+                wire::put_f64(placed, *at);
+                placed += *record;
+                pending.emplace(TimeAndFile{*at, file}, size_++, std::move(placed));
+            }
+            unread.emplace(source.earliest, file);
+        } else {
+            source.reader.reset();
         }
-        latest = std::max(latest, item.at);
-        const double earliest = latest - disorder_max.count();
-        if (item.at < earliest) {
-            item.at = earliest;
-            ++late_;
+        while (!pending.empty() && (unread.empty() || std::get<TimeAndFile>(pending.top()) <= unread.top())) {
+            merged_.append(std::get<std::string>(pending.top()));
+            pending.pop();
         }
     }
 }
@@ -160,22 +191,31 @@ std::optional<std::string> Timeline::unit_warning() const {
 }
 
 void Timeline::event(std::size_t i, Event& out) const {
-    const Item& item = items_[i];
-    if (!item.is_pass) {
-        out = recording_.lines()[item.index].event;
-        out.at = at_seconds(item.at);
-        return;
+    DYNAPLAN_ASSERT(i < size_);
+    if (i < next_) {
+        reader_ = merged_.read();
+        next_ = 0;
     }
-    auto* arrived = std::get_if<FpmArrived>(&out.body);
-    if (arrived == nullptr) arrived = &out.body.emplace<FpmArrived>();
-    const RecordedPass& p = recording_.passes()[item.index];
-    const RecordedEngine& engine = recording_.engines()[p.engine];
-    out.at = at_seconds(item.at);
-    arrived->role = roles_[p.engine];
-    arrived->fpm.version = 1;
-    arrived->fpm.worker_id.assign(engine.worker_id);
-    arrived->fpm.dp_rank = engine.dp_rank;
-    arrived->fpm.pass = p.pass;
+    std::string_view record;
+    for (; next_ <= i; ++next_) record = reader_.next().value_or("");
+    wire::ByteCursor in{record};
+    const TimePoint at = at_seconds(in.f64());
+    const auto entry = RecordedEntry::decode(in.rest());
+    if (entry.is_pass) {
+        auto* arrived = std::get_if<FpmArrived>(&out.body);
+        if (arrived == nullptr) arrived = &out.body.emplace<FpmArrived>();
+        const RecordedEngine& engine = recording_.engines()[entry.engine];
+        wire::ByteCursor packed{entry.body};
+        wire::unpack_fpm(packed, arrived->fpm);
+        arrived->role = roles_[entry.engine].value_or(Role::decode);
+        arrived->fpm.worker_id.assign(engine.worker_id);
+        arrived->fpm.dp_rank = engine.dp_rank;
+        arrived->totals.reset();
+    } else {
+        const bool parsed = parser_.parse(entry.body, out).has_value();
+        DYNAPLAN_ASSERT(parsed);  // the recording keeps only valid lines
+    }
+    out.at = at;
 }
 
 }  // namespace dynaplan::replay

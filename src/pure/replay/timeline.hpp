@@ -24,22 +24,16 @@ inline constexpr Seconds gap_max{7.0 * 86'400.0};
 
 class Timeline {
 public:
-    struct Item {
-        double at = 0.0;          // seconds since the first report
-        std::uint32_t index = 0;  // into passes() or lines() of the recording
-        std::uint32_t file = 0;
-        bool is_pass = true;
-    };
-
     // Engines without a role, or of a role that the mode does not have, are refused here. The recording has
     // to outlive the timeline.
-    Timeline(Recording&, const RoleTable&, Mode);
+    Timeline(Recording&, const RoleTable&, Mode, Spool merged = {});
+    Timeline(const Timeline&) = delete;
+    Timeline& operator=(const Timeline&) = delete;
 
-    [[nodiscard]] std::size_t size() const { return items_.size(); }
+    [[nodiscard]] std::size_t size() const { return size_; }
     // Fills `out`, which is reused: an FPM that follows an FPM allocates nothing once `out` has room for its
-    // worker_id.
+    // worker_id. Access is sequential: going back reads from the start again.
     void event(std::size_t i, Event& out) const;
-    [[nodiscard]] bool is_pass(std::size_t i) const { return items_[i].is_pass; }
 
     [[nodiscard]] std::uint64_t passes() const { return passes_; }
     [[nodiscard]] std::uint64_t late() const { return late_; }           // beyond disorder_max
@@ -48,13 +42,21 @@ public:
     [[nodiscard]] std::optional<std::string> unit_warning() const;
 
 private:
-    void collect(const std::vector<std::optional<Role>>& roles, Mode);
-    void order_within_files();
+    struct Source;
+
+    std::vector<Source> survey();
+    void merge(std::vector<Source> sources);
+    std::optional<double> place(const RecordedEntry&, Source&);
 
     Recording& recording_;
-    std::vector<Role> roles_;  // by engine; of refused engines it is not used
-    std::vector<Item> items_;
+    std::vector<std::optional<Role>> roles_;  // by engine; empty if the engine is refused
+    Spool merged_;                            // each record is a time and a RecordedEntry
+    std::size_t size_ = 0;
+    mutable Spool::Reader reader_ = merged_.read();
+    mutable std::size_t next_ = SIZE_MAX;  // the index that reader_ is at
+    mutable wire::StepLineParser parser_;
     std::int64_t origin_ms_ = 0;
+    std::int64_t last_ms_ = 0;
     std::uint64_t passes_ = 0;
     std::uint64_t late_ = 0;
 };

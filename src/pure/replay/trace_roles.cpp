@@ -32,28 +32,19 @@ std::optional<Role> RoleTable::role_of(std::string_view component) const {
 
 TraceFacts facts_of(const Recording& recording, const RoleTable& table) {
     TraceFacts facts;
-    std::vector<std::optional<Role>> roles;
     std::set<std::string> unknown;
     for (const RecordedEngine& engine : recording.engines()) {
         const std::optional<Role> role = table.role_of(engine.component);
-        roles.push_back(role);
-        if (role) {
-            ++facts.role[*role].engines;
-        } else {
+        if (!role) {
             unknown.insert(engine.component);
+            continue;
         }
-    }
-    for (const RecordedPass& p : recording.passes()) {
-        if (!roles[p.engine]) continue;
-        TraceFacts::OfRole& f = facts.role[*roles[p.engine]];
-        const ScheduledRequests& s = p.pass.scheduled;
-        ++f.passes;
-        if (s.sum_prefill_tokens > 0) ++f.passes_with_prefill;
-        f.prefill_tokens_max = std::max(f.prefill_tokens_max, s.sum_prefill_tokens);
-        // Each is at most 2^63-1; half of both together is compared without overflow.
-        const std::int64_t room = INT64_MAX - s.sum_decode_kv_tokens;
-        f.kv_tokens_max =
-            std::max(f.kv_tokens_max, s.sum_decode_kv_tokens + std::min(room, s.sum_prefill_kv_tokens));
+        TraceFacts::OfRole& f = facts.role[*role];
+        ++f.engines;
+        f.passes += static_cast<std::int64_t>(engine.reports);
+        f.passes_with_prefill += engine.passes_with_prefill;
+        f.prefill_tokens_max = std::max(f.prefill_tokens_max, engine.prefill_tokens_max);
+        f.kv_tokens_max = std::max(f.kv_tokens_max, engine.kv_tokens_max);
     }
     facts.unknown_components.assign(unknown.begin(), unknown.end());
     return facts;

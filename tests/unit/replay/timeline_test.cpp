@@ -65,8 +65,8 @@ TEST_CASE("timeline: step-protocol lines count from the first report of all file
     r.take(record_at(5000), 1);
     const Timeline t{r, RoleTable{}, Mode::decode};
     CHECK(times(t) == std::vector{0.0, 0.1, 0.15});
-    CHECK(t.is_pass(1));
-    CHECK_FALSE(t.is_pass(2));
+    CHECK(worker(t, 1) == "7");
+    CHECK(t.passes() == 2);
 }
 
 TEST_CASE("timeline: a clock that jumped by years does not become years of ticks") {
@@ -123,8 +123,8 @@ TEST_CASE("recording: lines that cannot be used are kept with file, line and cau
     wire::TraceRecord before_1970 = record_at(0);
     before_1970.observed_at_unix_ms = -5;
     r.take(before_1970, 19);
-    CHECK(r.lines().empty());
-    CHECK(r.passes().empty());
+    CHECK(!r.read(r.files().front()).next());
+    CHECK(r.engines().empty());
     const auto& places = r.refusals().causes().find("step_line")->second.places;
     REQUIRE(places.size() == 2);
     CHECK(places[0].file == "a.jsonl");

@@ -18,6 +18,7 @@
 #include "app/input/journal_files.hpp"
 #include "app/input/warm_up.hpp"
 #include "app/version.hpp"
+#include "core/plural.hpp"
 #include "wire/base/date_time.hpp"
 
 namespace dynaplan::app {
@@ -167,6 +168,16 @@ int ReplayJob::code() const {
     if (!differences.empty()) return exit_code::diverged;
     if (stopped) return exit_code::interrupted;
     return problems.empty() ? exit_code::done : exit_code::failed;
+}
+
+void ReplayJob::damaged(const std::string& path, const std::vector<wire::TraceDamage>& first,
+                        std::uint64_t count) {
+    for (const wire::TraceDamage& d : first) {
+        const bool torn =
+            d.kind == wire::TraceDamageKind::cut_member || d.kind == wire::TraceDamageKind::cut_line;
+        (torn ? warnings : problems).push_back(damage_line(path, d));
+    }
+    if (count > first.size()) problem(path + ": " + pluralized(count - first.size(), "more corrupt section"));
 }
 
 void ReplayJob::refuse(const std::string& why) {
@@ -383,7 +394,15 @@ void add_replay_command(CLI::App& app, int& exit_code) {
             if (option->count() > 0 && std::find(ours.begin(), ours.end(), name) == ours.end())
                 options->with_policy = true;
         }
-        exit_code = run_replay(*options);
+        try {
+            exit_code = run_replay(*options);
+        } catch (const std::bad_alloc&) {
+            std::fputs(
+                "replay: out of memory; raise the memory limit, or replay fewer workers or a shorter "
+                "period\n",
+                stderr);
+            exit_code = exit_code::failed;
+        }
     });
 }
 

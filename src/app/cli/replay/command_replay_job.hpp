@@ -76,6 +76,8 @@ struct ReplayJob {
     int usage_error = 0;   // an exit code: nothing was run, and nothing is to be printed
 
     void problem(std::string text) { problems.push_back(std::move(text)); }
+    // Truncation is a warning, and other damage a problem. `first` lists some of `count`.
+    void damaged(const std::string& path, const std::vector<wire::TraceDamage>& first, std::uint64_t count);
     // Tells why nothing is run.
     void refuse(const std::string& why);
     [[nodiscard]] int code() const;

@@ -6,6 +6,7 @@
 
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
+#include "app/input/mapped_segment.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/plural.hpp"
 #include "plan/planner_state.hpp"
@@ -20,9 +21,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// A segment is 256 MB by default; one that is larger than this was not written by us.
-constexpr std::uint64_t segment_bytes_max = std::uint64_t{8} << 30U;
-constexpr std::size_t records_between_looks = 65'536;
+constexpr std::size_t records_between_looks = 1024;
 
 struct Segment {
     std::size_t input = 0;
@@ -51,15 +50,16 @@ void count_engines(ReplayJob& job, const plan::Planner& planner) {
         job.engines[role] = static_cast<std::int64_t>(planner.engines().known(role));
 }
 
-void play_segment(ReplayJob& job, const InputFile& input, std::string_view bytes,
+void play_segment(ReplayJob& job, const InputFile& input, MappedSegment& segment,
                   replay::JournalPlayer& player, Progress& progress) {
     using Status = replay::JournalPlayer::Status;
-    if (const auto opened = player.open(bytes); !opened)
+    if (const auto opened = player.open(segment.bytes()); !opened)
         return job.problem(input.path() + ": " + opened.error().message);
     Status status = Status::more;
     while (status == Status::more && !interrupted()) {
         status = player.play(records_between_looks);
-        progress.show("replaying " + input.path(), player.offset(), bytes.size());
+        segment.release(player.offset());
+        progress.show("replaying " + input.path(), player.offset(), segment.bytes().size());
     }
     for (std::string& remark : player.take_remarks())
         job.warnings.push_back(input.path() + ": " + std::move(remark));
@@ -132,8 +132,8 @@ public:
         : job_{job}, journal_{journal}, loaded_{std::move(loaded)} {}
 
     // False: stop.
-    bool play(const InputFile& input, std::string_view bytes, Progress& progress) {
-        auto reader = wire::JournalReader::open(bytes);
+    bool play(const InputFile& input, MappedSegment& segment, Progress& progress) {
+        auto reader = wire::JournalReader::open(segment.bytes());
         if (!reader) {
             job_.problem(input.path() + ": " + reader.error().message);
             return true;
@@ -141,7 +141,8 @@ public:
         Event event;
         for (std::size_t i = 0; !interrupted(); ++i) {
             if (i % records_between_looks == 0) {
-                progress.show("replaying " + input.path(), reader->offset(), bytes.size());
+                progress.show("replaying " + input.path(), reader->offset(), segment.bytes().size());
+                segment.release(reader->offset());
                 journal_.flush();
             }
             const auto item = reader->next(event);
@@ -199,14 +200,14 @@ private:
     std::optional<replay::EventFeed> feed_;
 };
 
-// Calls `play(input, bytes)` for each segment in order until it answers false.
+// Calls `play(input, segment)` for each segment in order until it answers false.
 template <class Play>
 void each_segment(ReplayJob& job, Play play) {
     for (const Segment& segment : in_order(job)) {
         if (interrupted()) return;
         InputFile& input = job.inputs[segment.input];
         const auto began = Clock::now();
-        const auto bytes = input.read_all(segment_bytes_max);
+        auto bytes = MappedSegment::open(input);
         job.read_time += Clock::now() - began;
         if (!bytes) {
             job.problem(bytes.error().message);
@@ -222,8 +223,9 @@ void each_segment(ReplayJob& job, Play play) {
 // Where deployments share a budget, the arbiter has a journal of its own.
 void replay_budget_journals(ReplayJob& job) {
     replay::BudgetPlayer player;
-    each_segment(job, [&](const InputFile& input, std::string_view bytes) {
-        const auto played = player.play(bytes);
+    each_segment(job, [&](const InputFile& input, MappedSegment& segment) {
+        const auto played =
+            player.play(segment.bytes(), [&](std::size_t offset) { segment.release(offset); });
         if (!played) job.problem(input.path() + ": " + played.error().message);
         for (std::string& remark : player.take_remarks())
             job.warnings.push_back(input.path() + ": " + std::move(remark));
@@ -251,8 +253,8 @@ void replay_journals(ReplayJob& job) {
         return replay_budget_journals(job);
     Progress progress;
     replay::JournalPlayer player{job.report};
-    each_segment(job, [&](const InputFile& input, std::string_view bytes) {
-        play_segment(job, input, bytes, player, progress);
+    each_segment(job, [&](const InputFile& input, MappedSegment& segment) {
+        play_segment(job, input, segment, player, progress);
         return job.differences.empty();
     });
     if (player.planner() != nullptr) count_engines(job, *player.planner());
@@ -270,8 +272,8 @@ void replay_journals_with_policy(ReplayJob& job, JournalOut& journal) {
     if (!loaded) return;
     Progress progress;
     Retry retry{job, journal, std::move(*loaded)};
-    each_segment(job, [&](const InputFile& input, std::string_view bytes) {
-        return retry.play(input, bytes, progress);
+    each_segment(job, [&](const InputFile& input, MappedSegment& segment) {
+        return retry.play(input, segment, progress);
     });
     job.notes.emplace_back("configuration differs from the journal's; verification skipped");
     retry.finish();

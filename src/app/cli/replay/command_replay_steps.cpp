@@ -4,7 +4,9 @@
 
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
+#include "app/input/temporary_spool.hpp"
 #include "wire/step/json_event.hpp"
+#include "wire/trace/trace_lines.hpp"
 
 namespace dynaplan::app {
 
@@ -34,49 +36,34 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
         if (const auto given = past.give_to(session.planner()); !given) job.problem(given.error().message);
         return journal.begin(session, header_config(*loaded), first, 0);
     };
-    replay::ScenarioPlayer player{input.path(), job.assume, job.report, job.refusals, configure, begin};
+    replay::ScenarioPlayer player{input.path(), job.assume, job.report,       job.refusals,
+                                  configure,    begin,      temporary_spool()};
 
     // A file of the protocol is read line by line; a line that is longer than the reader's limit is refused.
-    std::string rest;
-    std::uint64_t number = 0;
+    using Got = wire::TraceLines::Got;
+    wire::TraceLines lines{{.line_bytes_max = wire::step_line_bytes_max}};
     std::uint64_t done = 0;
-    bool too_long = false;
-    const auto take = [&](std::string_view line) {
-        ++number;
-        if (too_long) {
-            job.refusals.add("too_long", input.path(), number, "longer than 1 MiB");
-            too_long = false;
-            return true;
-        }
-        const auto taken = player.take_line(line, number);
-        if (taken) return true;
-        std::fprintf(stderr, "%s\n", taken.error().message.c_str());
-        job.usage_error = exit_code::usage;
-        return false;
-    };
-    for (bool more = true; more && !interrupted();) {
-        const auto piece = input.read();
-        if (!piece) {
-            job.problem(piece.error().message);
-            break;
-        }
-        more = !piece->empty();
-        rest += *piece;
-        done += piece->size();
-        std::size_t from = 0;
-        for (std::size_t to = rest.find('\n'); to != std::string::npos; to = rest.find('\n', from)) {
-            if (!take(std::string_view{rest}.substr(from, to - from))) return false;
-            from = to + 1;
-        }
-        rest.erase(0, from);
-        if (rest.size() > wire::step_line_bytes_max) {
-            too_long = true;
-            rest.clear();
+    for (Got got = lines.next(); got != Got::end && !interrupted(); got = lines.next()) {
+        if (got == Got::need_more) {
+            const auto piece = input.read();
+            if (!piece) {
+                job.problem(piece.error().message);
+                break;
+            }
+            piece->empty() ? lines.finish() : lines.feed(*piece);
+            done += piece->size();
+            progress.show("replaying " + input.path(), done, input.size());
+        } else if (got == Got::too_long) {
+            job.refusals.add("too_long", input.path(), lines.number(), "longer than 1 MiB");
+        } else if (const auto taken = player.take_line(lines.text(), lines.number()); !taken) {
+            std::fprintf(stderr, "%s\n", taken.error().message.c_str());
+            job.usage_error = exit_code::usage;
+            return false;
         }
         journal.flush();
-        progress.show("replaying " + input.path(), done, input.size());
     }
-    if ((!rest.empty() || too_long) && !interrupted() && !take(rest)) return false;
+    input.close();
+    job.damaged(input.path(), lines.damage(), lines.damages());
     for (const replay::Miss& miss : player.misses()) {
         job.differences.push_back({input.path() + ":" + std::to_string(miss.line) + ": expectation failed",
                                    miss.why, miss.expected, miss.found});

@@ -6,8 +6,8 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/input/request_files.hpp"
+#include "app/input/temporary_spool.hpp"
 #include "core/algorithm_choice.hpp"
-#include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/event_feed.hpp"
 #include "replay/recording.hpp"
@@ -22,19 +22,6 @@ namespace dynaplan::app {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-// What a killed writer leaves is a warning; anything else is damage.
-void tell_damage(ReplayJob& job, const InputFile& input, const wire::TraceReader& reader) {
-    for (const wire::TraceDamage& d : reader.damage()) {
-        const bool torn =
-            d.kind == wire::TraceDamageKind::cut_member || d.kind == wire::TraceDamageKind::cut_line;
-        (torn ? job.warnings : job.problems).push_back(damage_line(input.path(), d));
-    }
-    if (reader.counts().damages > reader.damage().size()) {
-        job.problem(input.path() + ": " +
-                    pluralized(reader.counts().damages - reader.damage().size(), "more corrupt section"));
-    }
-}
 
 void read_pending(wire::TraceReader& reader, replay::Recording& recording, bool& ended) {
     using Step = wire::TraceReader::Step;
@@ -73,7 +60,7 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
         progress.show("reading " + input.path(), done, input.size());
     }
     input.close();
-    tell_damage(job, input, reader);
+    job.damaged(input.path(), reader.damage(), reader.counts().damages);
 }
 
 std::string no_fpms_message(const ReplayJob& job) {
@@ -199,12 +186,12 @@ void add_sizing(ReplayJob& job, const replay::Timeline& timeline, const plan::Pl
 void replay_traces(ReplayJob& job, JournalOut& journal) {
     const auto began = Clock::now();
     Progress progress;
-    replay::Recording recording;
+    replay::Recording recording{temporary_spool()};
     for (InputFile& input : job.inputs) read_file(job, input, recording, progress);
     const auto read = Clock::now();
     job.read_time = read - began;
 
-    if (recording.passes().empty()) {
+    if (recording.engines().empty()) {
         job.refusals = recording.refusals();
         job.stopped = interrupted();
         return job.problem(no_fpms_message(job));
@@ -214,7 +201,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     const auto past = warm_up_for(job, *loaded);
     if (!past) return job.refuse(past.error().message);
     const PlannerConfig& config = loaded->config.planner;
-    replay::Timeline timeline{recording, job.roles, config.mode};
+    replay::Timeline timeline{recording, job.roles, config.mode, temporary_spool()};
     job.late = timeline.late();
     if (const auto warning = timeline.unit_warning()) job.warnings.push_back(*warning);
     job.origin_unix_ms = timeline.origin_ms();

@@ -12,6 +12,7 @@
 
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
+#include "app/input/mapped_segment.hpp"
 #include "observe/report_page.hpp"
 #include "report/journal_run.hpp"
 #include "report/page_data.hpp"
@@ -28,7 +29,7 @@ constexpr int failed = 1;
 constexpr int wrong_usage = 2;
 constexpr int stopped = 130;
 
-constexpr std::size_t records_between_looks = 65'536;
+constexpr std::size_t records_between_looks = 1024;
 
 int complain(int code, const std::string& message) {
     std::fprintf(stderr, "report: %s\n", message.c_str());
@@ -38,12 +39,12 @@ int complain(int code, const std::string& message) {
 // False: something in it could not be read.
 bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& run, Progress& progress) {
     auto input = InputFile::open(segment.path);
-    auto bytes = input ? input->read_all(journal_segment_bytes_max) : tl::unexpected{input.error()};
-    if (!bytes) {
-        complain(failed, bytes.error().message);
+    auto mapped = input ? MappedSegment::open(*input) : tl::unexpected{input.error()};
+    if (!mapped) {
+        complain(failed, mapped.error().message);
         return false;
     }
-    if (const auto opened = run.open(*bytes, last); !opened) {
+    if (const auto opened = run.open(mapped->bytes(), last); !opened) {
         complain(failed, segment.path + ": " + opened.error().message);
         return false;
     }
@@ -51,7 +52,8 @@ bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& 
     Status status = Status::more;
     while (status == Status::more && !interrupted()) {
         status = run.read(records_between_looks);
-        progress.show("reading " + segment.path, run.offset(), bytes->size());
+        progress.show("reading " + segment.path, run.offset(), mapped->bytes().size());
+        mapped->release(run.offset());
     }
     if (status != Status::damaged) return true;
     complain(failed, segment.path + ": " + run.problem() + "; the report omits the rest of this segment");
