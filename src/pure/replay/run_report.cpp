@@ -5,6 +5,13 @@
 
 namespace dynaplan::replay {
 
+std::optional<TimePoint> RunReport::explain_time() const {
+    if (!explain_at_) return std::nullopt;
+    const bool live = seconds_of(first()) >= live_from_s;
+    if (live == (seconds_of(*explain_at_) >= live_from_s)) return explain_at_;
+    return live ? first() + Seconds{seconds_of(*explain_at_)} : *explain_at_ - origin_;
+}
+
 void RunReport::take(const Event& event, const Effects& effects) {
     began(event.at);
     last_ = std::max(last_, event.at);
@@ -40,7 +47,7 @@ void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t 
     ++ticks_;
     load_ticks_ += report.ran_load ? 1 : 0;
     throughput_ticks_ += report.ran_throughput ? 1 : 0;
-    if (explain_at_ && at <= *explain_at_) explained_ = Explained{at, report};
+    if (const auto until = explain_time(); until && at <= *until) explained_ = Explained{at, report};
     const Diagnostics& d = report.diagnostics;
     if (report.ran_load && d.load_decision_reason)
         ++load_reasons_[static_cast<std::size_t>(*d.load_decision_reason)];
@@ -71,7 +78,6 @@ void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t 
         const auto same = std::find_if(open_holds_.begin(), open_holds_.end(), [&](std::size_t i) {
             return holds_[i].role == hold.role && holds_[i].reason == hold.reason;
         });
-        if (same == open_holds_.end() && holds_.size() >= holds_kept) continue;
         const std::size_t i = same == open_holds_.end() ? holds_.size() : *same;
         if (same == open_holds_.end())
             holds_.push_back({hold.role, hold.reason, hold.since, at, hold.deadline, 0});

@@ -16,6 +16,10 @@
 
 namespace dynaplan::replay {
 
+// The journal of a live planner counts from the Unix epoch, a recording from its start: no recording lasts
+// for the thirty years that lie between.
+inline constexpr double live_from_s = 1e9;
+
 struct DecisionRow {
     TimePoint at{};
     ScaleTo scale;
@@ -38,8 +42,6 @@ struct HoldRow {
 
 class RunReport {
 public:
-    static constexpr std::size_t holds_kept = 100'000;
-
     // FPMs that caused nothing are only counted.
     void quiet_pass(TimePoint at) {
         ++passes_;
@@ -47,8 +49,12 @@ public:
     }
     void take(const Event&, const Effects&);
     void take(const Moment& m) { take(m.event, m.effects); }
-    // Keeps the last diagnostics up to that time.
+    // Keeps the last diagnostics up to that time: Unix time, or seconds since the start.
     void explain(TimePoint at) { explain_at_ = at; }
+    // The Unix time of time 0, for a run that counts from its start.
+    void set_origin(std::int64_t unix_ms) { origin_ = Seconds{static_cast<double>(unix_ms) / 1000.0}; }
+    // The time to explain, on the clock of the run.
+    [[nodiscard]] std::optional<TimePoint> explain_time() const;
     struct Explained {
         TimePoint at{};
         DiagnosticsReport report;
@@ -94,6 +100,7 @@ private:
     Counts throughput_reasons_{};
     std::optional<DiagnosticsReport> last_report_;
     std::optional<TimePoint> explain_at_;
+    Seconds origin_{0.0};
     std::optional<Explained> explained_;
     std::optional<TimePoint> first_;
     TimePoint last_{};

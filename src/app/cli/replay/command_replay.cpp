@@ -342,6 +342,9 @@ int run_replay(const ReplayOptions& asked) {
     journal.finish();
     if (effects) write_effects(job, *effects);
     if (job.usage_error != 0) return job.code();
+    if (job.report.explained() && job.report.explain_time() > job.report.last())
+        job.warnings.emplace_back(
+            "--explain: the time is after the end of the run; explaining the last tick");
     if (options.report && !job.stopped) write_replay_report(job, paths);
 
     const std::string text = options.json ? render_json(job) : render_text(job);

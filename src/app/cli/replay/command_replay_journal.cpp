@@ -203,7 +203,10 @@ private:
 // Calls `play(input, segment)` for each segment in order until it answers false.
 template <class Play>
 void each_segment(ReplayJob& job, Play play) {
-    for (const Segment& segment : in_order(job)) {
+    const std::vector<Segment> segments = in_order(job);
+    if (const auto first = wire::JournalReader::open(job.inputs[segments.front().input].head()))
+        job.report.set_origin(first->header().started_unix_ms);
+    for (const Segment& segment : segments) {
         if (interrupted()) return;
         InputFile& input = job.inputs[segment.input];
         const auto began = Clock::now();

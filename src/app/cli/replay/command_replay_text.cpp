@@ -18,11 +18,8 @@ namespace dynaplan::app {
 namespace {
 
 using replay::DecisionRow;
+using replay::live_from_s;
 using replay::RunReport;
-
-// The journal of a live planner counts from the Unix epoch, a recording from its start: no recording lasts
-// for the thirty years that lie between.
-constexpr double live_from_s = 1e9;
 
 // Hours, minutes, seconds since the start, or of the day (UTC) in the journal of a live planner; what lies
 // before the start has a sign.

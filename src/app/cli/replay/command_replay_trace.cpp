@@ -205,6 +205,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     job.late = timeline.late();
     if (const auto warning = timeline.unit_warning()) job.warnings.push_back(*warning);
     job.origin_unix_ms = timeline.origin_ms();
+    job.report.set_origin(timeline.origin_ms());
     if (timeline.size() == 0) {
         job.problem(
             "nothing to replay: no FPMs match the roles of the configured mode; check mode and --role");
