@@ -78,6 +78,62 @@ class Traces(unittest.TestCase):
         self.assert_read(table("time,isl,osl", "{day:.8f},900,9"), "spreadsheet days")
         self.assert_read(table("time,rate,isl,osl", "{s},0.05,1.2 K,9").replace(",9", ",NaN", 2), "lengths in 2 rows", requests=60)
 
+    def assert_same(self, plain: str, *texts: str) -> None:
+        expected = json.loads(self.run_on(plain, *SIMULATE, "--minutes", "3").stdout)["rows"]
+        for text in texts:
+            with self.subTest(text[:120]):
+                self.assertEqual(json.loads(self.run_on(text, *SIMULATE, "--minutes", "3").stdout)["rows"], expected)
+
+    def test_unrelated_fields_are_not_counts(self) -> None:
+        self.assert_same(
+            PLAIN, table("Timestamp,Request tokens,Response tokens,requests", "{s},900,9,a"),
+            table("time,request_id,request_rate,isl,osl", "{s},r{m},0.1,900,9"),
+            *(jsonl({"timestamp": 60_000 * m, "input_length": 900, "output_length": 9, "requests": other} for m in MINUTES)
+              for other in (7, "chat", [1], None)),
+            jsonl({"time": 60 * m, "isl": 900, "osl": 9, "requests": ["a"]} for m in MINUTES),
+            json.dumps({"date": "today", "requests": 20, "time": [60 * m for m in MINUTES], "isl": [900] * 20, "osl": [9] * 20}))
+
+    def test_separate_date_and_time_columns(self) -> None:
+        midnight = "2026-04-20,23:59,900,9\n"
+        self.assert_same(
+            PLAIN, table("Date,Time,isl,osl", "2026-04-21,00:{m:02}:00,900,9", range(19)) + midnight,
+            table("Start Time,isl,osl,Start Date", "8:{m:02} PM,900,9,4/21/2026"),
+            table("date,time,isl,osl", "2026-04-21 00:00:00,08:{m:02},900,9"),
+            table("date,time,isl,osl", "2026-04-21,{s},900,9"),
+            table("date,hour,isl,osl", "2026-04-21 08:{m:02},8,900,9"),
+            jsonl({"date": "21.04.2026", "time": f"08:{m:02}", "isl": 900, "osl": 9} for m in MINUTES))
+        self.assert_read(table("Tag,Zeit,isl,osl", "21.04.2026,08:{m:02},900,9"), 'date from "Tag"', columns="date=Tag,time=Zeit")
+        self.assertIn("3600 s per row", self.run_on(table("date,hour,requests,isl,osl", "2026-04-21,{m},5,900,9"), *FORECAST).stderr)
+
+    def test_dates_written_as_one_number(self) -> None:
+        self.assert_same(PLAIN, *(table("time,isl,osl", "2026042108{m:02}" + seconds + ",900,9") for seconds in ("", "00")))
+        self.assertIn("3600 s per row", self.run_on(table("time,requests,isl,osl", "20260421{m:02},5,900,9"), *FORECAST).stderr)
+
+    def test_rates_with_units(self) -> None:
+        self.assert_same(table("time,requests,isl,osl", "{s},30,900,9"), *(table("Time," + header, "{s}," + row) for header, row in (
+            ("req/s,isl,osl", "0.5,900,9"), ("Requests/min,isl,osl", "30,900,9"), ("requests_per_second,isl,osl", "0.5,900,9"),
+            ("requests,isl,osl", "0.500 req/s,900,9"), ("rate,isl,osl", "30 req/m,900,9"),
+            ("rps,input tok/s,Output Tokens/s", "0.5,450,4.5"))))
+
+    def test_litellm_exports(self) -> None:
+        self.assert_same(PLAIN, table("request_id,total_tokens,prompt_tokens,completion_tokens,endTime,startTime",
+                                      "a,909,900,9,2026-04-21 09:00:00,2026-04-21 08:{m:02}:00.000"))
+        self.assert_same(table("time,requests,isl,osl", "2026-04-2{m},9000,900,9", range(3)),
+                         table("date,prompt_tokens,completion_tokens,api_requests,created_at",
+                               "2026-04-2{m},8100000,81000,9000,2026-04-2{m} 0{m}:10", range(3)))
+
+    def test_a_latency_is_not_taken_for_the_arrival_time(self) -> None:
+        text = jsonl({"created_at": EPOCH + 60 * m, "time_ms": 700 + m * 2 % 5, "isl": 900, "osl": 9} for m in MINUTES)
+        self.assert_refused(text, '"created_at" orders the rows differently')
+        self.assert_read(text, "Unix seconds", columns="time=created_at")
+
+    def test_summaries_are_not_taken_for_requests(self) -> None:
+        vllm = {"date": "20260421-080000", "num_prompts": 2, "completed": 2, "total_input_tokens": 1800, "total_output_tokens": 18}
+        for text, says in ((json.dumps(vllm), "--save-detailed"), ('{"input_sequence_length": {"avg": 900}}', "profile_export.jsonl"),
+                           (table("Time,load,avg prompt tokens,avg output tokens", "{s},2,900,9"), "no column counts them")):
+            with self.subTest(says):
+                self.assert_refused(text, says, warm_up_code=2)
+
     def test_each_guess_has_an_override(self) -> None:
         self.assert_read(table("", "{m}~900~9"), 'separator "~"',
                          separator="~", header_line="0", columns="time=1,isl=2,osl=3", time_unit="min")
@@ -105,6 +161,10 @@ class Traces(unittest.TestCase):
     def test_doubtful_guesses_get_a_warning(self) -> None:
         for text, says in ((table("time,requests,isl,osl", "{ms},1,900,9"), "--time-unit ms"),
                            (jsonl({"timestamp": 60 * m, "input_length": 9, "output_length": 9} for m in MINUTES), "--time-unit s"),
+                           (table("time,requests,isl_total,osl_total", "{s},1{m},1{m}00,1{m}0"), "cumulative counter"),
+                           (table("time,isl_total,osl_total", "{s},900,9"), "add a requests column"),
+                           (table("date,requests,isl,osl", "2026-04-21,2,900,9"), "--row-seconds"),
+                           (jsonl({"time": m * m, "qps": 1, "isl": 9, "osl": 9} for m in MINUTES), '"qps" is constant'),
                            (table("time,api_calls,isl,osl", "{s},5,900,9"), '"api_calls" counts requests')):
             self.assertIn(says, self.run_on(text, *SIMULATE, "--minutes", "1").stderr)
 

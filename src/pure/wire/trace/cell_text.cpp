@@ -177,4 +177,27 @@ std::optional<double> parse_cell_date(std::string_view text, bool day_first) {
     return seconds_of(*at);
 }
 
+std::optional<double> parse_compact_date(double number) {
+    if (!(number >= 2e7 && number < 3e13) || number != std::floor(number)) return std::nullopt;
+    std::string text = std::to_string(static_cast<long long>(number));
+    if (text.size() % 2 != 0 || text < "2010" || text >= "2050") return std::nullopt;
+    text.resize(14, '0');
+    text.insert(12, 1, ':').insert(10, 1, ':').insert(8, 1, 'T').insert(6, 1, '-').insert(4, 1, '-');
+    return parse_cell_date(text, false);
+}
+
+bool is_time_of_day(std::string_view text) {
+    const std::size_t digits = take_run(text, cell_digits).size();
+    return (digits == 1 || digits == 2) && text.starts_with(':');
+}
+
+double strip_rate_unit(std::string_view& text) {
+    for (const std::string_view unit : {" req/s", " reqps", " ops/s", " c/s", " req/m", " ops/m", " c/m"}) {
+        if (!text.ends_with(unit)) continue;
+        text.remove_suffix(unit.size());
+        return unit.ends_with('m') ? 60.0 : 1.0;
+    }
+    return 0.0;
+}
+
 }  // namespace dynaplan::wire

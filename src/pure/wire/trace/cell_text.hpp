@@ -19,5 +19,11 @@ bool is_missing_value(std::string_view text);
 std::optional<double> parse_cell_number(std::string_view text, char decimal);
 // Returns Unix seconds. `day_first` applies to dates such as 04/05/2026.
 std::optional<double> parse_cell_date(std::string_view text, bool day_first);
+// Unix seconds of a date from 2010 to 2049 that is written as one number: 20260421 to 20260421080000.
+std::optional<double> parse_compact_date(double number);
+// Whether the text starts like "8:05" or "08:05".
+bool is_time_of_day(std::string_view text);
+// Removes a unit such as "req/s" and returns its period in seconds; 0 if there is none.
+double strip_rate_unit(std::string_view& text);
 
 }  // namespace dynaplan::wire

@@ -16,15 +16,16 @@ constexpr std::array<TimeUnit, 7> time_units{{{"s", "seconds", 1, 1},
                                               {"h", "hours", 1, 3600},
                                               {"days", "days", 1, 86'400}}};
 
-constexpr PerColumn<std::string_view> column_roles{"time", "requests", "isl", "osl"};
-constexpr PerColumn<std::string_view> derived_roles{"time", "rate", "isl_total", "osl_total"};
+constexpr PerColumn<std::string_view> column_roles{"time", "requests", "isl", "osl", "date"};
+constexpr PerColumn<std::string_view> derived_roles{"time", "rate", "isl_total", "osl_total", "date"};
 
 struct PublishedLayout {
     RequestFormat format;
     bool json;
     PerColumn<std::string_view> names;
+    bool totals = false;
 };
-constexpr std::array<PublishedLayout, 7> published_layouts{{
+constexpr std::array<PublishedLayout, 9> published_layouts{{
     {RequestFormat::mooncake, true, {"timestamp", "", "inputlength", "outputlength"}},
     {RequestFormat::llmservingsim, true, {"arrivaltimens", "", "inputtoks", "outputtoks"}},
     {RequestFormat::vllm_bench, true, {"starttimes", "", "inputlens", "outputlens"}},
@@ -32,14 +33,18 @@ constexpr std::array<PublishedLayout, 7> published_layouts{{
     {RequestFormat::burstgpt, false, {"timestamp", "", "requesttokens", "responsetokens"}},
     {RequestFormat::servegen, false, {"ts", "raterps", "islmean", "oslmean"}},
     {RequestFormat::plain, false, {"time", "requests", "isl", "osl"}},
+    // LiteLLM's daily spend tables.
+    {RequestFormat::plain, false, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
+    {RequestFormat::json, true, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
 }};
 
 // Folded names between spaces, in order of preference.
 constexpr PerColumn<std::string_view> usual_names{
     " arrivaltime arrivedat arrival requeststart requestreceived receivedat starttime starttimes startedat "
-    "timestamp time datetime ts t createdat created eventtime start unixtime epoch date ",
-    " requests numrequests numreq requestcount nrequests totalrequests reqs count raterps rps qps "
-    "requestrate requestspersecond requestss rate ",
+    "timestamp time datetime ts t createdat created eventtime start unixtime epoch timeofday "
+    "startdate date ",
+    " requests numrequests numreq requestcount nrequests totalrequests requeststotal apirequests reqs count "
+    "raterps rps qps requestrate requestss rate ",
     " isl inputlength inputtokens prompttokens inputlen inputlens inputtoks promptlength promptlen "
     "inputsequencelength inputtokencount prompttokencount contexttokens requesttokens prefilltokens tokensin "
     "intokens ",
@@ -51,6 +56,7 @@ struct NameMatch {
     std::size_t rank = std::string_view::npos;  // lower is better
     bool derived = false;
     bool mean = false;
+    double per_seconds = 0.0;
     const TimeUnit* unit = nullptr;
 };
 
@@ -74,7 +80,31 @@ const TimeUnit* strip_time_unit(std::string_view& name) {
     return nullptr;
 }
 
+// Removes the period from "req/s" or "tokens_per_minute" and returns it in seconds; 0 if there is none.
+double strip_period(std::string_view name, std::string& folded) {
+    if (const std::size_t slash = name.rfind('/'); slash != std::string_view::npos)
+        folded = fold_name(name.substr(0, slash)) + "per" + fold_name(name.substr(slash));
+    using Period = std::pair<std::string_view, double>;
+    constexpr std::array<Period, 8> periods{{{"pers", 1},
+                                             {"persec", 1},
+                                             {"persecond", 1},
+                                             {"perm", 60},
+                                             {"permin", 60},
+                                             {"perminute", 60},
+                                             {"perh", 3600},
+                                             {"perhour", 3600}}};
+    for (const auto& [suffix, seconds] : periods) {
+        if (!folded.ends_with(suffix)) continue;
+        folded.resize(folded.size() - suffix.size());
+        if (folded.ends_with("req") || folded.ends_with("tok")) folded += 's';
+        return seconds;
+    }
+    folded = fold_name(name);
+    return folded == "rpm" ? 60.0 : 0.0;
+}
+
 NameMatch match_name(TraceColumn column, std::string_view name) {
+    if (column == date_column) column = time_column;
     NameMatch match;
     const std::size_t dot = name.rfind('.');
     const bool nested = dot != std::string_view::npos;
@@ -82,19 +112,20 @@ NameMatch match_name(TraceColumn column, std::string_view name) {
     if (nested) name.remove_prefix(dot + 1);
     if (column == time_column) match.unit = strip_time_unit(name);
     std::string folded = fold_name(name);
+    if (column != time_column) match.per_seconds = strip_period(name, folded);
     const auto rank = [&] { return usual_names[column].find(' ' + folded + ' '); };
-    if (column >= isl_column) {
+    if (is_length(column)) {
         match.mean =
             strip_affix(folded, "mean") || strip_affix(folded, "avg") || strip_affix(folded, "average");
         match.derived = strip_affix(folded, "total") || strip_affix(folded, "sum");
     }
-    for (const std::string_view filler :
-         {"utc", "unix", "epoch", "num", column >= isl_column ? "tokens" : ""}) {
+    for (const std::string_view filler : {"utc", "unix", "epoch", "num", is_length(column) ? "tokens" : ""}) {
         if (rank() == std::string_view::npos) strip_affix(folded, filler);
     }
     match.rank = rank();
     if (match.rank == std::string_view::npos) return match;
     if (column == count_column) match.derived = match.rank >= usual_names[column].find(" raterps ");
+    match.derived = match.derived || match.per_seconds > 0.0;
     if (nested) match.rank += usual_names[column].size();
     return match;
 }
@@ -105,31 +136,47 @@ std::optional<std::size_t> position_of_name(const std::vector<std::string>& name
     return static_cast<std::size_t>(found - names.begin());
 }
 
+std::optional<std::size_t> best_name(TraceColumn column, const std::vector<std::string>& names,
+                                     std::optional<std::size_t> except = {}) {
+    std::optional<std::size_t> index;
+    std::size_t best = std::string_view::npos;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        const std::size_t rank = match_name(column, names[i]).rank;
+        if (rank >= best || i == except) continue;
+        index = i;
+        best = rank;
+    }
+    return index;
+}
+
 RequestLayout detect_columns(const std::vector<std::string>& names, const std::vector<std::string>& folded,
                              bool json) {
-    RequestLayout layout;
     for (const PublishedLayout& published : published_layouts) {
+        RequestLayout layout{.format = published.format, .published = true};
         bool complete = published.json == json;
         for (const TraceColumn c : trace_columns) {
-            const std::string_view name = published.names[c];
-            layout.index[c] = position_of_name(folded, name.empty() ? "requests" : name);
-            complete = complete && (layout.index[c] || name.empty());
+            layout.index[c] = position_of_name(folded, published.names[c]);
+            layout.columns[c].derived = published.totals && is_length(c);
+            complete = complete && (layout.index[c] || published.names[c].empty());
         }
-        layout.format = published.format;
-        if (layout.format == RequestFormat::mooncake && position_of_name(folded, "chatid") &&
-            position_of_name(folded, "parentchatid"))
+        if (!complete) continue;
+        if (layout.format != RequestFormat::mooncake) return layout;
+        // Other files use Mooncake's words too. Only its exact spelling rules out a count.
+        if (!position_of_name(names, "timestamp") || !position_of_name(names, "input_length"))
+            layout.index[count_column] = position_of_name(folded, "requests");
+        if (position_of_name(folded, "chatid") && position_of_name(folded, "parentchatid"))
             layout.format = RequestFormat::bailian;
-        if (complete) return layout;
+        return layout;
     }
-    layout = {.format = json ? RequestFormat::json : RequestFormat::plain};
-    for (const TraceColumn c : trace_columns) {
-        std::size_t best = std::string_view::npos;
-        for (std::size_t i = 0; i < names.size(); ++i) {
-            const std::size_t rank = match_name(c, names[i]).rank;
-            if (rank < best) layout.index[c] = i;
-            best = std::min(best, rank);
-        }
-    }
+    RequestLayout layout{.format = json ? RequestFormat::json : RequestFormat::plain};
+    for (const TraceColumn c : trace_columns) layout.index[c] = best_name(c, names);
+    // Beside a request id, a rate is a setting of the load generator.
+    auto& count = layout.index[count_column];
+    if (count && match_name(count_column, names[*count]).derived && position_of_name(folded, "requestid"))
+        count.reset();
+    auto& time = layout.index[time_column];
+    if (const auto hour = position_of_name(folded, "hour"); hour && time && folded[*time] == "date")
+        time = hour;
     return layout;
 }
 
@@ -145,7 +192,7 @@ std::string list_names(const std::vector<std::string>& names) {
 bool suggests_count(std::string_view folded) {
     return !folded.ends_with("id") &&
            std::ranges::any_of(
-               std::array{"req", "count", "rate", "rpm", "calls", "hits"},
+               std::array{"req", "count", "rate", "rpm", "throughput", "calls", "hits"},
                [folded](const char* part) { return folded.find(part) != std::string_view::npos; });
 }
 
@@ -177,7 +224,7 @@ std::optional<ColumnChoices> parse_column_choices(std::string_view text) {
 std::string RequestLayout::mapping() const {
     std::string text;
     for (const TraceColumn c : trace_columns) {
-        if (!index[c]) continue;
+        if (!index[c] || c == date_column) continue;
         text.append(text.empty() ? "" : ",").append(columns[c].derived ? derived_roles[c] : column_roles[c]);
         text.append("=").append(quote_cell(columns[c].name));
     }
@@ -192,24 +239,35 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
     const ColumnChoices choices =
         parse_column_choices(options.columns.value_or("")).value_or(ColumnChoices{});
     std::string missing;
+    std::string aggregate;  // a length column that cannot describe a single request
     int score = names.size() > 1 ? 1 : 0;
     for (const TraceColumn c : trace_columns) {
         const auto& choice = choices[c];
         auto& index = layout.index[c];
+        if (c == date_column) index = best_name(c, names, layout.index[time_column]);
         if (choice) index = position_of_name(names, choice->name);
         if (choice && !index) index = position_of_name(folded, fold_name(choice->name));
         if (!index) {
-            if (c == count_column && (!choice || choice->name.empty())) continue;
+            if ((c == count_column || c == date_column) && (!choice || choice->name.empty())) continue;
             missing.append(missing.empty() ? "" : ",").append(column_roles[c]).append("=NAME");
             continue;
         }
-        score += 2;
         const std::string& name = names[*index];
         const NameMatch match = match_name(c, name);
-        layout.columns[c] = {name, choice ? choice->derived : match.derived};
+        const bool derived = choice ? choice->derived : match.derived || layout.columns[c].derived;
+        const double period = c == count_column ? std::max(match.per_seconds, 1.0) : match.per_seconds;
+        layout.columns[c] = {name, derived, derived ? period : 0.0, choice.has_value()};
+        if (c == date_column) {
+            layout.hour_of_day = !options.time_unit && fold_name(layout.columns[time_column].name) == "hour";
+            continue;
+        }
+        score += 2;
         if (c == time_column) layout.unit = match.unit;
+        if (!layout.has_count() &&
+            (layout.columns[c].per_seconds > 0.0 || (match.mean && !choice && !choices[count_column])))
+            aggregate = name;
         if (c == isl_column)
-            layout.possible_totals = !choice && !match.mean && !match.derived &&
+            layout.possible_totals = !choice && !match.mean && !derived &&
                                      folded[*index].ends_with("tokens") && !folded[*index].starts_with("isl");
         if (std::ranges::count(names, name) > 1) layout.duplicate = name;
     }
@@ -219,6 +277,12 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                                       "; a trace needs a time, an input length (isl) and an output length "
                                       "(osl); name the missing columns with " +
                                       options.name("columns") + " " + missing}};
+    }
+    if (!aggregate.empty()) {
+        return tl::unexpected{
+            LayoutMismatch{score, "found " + list_names(names) + "; " + quote_cell(aggregate) +
+                                      " covers several requests, but no column counts them; set " +
+                                      options.name("columns") + " requests=NAME or rate=NAME"}};
     }
     for (std::size_t i = 0; i < names.size() && !layout.has_count() && !choices[count_column]; ++i) {
         if (std::ranges::count(layout.index, std::optional{i}) == 0 && suggests_count(folded[i]))

@@ -14,8 +14,10 @@
 
 namespace dynaplan::wire {
 
-enum TraceColumn : std::uint8_t { time_column, count_column, isl_column, osl_column };
-inline constexpr std::array trace_columns{time_column, count_column, isl_column, osl_column};
+// The date column is the second column that looks like a time. It completes a time of day.
+enum TraceColumn : std::uint8_t { time_column, count_column, isl_column, osl_column, date_column };
+inline constexpr std::array trace_columns{time_column, count_column, isl_column, osl_column, date_column};
+constexpr bool is_length(TraceColumn c) { return c == isl_column || c == osl_column; }
 template <class T>
 using PerColumn = std::array<T, trace_columns.size()>;
 
@@ -29,8 +31,10 @@ struct TimeUnit {
 const TimeUnit* find_time_unit(std::string_view text);
 
 struct ColumnChoice {
-    std::string name{};    // empty: the trace has no such column
-    bool derived = false;  // a rate instead of a count, or a total instead of a mean length
+    std::string name{};        // empty: the trace has no such column
+    bool derived = false;      // a rate instead of a count, or a total instead of a mean length
+    double per_seconds = 0.0;  // the period of a request rate or token rate; 0 for other columns
+    bool chosen = false;       // named by the `columns` option
 };
 using ColumnChoices = PerColumn<std::optional<ColumnChoice>>;
 std::optional<ColumnChoices> parse_column_choices(std::string_view text);
@@ -44,6 +48,8 @@ struct RequestLayout {
     std::string duplicate{};         // a selected name that occurs twice
     std::string possible_count{};    // an unused column whose name suggests a request count
     bool possible_totals = false;    // the names do not say whether lengths are means
+    bool published = false;          // the names are those of a known format
+    bool hour_of_day = false;        // the time column has the hour of the date column
 
     [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
     // "time=ts,isl=in,osl=out", as the `columns` option takes it.

@@ -103,6 +103,16 @@ std::string quote_non_finite(std::string_view text) {
     return out;
 }
 
+bool is_benchmark_result(dom::element root) {
+    return child_at(root, "total_input_tokens") && child_at(root, "completed");
+}
+
+bool may_be_count(MaybeElement element) {
+    if (!element || element->is_array()) return false;
+    const RawCell cell = raw_cell(element);
+    return is_missing_value(cell.text) || (cell.text.front() >= '0' && cell.text.front() <= '9');
+}
+
 // Explains files that are often mistaken for a request trace. Empty for others.
 std::string_view explain_other_json(dom::element root) {
     if (child_at(child_at(root, "data"), "resultType") || child_at(root, "resultType"))
@@ -112,7 +122,10 @@ std::string_view explain_other_json(dom::element root) {
     if (child_at(root, "experiments"))
         return "this is a GenAI-Perf export, which has texts but no token counts; use AIPerf's "
                "profile_export.jsonl, or tokenize the texts and write a CSV with the columns time,isl,osl";
-    if (child_at(root, "total_input_tokens") && child_at(root, "completed"))
+    if (child_at(child_at(root, "input_sequence_length"), "avg"))
+        return "this is an AIPerf or GenAI-Perf summary without single requests; use AIPerf's "
+               "profile_export.jsonl";
+    if (is_benchmark_result(root))
         return "this is a benchmark result without per-request start_times, input_lens and output_lens; run "
                "a current `vllm bench serve` with --save-result --save-detailed";
     if (string_at(child_at(root, "event"), "schema").starts_with("dynamo.fpm."))
@@ -172,6 +185,19 @@ LayoutMatch RequestJson::State::match_record(dom::element record, const RequestT
     }
     const MaybeElement time = descendant_at(record, paths[time_column]);
     parallel_arrays = time && time->is_array();
+    // An optional field of the wrong shape is unrelated.
+    for (const TraceColumn c : {count_column, date_column}) {
+        if (!layout->index[c] || layout->columns[c].chosen) continue;
+        const MaybeElement field = descendant_at(record, paths[c]);
+        if (parallel_arrays ? array_items(field).size() == array_items(time).size()
+                            : c == date_column || may_be_count(field))
+            continue;
+        layout->index[c].reset();
+        layout->columns[c] = {};
+        paths[c].clear();
+    }
+    if (parallel_arrays && array_items(child_at(record, layout->possible_count)).empty())
+        layout->possible_count.clear();
     if (layout->format == RequestFormat::mooncake && time && time->is_string())
         layout->format =
             parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
@@ -250,7 +276,10 @@ LayoutMatch RequestJson::open(const RequestTraceOptions& options) {
     State& s = *state_;
     if (s.root.is_array()) return s.match_array({}, options);
     LayoutMatch layout = s.match_record(s.root, options);
-    if (layout) return layout;
+    // The date, rate and token totals of a whole benchmark look like one row.
+    const bool summary = is_benchmark_result(s.root) && child_at(s.root, "num_prompts") &&
+                         !s.parallel_arrays && !options.columns;
+    if (layout && !summary) return layout;
     constexpr int certain = 100;
     if (const std::string_view other = explain_other_json(s.root); !other.empty())
         return tl::unexpected{LayoutMismatch{certain, std::string{other}}};

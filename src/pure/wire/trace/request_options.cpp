@@ -15,9 +15,10 @@ std::string RequestTraceOptions::name(std::string_view option) const {
 
 Result<void> RequestTraceOptions::validate() const {
     if (columns && !parse_column_choices(*columns))
-        return failure(name("columns") +
-                       ": expected ROLE=NAME,... with the roles time, requests or rate, isl or isl_total, "
-                       "and osl or osl_total");
+        return failure(
+            name("columns") +
+            ": expected ROLE=NAME,... with the roles time, date, requests or rate, isl or isl_total, "
+            "and osl or osl_total");
     if (time_unit && find_time_unit(*time_unit) == nullptr)
         return failure(name("time-unit") + ": must be s, ms, us, ns, min, h or days");
     if (separator && separator != "tab" && (separator->size() != 1 || separator == "\""))

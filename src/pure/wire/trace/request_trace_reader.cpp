@@ -179,8 +179,10 @@ private:
 
     void add_row(const RawRow& row) {
         if (info_.failure) return;
-        if (settled_) return convert(row);
-        RawRow& kept = sample_.emplace_back(row);
+        row_ = row;
+        values_->normalize(row_);
+        if (settled_) return convert(row_);
+        RawRow& kept = sample_.emplace_back(row_);
         for (RawCell& cell : kept.cells) {
             if (cell.text.size() > sample_cell_bytes)
                 cell.text = cell.text.substr(0, sample_cell_bytes) + "...";
@@ -226,6 +228,7 @@ private:
     std::unique_ptr<RequestValues> values_;  // set once the layout is known
     bool is_table_ = false;
     RequestValues::Sample sample_;
+    RawRow row_;
     bool settled_ = false;
 
     std::uint64_t unterminated_line_ = 0;

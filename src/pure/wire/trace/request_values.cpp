@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <functional>
 
 #include "wire/trace/cell_text.hpp"
 
@@ -82,6 +83,35 @@ struct RequestValues::Spacing {
     bool regular = false;
 };
 
+void RequestValues::normalize(RawRow& row) {
+    RawCell& time = row.cells[time_column];
+    const RawCell& date = row.cells[date_column];
+    const auto hour = layout_.hour_of_day ? parse_cell_number(time.text, '.') : std::nullopt;
+    if (layout_.hour_of_day && (hour || time.number))
+        time = {significant_digits(hour.value_or(time.number.value_or(0.0))) + ":00", {}};
+    if ((date.number || !date.text.empty()) && is_time_of_day(time.text)) {
+        // Spreadsheets and data frames write a date as its midnight. Any other time makes it complete.
+        const std::string day = date.text.substr(0, date.text.find("00:00:00"));
+        const auto value = date.number ? date.number : parse_cell_number(day, '.');
+        const bool complete = value ? *value >= 1e9 : day.find(':') != std::string::npos;
+        time = complete ? date : RawCell{day + ' ' + time.text, {}};
+        joined_dates_ = true;
+    }
+
+    // The first count decides whether the column is a rate. Another unit makes its row invalid.
+    RawCell& count = row.cells[count_column];
+    ColumnChoice& column = layout_.columns[count_column];
+    std::string_view text = count.text;
+    const double period = strip_rate_unit(text);
+    if (!saw_count_ && period > 0.0) {
+        column.derived = true;
+        column.per_seconds = period;
+        info_.assumptions.emplace_back(period == 1.0 ? "requests per second" : "requests per minute");
+    }
+    saw_count_ = saw_count_ || count.number || !is_missing_value(count.text);
+    if (period == column.per_seconds) count.text.resize(text.size());
+}
+
 RequestValues::Inferred RequestValues::infer(const Sample& sample) {
     if (auto done = infer_decimal(sample); !done) return done;
     int dates = 0;
@@ -93,8 +123,86 @@ RequestValues::Inferred RequestValues::infer(const Sample& sample) {
                  parse_cell_date(row.cells[time_column].text, false))
             ++dates;
     }
-    if (auto done = dates >= numbers ? infer_date_order(sample) : infer_unit(sample); !done) return done;
+    if (joined_dates_) {
+        info_.assumptions.push_back("date from " + quote_cell(layout_.columns[date_column].name));
+    } else if (layout_.columns[date_column].chosen) {
+        info_.warnings.emplace_back(
+            "the date column has no effect, because the time column has no times of day");
+    }
+    compact_dates_ = has_compact_dates(sample);
+    if (compact_dates_) info_.assumptions.emplace_back("time as YYYYMMDDhhmmss");
+    if (auto done = dates >= numbers || compact_dates_ ? infer_date_order(sample) : infer_unit(sample); !done)
+        return done;
+    if (auto done = check_against_dates(sample); !done) return done;
     return infer_rows(sample);
+}
+
+bool RequestValues::has_compact_dates(const Sample& sample) const {
+    const bool generic = layout_.format == RequestFormat::plain || layout_.format == RequestFormat::json;
+    if (!generic || options_.time_unit || layout_.unit != nullptr) return false;
+    const auto dates = std::ranges::count_if(sample, [this](const RawRow& row) {
+        return parse_compact_date(number(row, time_column).value_or(0.0)).has_value();
+    });
+    return 10 * dates > 9 * std::ssize(sample);
+}
+
+// A column named "time" may be a latency. Its order then differs from that of the dates beside it.
+RequestValues::Inferred RequestValues::check_against_dates(const Sample& sample) {
+    if (info_.clock != TraceClock::relative || layout_.columns[time_column].chosen) return {};
+    int steps = 0;
+    int opposed = 0;
+    std::optional<std::pair<double, double>> previous;
+    for (const RawRow& row : sample) {
+        const std::string& text = row.cells[date_column].text;
+        const auto time = number(row, time_column);
+        const double date =
+            parse_cell_date(text, true)
+                .value_or(parse_cell_date(text, false).value_or(number(row, date_column).value_or(0.0)));
+        if (!time || date < 1e9) continue;
+        const double product = previous ? (*time - previous->first) * (date - previous->second) : 0.0;
+        steps += product != 0.0 ? 1 : 0;
+        opposed += product < 0.0 ? 1 : 0;
+        previous = {*time, date};
+    }
+    if (4 * opposed <= steps) return {};
+    auto doubt = problem(sample.front(), time_column,
+                         "may not be an arrival time: " + quote_cell(layout_.columns[date_column].name) +
+                             " orders the rows differently; set " + options_.name("columns") + " time=NAME");
+    if (!layout_.published) return doubt;
+    info_.warnings.push_back(doubt.value().message);
+    return {};
+}
+
+// Warns about values that are unlikely to be the traffic of one row.
+void RequestValues::check_aggregates(const Sample& sample, const Spacing& times) {
+    constexpr std::size_t rows_min = 10;
+    const auto steps = [&](TraceColumn c, auto compare) {
+        std::size_t found = 0;
+        for (std::size_t i = 1; i < sample.size(); ++i) {
+            if (compare(number(sample[i - 1], c), number(sample[i], c))) ++found;
+        }
+        return found;
+    };
+    // A counter falls only at a restart.
+    const auto accumulates = [&](TraceColumn c) {
+        return steps(c, std::less{}) >= rows_min * (1 + 2 * steps(c, std::greater{}));
+    };
+    const ColumnChoice& isl = layout_.columns[isl_column];
+    const ColumnChoice& count = layout_.columns[count_column];
+    if ((isl.derived || layout_.possible_totals) && isl.per_seconds == 0.0 && accumulates(isl_column) &&
+        accumulates(osl_column))
+        info_.warnings.push_back(
+            quote_cell(isl.name) +
+            " keeps growing like a cumulative counter; if it is one, export its increase per row instead");
+    if (isl.derived && !isl.chosen && !layout_.has_count() && times.regular)
+        info_.warnings.push_back("assuming one request per row; if " + quote_cell(isl.name) +
+                                 " covers several requests, add a requests column");
+    if (count.derived && !count.chosen && !times.regular && times.count >= rows_min &&
+        steps(count_column, std::not_equal_to{}) == 0)
+        info_.warnings.push_back(
+            quote_cell(count.name) +
+            " is constant and the rows are unevenly spaced; if each row is one request, set " +
+            options_.name("columns") + " requests=");
 }
 
 RequestValues::Inferred RequestValues::infer_decimal(const Sample& sample) {
@@ -105,11 +213,12 @@ RequestValues::Inferred RequestValues::infer_decimal(const Sample& sample) {
     for (const RawRow& row : sample) {
         for (const TraceColumn c : trace_columns) {
             const std::string& text = row.cells[c].text;
-            if (!row.error.empty() || text.find_first_of(".,") == std::string::npos) continue;
+            if (c == date_column || !row.error.empty() || text.find_first_of(".,") == std::string::npos)
+                continue;
             // The lengths of a single request are whole numbers.
             const auto read = [&](char decimal) {
                 const auto value = parse_cell_number(text, decimal);
-                const bool whole = c >= isl_column && !layout_.has_count() && !point_is_usual;
+                const bool whole = is_length(c) && !layout_.has_count() && !point_is_usual;
                 return value && whole && *value != std::floor(*value) ? std::nullopt : value;
             };
             votes.add(row, c, read('.'), read(','));
@@ -237,9 +346,12 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     constexpr double servegen_seconds = 600.0;
     row_seconds_ = options_.row_seconds.value_or(
         times.gap == 0.0 && layout_.format == RequestFormat::servegen ? servegen_seconds : times.gap);
-    if (layout_.columns[count_column].derived && row_seconds_ == 0.0 && times.count > 0)
-        return problem(sample.front(), count_column,
-                       "is a rate, but the row has no duration; set " + options_.name("row-seconds"));
+    for (const TraceColumn c : trace_columns) {
+        if (layout_.columns[c].per_seconds > 0.0 && row_seconds_ == 0.0 && times.count > 0)
+            return problem(sample.front(), c,
+                           "is a rate, but the row has no duration; set " + options_.name("row-seconds"));
+    }
+    check_aggregates(sample, times);
     bool aggregated = false;
     for (const RawRow& row : sample) {
         const double count = row.error.empty() ? requests(row).value_or(0.0) : 0.0;
@@ -251,6 +363,9 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     }
     info_.assumptions.push_back(aggregated ? significant_digits(row_seconds_) + " s per row"
                                            : "one request per row");
+    if (aggregated && row_seconds_ == 0.0)
+        info_.warnings.push_back("the rows have no duration, so their requests arrive at once; set " +
+                                 options_.name("row-seconds"));
     if (aggregated && layout_.possible_totals)
         info_.warnings.push_back(
             "assuming that token counts are means per request; if they are totals per row, set " +
@@ -282,7 +397,9 @@ std::optional<double> RequestValues::number(const RawRow& row, TraceColumn colum
 
 tl::expected<double, RowProblem> RequestValues::seconds(const RawRow& row) const {
     const RawCell& cell = row.cells[time_column];
-    const auto value = unit_ != nullptr ? number(row, time_column) : parse_cell_date(cell.text, day_first_);
+    auto value = unit_ != nullptr || compact_dates_ ? number(row, time_column)
+                                                    : parse_cell_date(cell.text, day_first_);
+    if (value && compact_dates_) value = parse_compact_date(*value);
     if (!value && unit_ != nullptr) return problem(row, time_column, "is not a number");
     if (!value)
         return problem(row, time_column, "is not a date such as 2026-04-21T08:00:00Z",
@@ -301,14 +418,13 @@ tl::expected<double, RowProblem> RequestValues::amount(const RawRow& row, TraceC
     if (!value) return problem(row, column, "is not a number");
     if (*value < 0.0) return problem(row, column, "is negative");
     if (*value > amount_max) return problem(row, column, "is out of range");
-    return *value;
+    const double period = layout_.columns[column].per_seconds;
+    return period > 0.0 ? *value * row_seconds_ / period : *value;
 }
 
 tl::expected<double, RowProblem> RequestValues::requests(const RawRow& row) const {
     if (!layout_.has_count()) return 1.0;
-    auto count = amount(row, count_column);
-    if (count && layout_.columns[count_column].derived) *count *= row_seconds_;
-    return count;
+    return amount(row, count_column);
 }
 
 tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceColumn column,

@@ -20,6 +20,8 @@ public:
     RequestValues(RequestLayout layout, const RequestTraceOptions& options, RequestTraceInfo& info)
         : layout_{std::move(layout)}, options_{options}, info_{info} {}
 
+    // Joins a date and a time of day, and removes the unit of a rate. Call it first, on every row.
+    void normalize(RawRow& row);
     // Fails if the sample is ambiguous.
     Inferred infer(const Sample& sample);
     tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
@@ -32,6 +34,9 @@ private:
     Inferred infer_unit(const Sample& sample);
     void assume_default_unit(const Spacing& times);
     Inferred infer_rows(const Sample& sample);
+    [[nodiscard]] bool has_compact_dates(const Sample& sample) const;
+    Inferred check_against_dates(const Sample& sample);
+    void check_aggregates(const Sample& sample, const Spacing& times);
 
     [[nodiscard]] std::optional<double> number(const RawRow& row, TraceColumn column) const;
     [[nodiscard]] tl::expected<double, RowProblem> seconds(const RawRow& row) const;
@@ -48,6 +53,9 @@ private:
     PerColumn<char> decimal_{};
     bool day_first_ = false;
     const TimeUnit* unit_ = nullptr;  // null: times are dates
+    bool joined_dates_ = false;
+    bool compact_dates_ = false;
+    bool saw_count_ = false;
     bool serial_dates_ = false;
     double row_seconds_ = 0.0;
     PerColumn<std::optional<double>> last_length_{};
