@@ -117,8 +117,7 @@ bool may_be_count(MaybeElement element) {
 std::string_view explain_other_json(dom::element root) {
     if (child_at(child_at(root, "data"), "resultType") || child_at(root, "resultType"))
         return "this is a Prometheus query result, which does not have request counts and token lengths "
-               "together; export the request rate and the mean input and output lengths as one CSV with the "
-               "columns time,rate,isl,osl (queries: docs/reference/traces.md)";
+               "together; read from the server instead: dynaplan simulate http://HOST:9090 --period 7d";
     if (child_at(root, "experiments"))
         return "this is a GenAI-Perf export, which has texts but no token counts; use AIPerf's "
                "profile_export.jsonl, or tokenize the texts and write a CSV with the columns time,isl,osl";
