@@ -77,6 +77,21 @@ class CommandLine(Case):
         self.assertIn("no tick at or before", self.run_program("replay", trace, "--explain", "1970-01-01T00:00:01").stdout)
         self.assertIn("--explain 'soon': expected seconds", self.run_program("replay", trace, "--explain", "soon", code=2).stderr)
 
+    def test_explain_counts_seconds_from_the_start_of_a_live_journal(self) -> None:
+        journal = str(ROOT / "tests/stored/v10/journal/000000000000.journal")
+        for flags in ([], ["--set", "itl=40"]):
+            result = self.replay(journal, "--explain", "10", *flags)
+            at = result["explained"]["t"]
+            self.assertTrue(8 < at - result["summary"]["first_t"] <= 10, at)
+            self.assertEqual(self.replay(journal, "--explain", repr(at), *flags)["explained"]["t"], at)
+
+    def test_explain_takes_a_date_for_a_trace_and_its_journal(self) -> None:
+        trace = self.write("trace.jsonl", decode_trace())
+        expected = self.replay(trace, "--explain", "12", "--journal", self.path("run.journal"))["explained"]
+        for path in (trace, self.path("run.journal")):
+            self.assertEqual(self.replay(path, "--explain", "2026-01-01T00:00:12")["explained"], expected)
+        self.assertIn("after the end", self.run_program("replay", trace, "--explain", "2026-01-02T00:00:12").stderr)
+
     def test_help_and_version(self) -> None:
         self.assertRegex(self.run_program("--version").stdout, r"^dynaplan \d+\.\d+\.\d+\n$")
         for command in ([], ["replay"], ["step"], ["config"]):

@@ -15,3 +15,7 @@ foreach name : ['profile_program_test', 'replay_program_test', 'step_program_tes
   test(name, find_program('python3'), args: [files('../../program/' + name + '.py'), dynaplan, meson.project_source_root()], depends: dynaplan,
     suite: 'unit', timeout: 120)
 endforeach
+foreach name : ['input_files_test', 'input_limits_test']
+  test(name, find_program('python3'), args: [files('../../program/' + name + '.py'), dynaplan, meson.project_source_root()],
+    depends: dynaplan, suite: 'unit', timeout: 300)
+endforeach
