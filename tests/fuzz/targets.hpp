@@ -29,6 +29,8 @@ std::string try_checkpoint(std::string_view bytes);
 std::string try_config(std::string_view text);
 // parse_config_update: errors are one line, and an accepted update reads back unchanged.
 std::string try_config_update(std::string_view body);
+// A file of scrape targets.
+std::string try_target_file(std::string_view bytes);
 // decode_envelope, both paths, against msgpack-c; the JSON form; what was read survives writing.
 std::string try_envelope(std::string_view bytes);
 // Frames, each after its length in two bytes: events and the engine hop against the list of checks; what was
@@ -67,6 +69,7 @@ inline constexpr std::array<Target, 19> targets{{{"fpm", try_fpm},
                                                  {"config", try_config},
                                                  {"config_update", try_config_update},
                                                  {"engine_page", try_engine_page},
+                                                 {"target_file", try_target_file},
                                                  {"envelope", try_envelope},
                                                  {"event_frames", try_event_frames},
                                                  {"discovery", try_discovery},

@@ -43,6 +43,11 @@ traffic::ScrapeFleetOptions scrape_fleet_options(const AppConfig& config) {
     return options;
 }
 
+traffic::TargetOrigin target_origin(const ScrapeEntry& entry) {
+    if (entry.url) return traffic::TargetOrigin::url;
+    return entry.file ? traffic::TargetOrigin::file : traffic::TargetOrigin::service;
+}
+
 class ScrapedEngines final : public LiveSources {
 public:
     ScrapedEngines(boost::asio::io_context& io, const AppConfig& config, port::EventSink& sink,
@@ -97,7 +102,7 @@ private:
     };
     struct Scraped {
         port::ScrapeTarget target;
-        bool fixed = false;
+        traffic::TargetOrigin origin{};
         std::unique_ptr<traffic::ScrapeLoop> loop{};
     };
 
@@ -148,10 +153,16 @@ private:
         reconcile();
     }
 
-    static void reject_list(List& list, const std::string& error) {
+    void reject_list(List& list, const std::string& error) {
         if (std::exchange(list.error, error) != error)
             spdlog::warn("scrape: {}; {}", error,
                          list.read ? "keeping the previous targets" : "waiting for a valid list");
+        publish_lists();
+    }
+
+    void publish_lists() {
+        fleet_.listed(std::ranges::all_of(lists_, &List::read),
+                      std::ranges::any_of(lists_, [](const List& list) { return !list.error.empty(); }));
     }
 
     void skip(const port::ScrapeTarget& target, const std::string& reason) {
@@ -172,7 +183,7 @@ private:
                                      std::string{to_string(*target.role)});
                 } else if (!target.terminating && !urls.insert(target.url).second) {
                     skip(target, "it repeats an earlier target");
-                } else if (!merged.emplace(target.worker_id, Scraped{target, list.entry.url.has_value()})
+                } else if (!merged.emplace(target.worker_id, Scraped{target, target_origin(list.entry)})
                                 .second) {
                     skip(target,
                          "another target has the ID " + target.worker_id + "; set a unique worker_id");
@@ -200,7 +211,7 @@ private:
                 start(std::move(engine));
             }
         }
-        fleet_.listed(std::ranges::all_of(lists_, &List::read));
+        publish_lists();
         for (const std::string& remark : skipped_) {
             if (!logged.contains(remark)) spdlog::warn("scrape: {}", remark);
         }
@@ -215,7 +226,7 @@ private:
             });
         if (!loop) return skip(engine.target, loop.error().message);
         engine.loop = std::move(*loop);
-        fleet_.add(engine.target, engine.fixed);
+        fleet_.add(engine.target, engine.origin);
         scraped_.emplace(id, std::move(engine));
     }
 

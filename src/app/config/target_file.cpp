@@ -91,8 +91,13 @@ Result<void> add_group(const Node& group, TargetLines& out) {
 
 Result<TargetLines> parse_groups(std::string_view text) {
     auto root = parse_json(text);
-    if (!root) root = parse_yaml(text);
-    if (!root) return tl::unexpected{root.error()};
+    if (!root) {
+        // The YAML parser blames line 1 for JSON that is cut off.
+        const bool json = text.find('[') == text.find_first_not_of(" \t\r\n");
+        if (auto yaml = parse_yaml(text); yaml || !json) root = std::move(yaml);
+    }
+    // The input that the JSON parser quotes may hold credentials.
+    if (!root) return failure(root.error().message.substr(0, root.error().message.find("; last read")));
     if (root->kind != Node::Kind::list)
         return document_failure(std::max(root->line, 1),
                                 "expected a list, such as [{\"targets\": [\"HOST:PORT\"]}]");

@@ -122,11 +122,12 @@ Removals DrainTracker::choose(const ScaleTo& scale, TimePoint now) const {
 }
 
 void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
-    const auto leave = [this, now](Entry& entry) {
+    const auto leave = [this, now](Entry& entry, bool still_scraped = false) {
         const bool idle = std::ranges::all_of(entry.ranks, [](const auto& rank) {
             return rank.second.running == 0 && rank.second.queued == 0;
         });
-        if (!entry.left) entry.gone_at = idle ? now : now + silent_after();
+        const TimePoint deadline = still_scraped ? TimePoint::max() : now + silent_after();
+        if (!entry.left || entry.gone_at == TimePoint::max()) entry.gone_at = idle ? now : deadline;
         entry.left = true;
         entry.ranks.clear();
     };
@@ -144,9 +145,14 @@ void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
             ranks.erase(left->engine.dp_rank);
             return false;
         };
+        // A terminating pod leaves rank by rank. Until it also leaves with all_ranks, silence proves nothing.
+        const bool still_scraped =
+            !left->all_ranks && std::ranges::any_of(state.listed[left->engine.worker_id],
+                                                    [](const auto& rank) { return rank.second.has_value(); });
         if (was_last(state.listed[left->engine.worker_id])) state.listed.erase(left->engine.worker_id);
         const auto entry = state.entries.find(left->engine.worker_id);
-        if (entry != state.entries.end() && was_last(entry->second.ranks)) leave(entry->second);
+        if (entry != state.entries.end() && was_last(entry->second.ranks))
+            leave(entry->second, still_scraped);
     } else if (const auto* listing = std::get_if<DiscoveryChanged>(&event)) {
         listing_complete_ = listing->complete;
         for (const Role role : all_roles) {
@@ -165,8 +171,10 @@ void DrainTracker::observe_report(const FpmArrived& report, TimePoint now) {
         if (const auto listed = state.listed.find(report.fpm.worker_id); listed != state.listed.end())
             listed->second[report.fpm.dp_rank] = running_in(*report.totals);
     }
-    if (const auto entry = state.entries.find(report.fpm.worker_id); entry != state.entries.end())
+    if (const auto entry = state.entries.find(report.fpm.worker_id); entry != state.entries.end()) {
         entry->second.ranks[report.fpm.dp_rank].read(report, now, silent_after());
+        if (report.totals && entry->second.left) entry->second.gone_at = TimePoint::max();
+    }
 }
 
 void DrainTracker::Rank::read_pass(const ForwardPass& pass) {

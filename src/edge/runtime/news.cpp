@@ -39,7 +39,8 @@ std::vector<NewsLine> News::look() {
 
 // A bus without publishers is not connected either, and nothing is wrong with it.
 void News::look_at_bus(std::vector<NewsLine>& lines) {
-    constexpr Seconds silent_for{10.0};  // engines without work report each second
+    if (!bus_.scrape_targets.empty()) return;  // the scraper logs each target
+    constexpr Seconds silent_for{10.0};        // engines without work report each second
     if (!bus_.connected) {
         connected_at_.reset();
     } else if (!connected_at_) {
@@ -124,7 +125,7 @@ void News::look_at_silent(Role role, std::vector<NewsLine>& lines) {
     const std::int64_t joined = engines.workers_joined(role, now);
     const std::int64_t heard = engines.workers_heard(role, now, Service::engines_missing_after);
     Silence& silence = silence_[role];
-    if (heard >= joined || !bus_.connected) {
+    if (heard >= joined || !bus_.connected || !bus_.scrape_targets.empty()) {
         silence = Silence{};
         return;
     }

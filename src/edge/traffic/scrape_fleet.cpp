@@ -15,13 +15,19 @@ void ScrapeFleet::emit(EventBody body) {
     sink_.take(event);
 }
 
-void ScrapeFleet::add(const port::ScrapeTarget& target, bool fixed) {
-    engines_.emplace(target.worker_id, Engine{target, fixed, !listed_});
+void ScrapeFleet::add(const port::ScrapeTarget& target, TargetOrigin origin) {
+    engines_.emplace(target.worker_id, Engine{target, origin, !listed_});
 }
 
 void ScrapeFleet::set_terminating(const std::string& worker_id, bool terminating) {
     Engine& engine = engines_.at(worker_id);
-    if (std::exchange(engine.target.terminating, terminating) != terminating) leave(engine);
+    if (std::exchange(engine.target.terminating, terminating) == terminating) return;
+    if (!terminating) return leave(engine);
+    // The ranks leave one by one, because all_ranks means that the process is gone.
+    if (const auto member = std::exchange(engine.member, std::nullopt)) {
+        engine.draining_role = member->role;
+        for (const std::int64_t rank : member->ranks) emit(EngineLeft{member->role, {worker_id, rank}});
+    }
 }
 
 void ScrapeFleet::remove(const std::string& worker_id) {
@@ -29,7 +35,8 @@ void ScrapeFleet::remove(const std::string& worker_id) {
     engines_.erase(worker_id);
 }
 
-void ScrapeFleet::listed(bool complete) {
+void ScrapeFleet::listed(bool complete, bool stale) {
+    stale_ = stale;
     listed_ = complete;
     publish();
 }
@@ -38,13 +45,20 @@ bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const 
                        Seconds now) {
     Engine& engine = engines_.at(worker_id);
     const std::pair before{engine.health, engine.holds};
-    if (engine.health == Health::pending) engine.up_at = engine.reached_at = now;
+    // A hold restarts the scale-down window, so in a large fleet single failures would keep it from elapsing.
+    const Seconds grace = options_.engine_silent / 2.0;
+    if (engine.health == Health::pending) {
+        engine.known_at = now - options_.engine_silent;  // no grace without an earlier page
+        engine.reached_at = now;
+    }
     if (result == ScrapeResult::ok) {
         read(engine, text, now);
     } else {
         fail(engine, result, text, now);
     }
-    engine.holds = engine.health == Health::unknown && now - engine.up_at < max_hold;
+    if (engine.health != Health::unknown) engine.known_at = now;
+    const Seconds failing = now - engine.known_at;
+    engine.holds = engine.health == Health::unknown && failing >= grace && failing < max_hold;
     if (before != std::pair{engine.health, engine.holds}) publish();
     return engine.health == Health::up;
 }
@@ -56,7 +70,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
         options.worker_id = engine.target.worker_id;
         options.role = engine.target.role;
         engine.reader.emplace(std::move(options));
-        engine.reported_at = now;
+        engine.reported_at.clear();
     }
     auto scrape = engine.reader->read(page, now);
     if (!scrape) return fail(engine, ScrapeResult::invalid, scrape.error().message, now);
@@ -67,7 +81,10 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
                     now);
     engine.read_at = engine.reached_at = now;
     for (const std::string& notice : scrape->notices) options_.on_notice(notice);
-    if (!scrape->reports.empty()) engine.reported_at = now;
+    for (const FpmArrived& report : scrape->reports) engine.reported_at[report.fpm.dp_rank] = now;
+    Seconds oldest_report = now;
+    for (const std::int64_t rank : scrape->ranks)
+        oldest_report = std::min(oldest_report, engine.reported_at.try_emplace(rank, now).first->second);
     if (engine.target.terminating) {
         engine.draining_role = scrape->role;
     } else {
@@ -82,7 +99,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
         return fail(engine, ScrapeResult::reset,
                     "counters decreased: the engine restarted, or the URL leads to more than one engine",
                     now);
-    if (now - engine.reported_at > options_.engine_silent)
+    if (now - oldest_report > options_.engine_silent)
         return fail(engine, ScrapeResult::stalled,
                     "its counters do not advance while requests run, or keep resetting", now);
     ++counts_.scrapes["ok"];
@@ -104,9 +121,11 @@ void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& e
     if (reached) engine.reached_at = now;
     const bool found_at_start =
         engine.initial && engine.health == Health::pending && result != ScrapeResult::unavailable;
-    const bool gone =
-        result == ScrapeResult::refused || (engine.fixed && now - engine.reached_at >= gone_after);
-    const bool may_serve = !gone && (engine.member || found_at_start || engine.health == Health::unknown);
+    const bool gone = result == ScrapeResult::refused ||
+                      (engine.origin == TargetOrigin::url && now - engine.reached_at >= gone_after);
+    const bool may_serve =
+        engine.origin == TargetOrigin::service ||
+        (!gone && (reached || engine.member || found_at_start || engine.health == Health::unknown));
     if (!may_serve) {
         leave(engine);
         engine.reader.reset();
@@ -122,7 +141,7 @@ void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& e
     const auto last = engine.logged_at.find(result);
     if (last != engine.logged_at.end() && (last->second >= engine.up_at || now - last->second < repeat_after))
         return;
-    if (!log(may_serve || reached || !ever_up_, engine.error, now)) return;
+    if (!log(may_serve || !ever_up_, engine.error, now)) return;
     engine.logged_at[result] = now;
     engine.log_success = true;
 }
@@ -171,7 +190,7 @@ void ScrapeFleet::publish() {
     // If no target has ever answered, wrong addresses are more likely than an empty fleet.
     const bool empty_fleet =
         complete && unknown == 0 && (ever_up_ || engines_.empty() || options_.scales_to_zero);
-    const bool load_known = up > 0 ? !held : empty_fleet;
+    const bool load_known = !stale_ && (up > 0 ? !held : empty_fleet);
     if (std::exchange(load_known_, load_known) != load_known) emit(BusChanged{load_known});
 }
 

@@ -27,6 +27,9 @@ struct ScrapeFleetOptions {
     std::function<void(const std::string&)> on_notice{};          // for every page that has the notice
 };
 
+// A Service lists only the pods that receive requests.
+enum class TargetOrigin : std::uint8_t { url, file, service };
+
 class ScrapeFleet {
 public:
     // A fixed URL is never removed, so its replica counts as gone after this long without a connection.
@@ -36,13 +39,13 @@ public:
 
     ScrapeFleet(ScrapeFleetOptions, port::EventSink&, port::BusCounts&);
 
-    // `fixed`: the URL is in the configuration.
-    void add(const port::ScrapeTarget&, bool fixed);
+    void add(const port::ScrapeTarget&, TargetOrigin);
     // The engine stops being a replica. Its reports continue, and show when it has drained.
     void set_terminating(const std::string& worker_id, bool);
     void remove(const std::string& worker_id);
     // Call after changing the targets. `complete`: every list of targets has been read at least once.
-    void listed(bool complete);
+    // `stale`: a list cannot be read now, so unlisted engines may be taking load.
+    void listed(bool complete, bool stale = false);
     // Returns whether the engine is up. `now` is on a monotonic clock.
     bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now);
 
@@ -60,7 +63,7 @@ private:
     };
     struct Engine {
         port::ScrapeTarget target;
-        bool fixed = false;
+        TargetOrigin origin{};
         bool initial = false;  // listed at startup, so it may have been serving all along
         Health health = Health::pending;
         bool holds = false;
@@ -68,8 +71,9 @@ private:
         std::optional<wire::EngineReader> reader{};
         std::optional<Role> draining_role{};  // set while it reports without being a member
         Seconds read_at{};
-        Seconds reported_at{};
+        std::map<std::int64_t, Seconds> reported_at{};  // by rank
         Seconds up_at{};
+        Seconds known_at{};  // when it was last up or down
         Seconds reached_at{};
         std::string error{};
         std::map<ScrapeResult, Seconds> logged_at{};
@@ -89,6 +93,7 @@ private:
     port::BusCounts& counts_;
     std::map<std::string, Engine> engines_;
     bool listed_ = false;
+    bool stale_ = false;
     bool complete_ = false;    // as last sent in DiscoveryChanged
     bool load_known_ = false;  // as last sent in BusChanged
     bool ever_up_ = false;

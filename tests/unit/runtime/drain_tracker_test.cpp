@@ -184,6 +184,19 @@ TEST_CASE_FIXTURE(DrainRig, "drain: an idle worker stays drained when it leaves"
     CHECK(drained_after(0));
 }
 
+TEST_CASE("drain: a terminating pod that fails its scrapes is not drained until it is gone") {
+    DrainRig rig{true};
+    rig.decide(3, 2);
+    rig.run(2);
+    rig.take(EngineLeft{Role::decode, {"a", 0}});
+    SUBCASE("it reports again") { rig.run(2); }
+    SUBCASE("it is silent at once") {}
+    rig.engines.erase({"a", 0});
+    CHECK_FALSE(rig.drained_after(30));
+    rig.leave("a");
+    CHECK(rig.drained_after(10));
+}
+
 TEST_CASE_FIXTURE(DrainRig, "drain: entries end after an acknowledgement") {
     decide(3, 2);
     settle(DecisionState::acknowledged);

@@ -238,8 +238,7 @@ void add_record_command(CLI::App& app, int& exit_code) {
     command->add_option("--reports", options->reports, "Stop after N FPMs; 0 means no limit")
         ->capture_default_str();
     command->footer(
-        "Uses the same bus, discovery and scrape settings as serve, but publishes no decisions and needs no "
-        "store.\n"
+        "Finds and reads engines as serve does, but publishes no decisions and needs no store.\n"
         "The file also contains the planner's initial state and the decisions it would have made, each\n"
         "acknowledged immediately.\n"
         "Examples:\n"

@@ -20,19 +20,19 @@ public:
     static inline boost::asio::io_context::id id;
     explicit BlockingCalls(boost::asio::io_context& io) : service{io} {}
 
-    void call(const std::string& key, std::function<Result<std::string>()> work, OnBlockingResult done) {
+    void call(const std::string& name, std::function<Result<std::string>()> work, OnBlockingResult done) {
         const auto [entry, inserted] =
-            running_.try_emplace(key, Running{boost::asio::make_work_guard(get_io_context()), {}});
+            running_.try_emplace(name, Running{boost::asio::make_work_guard(get_io_context()), {}});
         entry->second.waiters.push_back(std::move(done));
         if (!inserted) return;
         try {
-            std::thread{[this, gate = gate_, key, work = std::move(work)] {
+            std::thread{[this, gate = gate_, name, work = std::move(work)] {
                 Result<std::string> result = work();
                 const std::lock_guard lock{gate->mutex};
-                if (gate->open) deliver(key, std::move(result));
+                if (gate->open) deliver(name, std::move(result));
             }}.detach();
         } catch (const std::system_error& error) {
-            deliver(key, failure(std::string{"failed to start a thread: "} + error.what()));
+            deliver(name, failure(std::string{"failed to start a thread: "} + error.what()));
         }
     }
 
@@ -46,9 +46,9 @@ private:
         std::vector<OnBlockingResult> waiters;
     };
 
-    void deliver(const std::string& key, Result<std::string> result) {
-        boost::asio::post(get_io_context(), [this, key, result = std::move(result)] {
-            const auto finished = running_.extract(key);
+    void deliver(const std::string& name, Result<std::string> result) {
+        boost::asio::post(get_io_context(), [this, name, result = std::move(result)] {
+            const auto finished = running_.extract(name);
             for (const OnBlockingResult& done : finished.mapped().waiters) done(result);
         });
     }
@@ -65,9 +65,9 @@ private:
 
 }  // namespace
 
-void call_blocking(boost::asio::io_context& io, const std::string& key,
+void call_blocking(boost::asio::io_context& io, const std::string& name,
                    std::function<Result<std::string>()> work, OnBlockingResult done) {
-    boost::asio::use_service<BlockingCalls>(io).call(key, std::move(work), std::move(done));
+    boost::asio::use_service<BlockingCalls>(io).call(name, std::move(work), std::move(done));
 }
 
 }  // namespace dynaplan::net

@@ -14,8 +14,8 @@ namespace dynaplan::net {
 using OnBlockingResult = std::function<void(const Result<std::string>&)>;
 
 // Call this on the loop's thread, where `done` also runs. `work` can outlive the loop, so it must own all
-// that it uses. While a call is running, further calls with the same `key` share its result.
-void call_blocking(boost::asio::io_context&, const std::string& key,
+// that it uses. While a call is running, further calls with the same `name` share its result.
+void call_blocking(boost::asio::io_context&, const std::string& name,
                    std::function<Result<std::string>()> work, OnBlockingResult done);
 
 }  // namespace dynaplan::net

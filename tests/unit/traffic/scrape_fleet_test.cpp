@@ -1,0 +1,126 @@
+#include "traffic/scrape_fleet.hpp"
+
+#include <doctest/doctest.h>
+
+#include <set>
+
+namespace dynaplan::traffic {
+namespace {
+
+// Engines "a" and "b", and what the planner has been told about them.
+struct ScrapedPair final : port::EventSink {
+    explicit ScrapedPair(TargetOrigin origin) {
+        for (const char* id : {"a", "b"}) fleet.add({"", id, Role::decode}, origin);
+        fleet.listed(true);
+    }
+    void take(Event& event) override {
+        if (const auto* joined = std::get_if<EngineJoined>(&event.body))
+            members.insert(joined->engine.worker_id);
+        if (const auto* report = std::get_if<FpmArrived>(&event.body))
+            reporting.insert(report->fpm.worker_id);
+        if (const auto* bus = std::get_if<BusChanged>(&event.body)) held = !bus->connected;
+        if (const auto* left = std::get_if<EngineLeft>(&event.body)) {
+            members.erase(left->engine.worker_id);
+            reporting.erase(left->engine.worker_id);
+        }
+    }
+    void run(int seconds, ScrapeResult b, ScrapeResult a = ScrapeResult::ok) {
+        std::string idle;
+        for (const char* name :
+             {"requests_processing", "requests_deferred", "n_decode_total", "tokens_predicted_total",
+              "tokens_predicted_seconds_total", "prompt_tokens_total", "prompt_seconds_total"})
+            idle.append("llamacpp:").append(name).append(" 0\n");
+        for (int i = 0; i < seconds; ++i) {
+            now += Seconds{1.0};
+            fleet.take("a", a, idle, now);
+            fleet.take("b", b, idle, now);
+        }
+    }
+
+    std::set<std::string> members;
+    std::set<std::string> reporting;
+    bool held = true;
+    int warnings = 0;
+    Seconds now{1000.0};
+    port::BusCounts counts;
+    ScrapeFleet fleet{{.log = [this](bool warning, const std::string&) { warnings += warning ? 1 : 0; },
+                       .on_notice = [](const std::string&) {}},
+                      *this,
+                      counts};
+};
+
+TEST_CASE("scrape fleet: a hanging engine stays a replica and blocks scale-down for 10 minutes") {
+    ScrapedPair pair{TargetOrigin::url};
+    pair.run(3, ScrapeResult::ok);
+    pair.run(4, ScrapeResult::timeout);
+    CHECK_FALSE(pair.held);
+    pair.run(1, ScrapeResult::timeout);
+    CHECK(pair.held);
+    pair.run(594, ScrapeResult::timeout);
+    CHECK(pair.held);
+    pair.run(10, ScrapeResult::timeout);
+    CHECK_FALSE(pair.held);
+    CHECK(pair.members.size() == 2);
+    CHECK(pair.warnings == 1);
+    pair.run(700, ScrapeResult::timeout, ScrapeResult::timeout);
+    CHECK(pair.held);
+}
+
+TEST_CASE("scrape fleet: an unreachable engine leaves after a minute only if its URL is fixed") {
+    for (const bool fixed : {true, false}) {
+        ScrapedPair pair{fixed ? TargetOrigin::url : TargetOrigin::file};
+        pair.run(3, ScrapeResult::ok);
+        pair.run(59, ScrapeResult::unreachable);
+        CHECK(pair.members.contains("b"));
+        pair.run(1, ScrapeResult::unreachable);
+        CHECK(pair.members.contains("b") == !fixed);
+        CHECK(pair.held == !fixed);
+    }
+}
+
+TEST_CASE("scrape fleet: a new engine that responds without metrics blocks scale-down") {
+    ScrapedPair pair{TargetOrigin::url};
+    pair.run(700, ScrapeResult::refused);
+    CHECK_FALSE(pair.held);
+    pair.run(5, ScrapeResult::failed);
+    CHECK(pair.held);
+}
+
+TEST_CASE("scrape fleet: a ready pod that refuses connections blocks scale-down") {
+    ScrapedPair pair{TargetOrigin::service};
+    pair.run(1, ScrapeResult::refused);
+    CHECK(pair.held);
+}
+
+TEST_CASE("scrape fleet: targets that have never answered are not an empty fleet") {
+    ScrapedPair pair{TargetOrigin::url};
+    pair.run(700, ScrapeResult::refused, ScrapeResult::refused);
+    CHECK(pair.held);
+}
+
+TEST_CASE("scrape fleet: a terminating engine reports its load without being a replica") {
+    ScrapedPair pair{TargetOrigin::service};
+    pair.run(3, ScrapeResult::ok);
+    pair.fleet.set_terminating("b", true);
+    pair.fleet.listed(true);
+    pair.run(1, ScrapeResult::ok);
+    pair.run(1, ScrapeResult::timeout);
+    CHECK_FALSE(pair.members.contains("b"));
+    CHECK(pair.reporting.contains("b"));
+    CHECK_FALSE(pair.held);
+    pair.fleet.remove("b");
+    CHECK_FALSE(pair.reporting.contains("b"));
+}
+
+TEST_CASE("scrape fleet: an outage of many engines logs a bounded number of lines") {
+    ScrapedPair pair{TargetOrigin::url};
+    for (int i = 0; i < 200; ++i) {
+        pair.fleet.add({"", std::to_string(i), Role::decode}, TargetOrigin::url);
+        pair.fleet.take(std::to_string(i), ScrapeResult::timeout, "timed out", pair.now);
+    }
+    CHECK(pair.warnings == 21);
+    CHECK(pair.fleet.failures().size() == 50);
+}
+
+}  // namespace
+}  // namespace dynaplan::traffic
