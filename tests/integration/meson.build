@@ -2,4 +2,5 @@
 # or fail under CI=true.
 subdir('etcd')
 subdir('kubernetes')
+subdir('llama')
 subdir('virtual')
