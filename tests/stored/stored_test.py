@@ -4,6 +4,7 @@
 import hashlib
 import http.server
 import json
+import lzma
 import pathlib
 import re
 import shutil
@@ -25,6 +26,7 @@ from live_servers import Etcd, need  # noqa: E402
 DYNAPLAN = pathlib.Path(sys.argv.pop(1)).resolve()
 V9_SUMS_SHA256 = "796c4f8acb726dfecf4bbd1df81b2c255495c004a011cbfeca911be73bb197e6"
 V10_SHA256 = "862a3772eb19d9ce5862773b1002a2efcdc2734ca6ca1c048277402369182722"
+SCRAPED_SHA256 = "db321ba1cae58d7f75e141f6b56043144a7c71ef233965945a41d9ddde3f8e7a"
 FLEET_V2_SHA256 = "e3980df2f039c4d1a93b31a5704b17755c381589ed50a7c9dbf11cd82cdda2a5"
 
 
@@ -199,6 +201,21 @@ class Serve(WithCopy):
         self.assertEqual([replicas[key] for key in ("desired", "ready", "lost")], [6, 3, 1])
         self.assertEqual((replicas["gpus_per_replica"], replicas["watts_per_replica"]), (4, 2800))
         self.assertEqual(replicas["starting"] + replicas["overdue"], 2)
+
+    def test_scraped_totals_and_named_workers_are_unchanged_and_open(self) -> None:
+        journal, decisions = (path.read_bytes() for path in sorted((HERE / "scraped").iterdir()))
+        self.assertEqual(hashlib.sha256(journal + decisions).hexdigest(), SCRAPED_SHA256)
+        folder = self.copy / "scraped"
+        for name, content in (("journal/000000000000.journal", lzma.decompress(journal)), ("decisions/decisions", decisions)):
+            (folder / name).parent.mkdir(parents=True)
+            (folder / name).write_bytes(content)
+        summary = self.replay(folder / "journal")
+        self.assertEqual((summary["fpm"]["taken"], summary["published"]), (1758, 5))
+        (folder / "planner.json").write_text(json.dumps({"mode": "agg", "journal": {}, "decisions": {}, "http": {"listen": "127.0.0.1:0"},
+                                                        "bus": {"endpoints": [{"role": "decode"}]}}))
+        planner = self.serve(folder.name)
+        last = max(until(planner.decisions, "the store is read"), key=lambda decision: decision["decision_id"])
+        self.assertEqual(last["remove_workers"]["decode"], ["127.0.0.1:46055", "127.0.0.1:43799"])
 
     def stored_decisions(self, folder: str) -> list[dict]:
         lines = (HERE / "v9" / folder / "decisions").read_text().splitlines()[1:]
