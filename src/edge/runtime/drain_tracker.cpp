@@ -258,7 +258,11 @@ void DrainTracker::expire(Role role, TimePoint now) {
     const bool reached =
         state_ != DecisionState::published && Replicas{std::ssize(candidates(role, now))} <= state.target;
     state.reached_at = reached ? std::optional{state.reached_at.value_or(now)} : std::nullopt;
-    if (state.reached_at && now >= *state.reached_at + retention) state.entries.clear();
+    if (state.reached_at && now >= *state.reached_at + retention) {
+        // A terminating pod is no longer a replica, but stays listed until it is gone.
+        std::erase_if(state.entries,
+                      [now](const auto& named) { return !named.second.left || now >= named.second.gone_at; });
+    }
     std::erase_if(state.entries, [now](const auto& named) {
         return named.second.expires_at && now >= *named.second.expires_at;
     });

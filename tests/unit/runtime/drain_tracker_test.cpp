@@ -197,6 +197,17 @@ TEST_CASE("drain: a terminating pod that fails its scrapes is not drained until 
     CHECK(rig.drained_after(10));
 }
 
+TEST_CASE("drain: a pod that takes minutes to terminate stays listed") {
+    DrainRig rig{true};
+    rig.decide(3, 2);
+    rig.settle(DecisionState::acknowledged);
+    rig.take(EngineLeft{Role::decode, {"a", 0}});
+    CHECK_FALSE(rig.drained_after(200));
+    rig.leave("a");
+    rig.run(15);
+    CHECK(rig.status().empty());
+}
+
 TEST_CASE_FIXTURE(DrainRig, "drain: entries end after an acknowledgement") {
     decide(3, 2);
     settle(DecisionState::acknowledged);
