@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Lets Dynaplan scale real llama.cpp replicas under a load that rises and falls. Takes about 8 minutes."""
+"""Lets Dynaplan scale real llama.cpp replicas under a load that rises and falls. Takes about 9 minutes."""
 import argparse
 import asyncio
 import dataclasses
