@@ -93,7 +93,8 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     }
     t.running = in.now[running];
     quiet_s_ = t.passes <= 0.0 && t.running > 0.0 ? quiet_s_ + in.elapsed : 0.0;
-    unspent_s_ = std::min(unspent_s_ - t.seconds, quiet_s_ + longest_straddle_s);
+    // Gauges move only when a pass ends, so a long pass can span windows that look idle.
+    if (t.passes > 0.0) unspent_s_ = std::min(unspent_s_ - t.seconds, longest_straddle_s);
     // Stale gauges explain a few requests without passes, unless the page has no counters at all.
     const bool stale =
         t.running < continuous_requests && (in.increase.has(passes) || in.increase.has(prompt_tokens));

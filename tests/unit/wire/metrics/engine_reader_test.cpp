@@ -274,3 +274,9 @@ TEST_CASE("engine reader: an invalid optional gauge is absent, and a frozen larg
     CHECK(read(sglang_page(5, {R"(tp_rank="0")"})).reports.empty());
     CHECK(read.refuses(renamed(vllm_page(1), "vllm:", "ray_vllm_"), "Ray"));
 }
+
+TEST_CASE("engine reader: a long pass keeps its time although the gauges showed no request") {
+    EachSecond read;
+    for (int i = 0; i < 6; ++i) read(vllm_page(0, 0));
+    CHECK(read(vllm_page(5, 0)).reports.at(0).totals.value_or(PassTotals{}).seconds > 4.9);
+}
