@@ -123,6 +123,15 @@ class RealPrometheus(HistoryCase):
         self.assertEqual(self.forecast(*source, "--config", '{"model_name": "qwen/qwen3"}')["requests"], 24 * 60)
         self.assertEqual(self.forecast(*source, "--selector", "model_name=~.+", says="added up")["requests"], llama["requests"] + 24 * 60)
 
+    def test_a_selector_on_other_labels_does_not_mix_models(self) -> None:
+        source = (*self.source("models"), "--selector", "job=llm")
+        self.dynaplan("forecast", *source, code=1, says="several models")
+        self.assertEqual(self.forecast(*source, "--config", '{"model_name": "qwen/qwen3"}')["requests"], 24 * 60)
+
+    def test_a_target_that_stays_down_is_reported(self) -> None:
+        self.forecast(*self.source("target down"), says="could not scrape 1 target for over 5 minutes, such as 'b'")
+        self.assertNotIn("could not scrape", self.dynaplan("forecast", *self.source("pods"), *FORECAST).stderr)
+
     def test_pods_that_come_and_go_are_not_gaps(self) -> None:
         result = self.forecast(*self.source("pods"))
         self.assertEqual(result["unknown_s"], 0)
@@ -160,6 +169,13 @@ class RealPrometheus(HistoryCase):
         self.assertIn("lowest loss", self.dynaplan(*forecast).stdout)
         (self.folder / "planner.yaml").write_text(re.search(r"```yaml\n(.*?)```", guide, re.S)[1])
         self.dynaplan("simulate", "--config", "planner.yaml", *QUICK, "--minutes", "1", says="unknown for 10020 of 10080 min")
+
+
+class Verdict(HistoryCase):
+    def test_a_budget_that_is_too_small_is_not_called_a_saving(self) -> None:
+        done = self.dynaplan("simulate", "constant", "--rate", "15", "--osl", "50", "--minutes", "4", "--seeds", "1",
+                             "--set", "max_gpu_budget=2")
+        self.assertRegex(done.stdout.splitlines()[-1], "misses the targets too often.*max_gpu_budget")
 
 
 class OtherServers(HistoryCase):
@@ -207,7 +223,7 @@ class OtherServers(HistoryCase):
         tls.load_cert_chain(self.folder / "cert", self.folder / "key")
         url, _ = self.server(tls=tls)
         for settings, says in (({}, "certificate"), ({"ca_bundle": "cert"}, "no request counter"),
-                               ({"endpoint": url}, "no request counter"), ({"endpoint": url, "ssl_verify": True}, "certificate")):
+                               ({"endpoint": url}, "certificate was not verified"), ({"endpoint": url, "ssl_verify": True}, "certificate")):
             config = {"metric_pulling_prometheus_" + name: value for name, value in settings.items()}
             self.dynaplan("forecast", url, "--config", json.dumps(config), code=1, says=says)
 

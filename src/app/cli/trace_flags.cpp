@@ -10,7 +10,7 @@ void add_trace_flags(CLI::App& command, wire::RequestTraceOptions& options) {
         command.add_option(name, value, help)->type_name(type)->group(advanced);
     };
     add("--columns", options.columns, "ROLE=NAME,...",
-        "Trace columns for time, requests or rate, isl or isl_total, and osl or osl_total");
+        "Trace columns for time, date, requests or rate, isl or isl_total, and osl or osl_total");
     add("--time-unit", options.time_unit, "UNIT",
         "Unit of numeric trace times: s, ms, us, ns, min, h or days");
     add("--separator", options.separator, "CHAR", "Field separator of the trace: one character, or tab");

@@ -206,14 +206,20 @@ TraceResult<RequestFiles> read_prometheus_history(const HistoryRequest& request,
     const bool withheld = !configured_server &&
                           (metrics.pulling_token || metrics.pulling_token_file || config.traffic.username ||
                            !config.traffic.headers.empty() || !metrics.pulling_query_params.empty());
+    const auto url = net::parse_url(request.source);
+    const bool unverified =
+        configured_server && url && url->tls && !metrics.pulling_ssl_verify && !metrics.pulling_ca_bundle;
     const std::string note =
-        "the configured credentials, headers and query parameters were not sent, because "
-        "metric_pulling_prometheus_endpoint (PROMETHEUS_ENDPOINT) names another server";
+        unverified
+            ? "the server's certificate was not verified; set metric_pulling_prometheus_ssl_verify: true"
+            : "the configured credentials, headers and query parameters were not sent, because "
+              "metric_pulling_prometheus_endpoint (PROMETHEUS_ENDPOINT) names another server";
     auto trace = query_history(request, *query, config, configured_server);
     if (!trace)
         return tl::unexpected{TraceError{
-            {request.source + ": " + trace.error().message + (withheld ? "; " + note : "")}, true}};
-    if (withheld) trace->warnings.push_back(note);
+            {request.source + ": " + trace.error().message + (withheld || unverified ? "; " + note : "")},
+            true}};
+    if (withheld || unverified) trace->warnings.push_back(note);
     return std::move(*trace);
 }
 

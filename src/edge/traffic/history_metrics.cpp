@@ -1,6 +1,7 @@
 #include "traffic/history_metrics.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <set>
@@ -38,10 +39,16 @@ std::vector<RequestCounters> known_request_counters() {
 // Ranks of one engine, two jobs on one target and Prometheus replicas all report the same requests.
 std::string without_copies(const HistoryMetrics& m, const std::string& function, const std::string& counter,
                            std::int64_t seconds) {
-    return std::string{
-               "sum without(finished_reason,is_streaming)(max "
-               "without(tp_rank,pp_rank,moe_ep_rank,job,service,prometheus,prometheus_replica"} +
-           (m.counters.engine ? ",endpoint)(" : ")(") + function + "(" + m.window(counter, seconds) + ")))";
+    const std::string target = "cluster,instance,pod,model,model_name";
+    return "max by(" + target + ")(sum by(job," + target +
+           ")(max without(tp_rank,pp_rank,moe_ep_rank,service,prometheus,prometheus_replica" +
+           (m.counters.engine ? ",endpoint)(" : ")(") + function + "(" + m.window(counter, seconds) + "))))";
+}
+
+bool selects_model(const std::string& matchers) {
+    const std::string list = "," + matchers;
+    return std::ranges::any_of(std::array{",model=", ",model!", ",model_name=", ",model_name!"},
+                               [&](const char* start) { return list.find(start) != std::string::npos; });
 }
 
 // The mean output length of each engine since its start. A prefill engine generates one token per request.
@@ -68,10 +75,11 @@ public:
         grid_.step = length / grid_.points;
         grid_.start = query.period.end - grid_.points * grid_.step;
         out_.matchers = query.matchers;
-        if (query.matchers.empty() && !query.model.empty()) {
+        if (!selects_model(query.matchers) && !query.model.empty()) {
             // Frontends have the first label, engines the second.
             const std::string pattern = promql_quoted("(?i:" + promql_expression(query.model) + ")|");
-            out_.matchers = "model=~" + pattern + ",model_name=~" + pattern;
+            out_.matchers +=
+                (out_.matchers.empty() ? "model=~" : ",model=~") + pattern + ",model_name=~" + pattern;
         }
     }
 
@@ -144,7 +152,7 @@ private:
     Result<void> check_labels() {
         const RequestCounters& used = out_.counters;
         const std::set<std::string>& names = models(used);
-        if (names.size() > 1 && out_.matchers.empty()) {
+        if (names.size() > 1 && !selects_model(out_.matchers)) {
             return failure("found several models (" + label_values_text(names) + "); set " +
                            query_.selector_option + " to " + model_label_of(used) + "=NAME, or to " +
                            model_label_of(used) + "=~.+ to add them up");

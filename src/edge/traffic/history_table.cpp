@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
+
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::traffic {
 
@@ -44,6 +47,28 @@ Result<void> mark_unscraped_targets(RangeClient& client, HistoryTable& table) {
     return done;
 }
 
+// A target that stays down may have served requests, or may have been stopped without leaving the target
+// list.
+Result<void> warn_of_down_targets(RangeClient& client, HistoryTable& table) {
+    constexpr std::int64_t down_s = 300;
+    HistoryMetrics& m = table.metrics;
+    const TimeGrid grid{table.grid.start, down_s, table.grid.points * table.grid.step / down_s};
+    if (grid.points == 0) return {};
+    std::set<std::string> down;
+    auto done = client.range("count by(instance)(up==0 and on(job,instance)(count_over_time(" +
+                                 m.window(m.counters.requests, 2 * down_s + 1) + ") unless count_over_time(" +
+                                 m.window(m.counters.requests, down_s) + ")))",
+                             grid, [&](const wire::MetricLabels& target, std::size_t, double) {
+                                 down.emplace(wire::label(target, "instance"));
+                             });
+    if (!down.empty())
+        m.warnings.push_back("Prometheus could not scrape " + std::to_string(down.size()) +
+                             (down.size() == 1 ? " target" : " targets") + " for over 5 minutes, such as " +
+                             wire::in_quotes(*down.begin()) +
+                             "; traffic is too low if one kept serving and was not scraped again");
+    return done;
+}
+
 Result<void> fill_history_table(RangeClient& client, HistoryTable& table) {
     const HistoryMetrics& m = table.metrics;
     const RequestCounters& c = m.counters;
@@ -62,6 +87,7 @@ Result<void> fill_history_table(RangeClient& client, HistoryTable& table) {
                                          {&table.osl, rate(c.output_tokens) + "/" + rate(c.output_count)}}) {
         if (auto done = read_history_column(client, promql, table.grid, *column); !done) return done;
     }
+    if (auto done = warn_of_down_targets(client, table); !done) return done;
     return mark_unscraped_targets(client, table);
 }
 

@@ -10,6 +10,7 @@ namespace {
 
 constexpr double worthwhile_saving = 0.05;
 constexpr double tolerated_attainment_loss = 0.03;
+constexpr double failing_share = 0.5;  // of the reachable attainment
 
 std::string difference_text(const ScalingVerdict& verdict, const FleetResult& other) {
     const double percent = std::round(100.0 * verdict.saving(other));
@@ -57,6 +58,11 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
             "Autoscaling cannot meet these targets: even the overprovisioned fleet attains only {:.1f} %. "
             "Check ttft, itl and the engine.",
             100.0 * reachable);
+    } else if (policy.attainment < failing_share * reachable) {
+        verdict.outcome = "misses_targets";
+        conclusion =
+            "This configuration misses the targets too often to compare costs. Check max_gpu_budget, which "
+            "does not limit the baselines, and the startup time.";
     } else if (!cheaper(policy)) {
         verdict.outcome = "does_not_pay";
         conclusion =

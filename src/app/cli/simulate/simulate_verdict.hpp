@@ -20,7 +20,7 @@ struct ScalingVerdict {
     FleetResult policy{};
     FleetResult fixed{};
     FleetResult hpa{};
-    std::string outcome{};  // pays, does_not_pay, trade_off or targets_unreachable
+    std::string outcome{};  // pays, does_not_pay, trade_off, misses_targets or targets_unreachable
     std::vector<std::string> sentences{};
 
     // The share of the other fleet's GPU-hours that the policy saves. Negative if it uses more.
