@@ -9,8 +9,8 @@
 
 #include "core/archive.hpp"
 #include "core/config.hpp"
-#include "core/result.hpp"
 #include "core/pass_totals.hpp"
+#include "core/result.hpp"
 #include "core/tick.hpp"
 #include "profile/sweep.hpp"
 
