@@ -40,16 +40,20 @@ class Backfill:
         self.periods[name] = f"{self.start}/{self.end}"
 
     def target(self, names, load=varying, *, scrape=15, alive=None, unscraped=(), restart=None, phase=0.0, earlier=1000,
-               **labels) -> None:
-        """`names` are the counters of requests, input tokens and output tokens; any others count requests. Times are minutes."""
+               failed=(), jitter=(0.0,), other_pod=0, **labels) -> None:
+        """`names` are the counters of requests, input tokens and output tokens; any others count requests. Times are minutes.
+
+        Scrapes cycle through the delays in `jitter`, in seconds. Every other scrape reads a counter that is higher by `other_pod`.
+        """
         labels = {"job": "llm", "instance": "a", "model" if names[0].startswith("dynamo") else "model_name": "llama", **labels}
         text = ",".join(f'{name}="{value}"' for name, value in labels.items())
         first, last = alive or (0, (self.end - self.start) // 60)
         for column, name in enumerate(names):
             total = earlier * (load(0)[column] if column in (1, 2) else 1)
             for second in range(60 * first, 60 * last + 1, scrape):
-                if second // 60 not in unscraped:
-                    self.lines.append(f"{name}{{{text}}} {total} {self.start + second - phase}\n")
+                if second // 60 not in unscraped and second / 60 not in failed:
+                    at = self.start + second - phase + jitter[second // scrape % len(jitter)]
+                    self.lines.append(f"{name}{{{text}}} {total + second // scrape % 2 * other_pod} {at}\n")
                 if second / 60 == restart:
                     total = 0.0
                 row = load(second // 60)
@@ -116,6 +120,29 @@ def all_fleets(start: int) -> Backfill:
     b.target(VLLM, steady, alive=(20, 60))
     b.fleet("slow scrapes")
     b.target(VLLM, steady, scrape=300)
+    for name, first, second in (("one job adds pod", {"namespace": "a"}, {"job": "pods", "namespace": "a", "pod": "vllm-0"}),
+                                ("one job adds namespace", {}, {"job": "pods", "namespace": "a"}),
+                                ("replicas", {"replica": "a"}, {"replica": "b"}),
+                                ("same instance", {"namespace": "a"}, {"job": "other", "namespace": "b"}),
+                                ("slow target", {}, {"instance": "b", "scrape": 60, "phase": 30}),
+                                ("one flaky target", {"alive": (-5, 65)}, {"instance": "b", "scrape": 60, "failed": (10, 20, 21, 22)}),
+                                ("down at the start", {}, {"instance": "b", "unscraped": range(30)}),
+                                ("unscraped, then restarted", {}, {"instance": "b", "unscraped": range(20, 40), "restart": 39.75})):
+        b.fleet(name)
+        b.target(VLLM, steady, **first)
+        b.target(VLLM, steady, **second)
+    b.fleet("slow target for a while", 240)
+    b.target(VLLM, steady)
+    b.target(VLLM, steady, instance="b", scrape=60, phase=30, alive=(30, 90), earlier=0)
+    b.fleet("service address")
+    b.target(VLLM, steady, instance="vllm:8000", other_pod=3000)
+    b.fleet("flaky")
+    b.target(VLLM, steady, alive=(-5, 65), failed=(0, 5.25, 10, 19.75, 20, 20.25, 60))
+    b.fleet("flaky and varying")
+    b.target(VLLM, failed=(5.25, 10, 20, 21))
+    for scrape in (15, 60):
+        b.fleet(f"jitter {scrape}")
+        b.target(VLLM, steady, scrape=scrape, alive=(-5, 65), jitter=(-0.02, 0.02, 0.02, -0.02, 0.02))
     b.fleet("idle")
     b.target(VLLM, lambda _: (0, 0, 0))
     b.fleet("empty")

@@ -138,8 +138,40 @@ class RealPrometheus(HistoryCase):
         # rate() can miss one scrape interval, or 6 requests, of each counter that starts at 0.
         self.assertAlmostEqual(result["requests"], 24 * 100, delta=3 * 6)
 
+    def test_each_target_counts_once(self) -> None:
+        for fleet, targets, says in (("one job adds pod", 1, "several jobs ('llm', 'pods')"), ("one job adds namespace", 1, "several jobs"),
+                                     ("replicas", 1, ""), ("same instance", 2, "added up the traffic of namespace")):
+            with self.subTest(fleet):
+                self.assertEqual(self.forecast(*self.source(fleet), says=says)["requests"], targets * 24 * 60)
+
+    def test_the_slowest_target_sets_the_scrape_interval(self) -> None:
+        for fleet, minutes in (("slow target", 120), ("slow target for a while", 300)):
+            with self.subTest(fleet):
+                self.assertAlmostEqual(self.forecast(*self.source(fleet), says="scrape interval 60 s")["requests"], 24 * minutes, delta=24)
+
+    def test_an_address_with_several_pods_behind_it_is_refused(self) -> None:
+        done = self.dynaplan("forecast", *self.source("service address"), code=1, says="scrape each pod")
+        self.assertIn("'vllm:8000'", done.stderr)
+
+    def test_the_counter_covers_failed_and_late_scrapes(self) -> None:
+        for fleet, targets in (("flaky", 1), ("one flaky target", 2), ("jitter 15", 1), ("jitter 60", 1)):
+            with self.subTest(fleet):
+                result = self.forecast(*self.source(fleet))
+                self.assertEqual(result["unknown_s"], 0)
+                self.assertAlmostEqual(result["requests"], targets * 24 * 60, delta=1)
+                self.assertLess(result["over"] + result["under"], 0.1)
+        self.assertEqual(self.forecast(*self.source("flaky and varying"))["requests"], self.forecast(self.table())["requests"])
+
+    def test_traffic_is_unknown_before_a_serving_target_is_first_scraped(self) -> None:
+        result = self.forecast(*self.source("down at the start"), says="1 target served requests while not scraped, such as 'b'")
+        self.assertEqual((result["unknown_s"], result["requests"]), (30 * 60, 48 * 30))
+
+    def test_a_target_that_returns_with_a_reset_counter_is_reported(self) -> None:
+        self.forecast(*self.source("unscraped, then restarted"), says="1 target returned with a reset counter")
+        self.assertNotIn("warning", self.dynaplan("forecast", *self.source("restart"), *FORECAST).stderr)
+
     def test_gaps_are_reported_and_never_lower_the_traffic(self) -> None:
-        for fleet, minutes, rate, says in (("outage", 11, 24, "1 gap"), ("partial outage", 12, 48, "1 gap"),
+        for fleet, minutes, rate, says in (("outage", 11, 24, "1 gap"), ("partial outage", 11, 48, "1 gap"),
                                            ("retention", 20, 24, "retention")):
             with self.subTest(fleet):
                 result = self.forecast(*self.source(fleet), says=says)

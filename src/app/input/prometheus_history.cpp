@@ -102,7 +102,7 @@ std::string history_gaps_text(const traffic::HistoryTable& table, Seconds unknow
         if (i == 3) return text + ", ...";
         text.append(i == 0 ? ": " : ", ").append(utc_range_text(gaps[i].start, gaps[i].end));
         if (gaps[i].start == table.grid.start)
-            text += " (before the first sample; check the server's retention)";
+            text += " (at the start; check the server's retention and its scrape targets)";
     }
     return text;
 }

@@ -39,9 +39,8 @@ std::vector<RequestCounters> known_request_counters() {
 // Ranks of one engine, two jobs on one target and Prometheus replicas all report the same requests.
 std::string without_copies(const HistoryMetrics& m, const std::string& function, const std::string& counter,
                            std::int64_t seconds) {
-    const std::string target = "cluster,instance,pod,model,model_name";
-    return "max by(" + target + ")(sum by(job," + target +
-           ")(max without(tp_rank,pp_rank,moe_ep_rank,service,prometheus,prometheus_replica" +
+    return "max by(" + m.target_labels + ")(sum by(job," + m.target_labels +
+           ")(max without(tp_rank,pp_rank,moe_ep_rank,service,prometheus,prometheus_replica,replica" +
            (m.counters.engine ? ",endpoint)(" : ")(") + function + "(" + m.window(counter, seconds) + "))))";
 }
 
@@ -86,8 +85,9 @@ public:
     Result<HistoryMetrics> detect() {
         if (auto done = survey(out_.matchers); !done) return tl::unexpected{done.error()};
         if (!choose()) return failure(explain_absence());
+        choose_target_labels();
         for (const auto stage : {&MetricDetector::check_labels, &MetricDetector::find_prefill,
-                                 &MetricDetector::measure_scrape_interval}) {
+                                 &MetricDetector::measure_scrape_interval, &MetricDetector::check_resets}) {
             if (auto done = (this->*stage)(); !done) return tl::unexpected{done.error()};
         }
         return std::move(out_);
@@ -95,10 +95,12 @@ public:
 
 private:
     static constexpr std::int64_t survey_seconds = 1200;
+    static constexpr std::array optional_target_labels{"cluster", "namespace", "pod"};
 
     struct Found {
         std::set<std::size_t> points;
         std::map<std::string, std::set<std::string>> labels;
+        std::set<std::string> missing_labels;  // absent from at least one series
     };
 
     static std::string model_label_of(const RequestCounters& c) { return c.engine ? "model_name" : "model"; }
@@ -110,17 +112,22 @@ private:
     Result<void> survey(const std::string& matchers) {
         std::string names = "llamacpp[:_]prompt_tokens_total";
         for (const RequestCounters& c : known_) names.append("|").append(c.requests);
+        const std::string series = R"(last_over_time({__name__=~")" + names + "\"," + matchers + "}[" +
+                                   std::to_string(grid_.step) + "s])";
+        // One value for all pods keeps the response small.
         return client_.range(
-            "count "
-            "by(__name__,model,model_name,cluster,namespace,dynamo_namespace,engine_type)(last_over_time({__"
-            "name__=~\"" +
-                names + "\"," + matchers + "}[" + std::to_string(grid_.step) + "s]))",
+            "count by(__name__,job,model,model_name,cluster,namespace,pod,dynamo_namespace,engine_type)"
+            "(label_replace(" +
+                series + R"(,"pod","any","pod",".+")))",
             grid_, [&](const wire::MetricLabels& labels, std::size_t point, double) {
                 const std::string name{wire::label(labels, "__name__")};
                 has_llama_cpp_ = has_llama_cpp_ || name.starts_with("llamacpp");
                 Found& found = found_[name];
                 found.points.insert(point);
                 for (const auto& [label, value] : labels) found.labels[label].insert(value);
+                for (const char* label : optional_target_labels) {
+                    if (wire::label(labels, label).empty()) found.missing_labels.insert(label);
+                }
             });
     }
 
@@ -147,6 +154,22 @@ private:
         }
         return "no request counter of a Dynamo frontend, vLLM or SGLang has samples in the period; check the "
                "period, the server's retention and its scrape targets";
+    }
+
+    // A label that only some jobs add would make one target look like two.
+    void choose_target_labels() {
+        std::string labels;
+        for (const char* label : optional_target_labels) {
+            if (!chosen().missing_labels.contains(label)) labels.append(label).append(",");
+        }
+        labels += "instance";
+        out_.target_labels = labels + ",model,model_name";
+        if (const auto& jobs = chosen().labels["job"]; jobs.size() > 1) {
+            out_.warnings.push_back("found several jobs (" + label_values_text(jobs) +
+                                    ") and matched their targets by " + labels +
+                                    "; if they scrape one pod with different values of these labels, set " +
+                                    query_.selector_option + " to job=NAME");
+        }
     }
 
     Result<void> check_labels() {
@@ -206,28 +229,81 @@ private:
         return done;
     }
 
-    // The longest interval of any job at the start, in the middle and at the end of the data.
+    // The survey points at the start, in the middle and at the end of the data, and one with the slowest
+    // target.
+    Result<std::set<std::size_t>> points_to_sample() {
+        struct Samples {
+            double most = 0.0;  // in one survey step
+            std::size_t point = 0;
+            int steps = 0;
+        };
+        std::map<wire::MetricLabels, Samples> targets;
+        const auto done = client_.range(
+            "max by(job,instance)(count_over_time(" + out_.window(out_.counters.requests, grid_.step) + "))",
+            grid_, [&](const wire::MetricLabels& labels, std::size_t point, double count) {
+                Samples& s = targets[labels];
+                s = {std::max(s.most, count), count > s.most ? point : s.point, s.steps + 1};
+            });
+        if (!done) return tl::unexpected{done.error()};
+        const std::vector<std::size_t> all{chosen().points.begin(), chosen().points.end()};
+        std::set points{all.front(), all[all.size() / 2], all.back()};
+        const Samples* slowest = nullptr;
+        for (const auto& [labels, s] : targets) {
+            // A target that appears in three steps existed for at least one whole step.
+            if (s.steps >= 3 && (slowest == nullptr || s.most < slowest->most)) slowest = &s;
+        }
+        if (slowest != nullptr) points.insert(slowest->point);
+        return points;
+    }
+
+    // The longest median interval of any series.
     Result<void> measure_scrape_interval() {
-        const std::vector<std::size_t> points{chosen().points.begin(), chosen().points.end()};
-        for (const std::size_t point : std::set{points.front(), points[points.size() / 2], points.back()}) {
+        const auto points = points_to_sample();
+        if (!points) return tl::unexpected{points.error()};
+        std::int64_t uncertain = 0;
+        for (const std::size_t point : *points) {
             const auto raw = client_.samples(out_.window(out_.counters.requests, survey_seconds),
                                              grid_.time(static_cast<std::int64_t>(point)));
             if (!raw) return tl::unexpected{raw.error()};
-            std::map<std::string_view, std::vector<double>> by_job;
             for (const wire::RangeSeries& series : raw->series) {
+                std::vector<double> intervals;
                 for (std::size_t i = 1; i < series.points.size(); ++i)
-                    by_job[wire::label(series.labels, "job")].push_back(series.points[i].at -
-                                                                        series.points[i - 1].at);
-            }
-            for (auto& [job, intervals] : by_job) {
+                    intervals.push_back(series.points[i].at - series.points[i - 1].at);
+                if (intervals.empty()) continue;
                 std::ranges::sort(intervals);
-                out_.scrape_interval = std::max<std::int64_t>(
-                    {out_.scrape_interval, 1, std::llround(intervals[(intervals.size() - 1) / 2])});
+                const auto median =
+                    std::max<std::int64_t>(1, std::llround(intervals[(intervals.size() - 1) / 2]));
+                // In a short-lived series with few samples, a failed scrape looks like a longer interval.
+                const bool short_lived =
+                    intervals.size() < 3 && median * (std::ssize(intervals) + 2) < survey_seconds;
+                std::int64_t& longest = short_lived ? uncertain : out_.scrape_interval;
+                longest = std::max(longest, median);
             }
         }
+        if (out_.scrape_interval == 0) out_.scrape_interval = uncertain;
         if (out_.scrape_interval > 0) return {};
         return failure(out_.counters.requests +
                        " has too few samples; it needs a scrape at least every 10 minutes");
+    }
+
+    // When several pods answer at one address, rate() takes each switch to a lower counter for a restart and
+    // adds that whole counter.
+    Result<void> check_resets() {
+        const std::string series =
+            out_.window(out_.counters.requests, std::max(survey_seconds, 20 * out_.scrape_interval));
+        std::set<std::string> instances;
+        auto done = client_.range(
+            "count by(instance)((resets(" + series + ")>=4)>=count_over_time(" + series + ")/10)", grid_,
+            [&](const wire::MetricLabels& labels, std::size_t, double) {
+                instances.emplace(wire::label(labels, "instance"));
+            });
+        if (!done || instances.empty()) return done;
+        return failure(out_.counters.requests + " resets too often on instance " +
+                       label_values_text(instances) +
+                       "; if that is a Service or a load balancer, scrape each pod instead, for example with "
+                       "a PodMonitor; "
+                       "to leave it out, set " +
+                       query_.selector_option + " to instance!=ADDRESS");
     }
 
     RangeClient& client_;

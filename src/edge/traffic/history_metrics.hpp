@@ -32,12 +32,13 @@ struct RequestCounters {
 struct HistoryMetrics {
     RequestCounters counters{};
     std::string matchers{};
+    std::string target_labels{};  // identify a target in every job; separated by commas
     bool has_unlabelled_prefill = false;
     std::int64_t scrape_interval = 0;  // seconds
     std::vector<std::string> assumptions{};
     std::vector<std::string> warnings{};
 
-    // PromQL for `function` over the last `seconds` of a counter, without series that repeat requests.
+    // PromQL for `function` over the last `seconds` of a counter, with one series per target.
     [[nodiscard]] std::string counted_once(const std::string& function, const std::string& counter,
                                            std::int64_t seconds) const;
     // A range selector that excludes its left end in Prometheus 2, as it does in Prometheus 3.
