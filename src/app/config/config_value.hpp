@@ -11,8 +11,8 @@ namespace dynaplan::app {
 // separate because the results of coerce() are journaled and must replay unchanged.
 Result<FieldValue> parse_setting(const FieldInfo&, const FieldValue&);
 
-// A warning if the value looks like seconds in a latency target or a fraction in a percentage, otherwise
-// empty. Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
+// A warning if the value looks like it has the wrong unit or belongs to another field, otherwise empty.
+// Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
 std::string unit_warning(const FieldInfo&, const FieldValue&, bool from_flag = false);
 
 }  // namespace dynaplan::app

@@ -78,15 +78,38 @@ double implied_throughput(const profile::DecodeSweep& sweep, const profile::Deco
     return point.kv_usage * sweep.max_kv_tokens / point.context_length / Seconds{point.itl}.count();
 }
 
+Millis latency_of(const profile::PrefillPoint& point) { return point.ttft; }
+Millis latency_of(const profile::DecodePoint& point) { return point.itl; }
+
 // Implied throughput divided by the measured throughput per GPU is about the engine's GPU count. Latencies in
-// seconds make it 1,000 times larger.
-bool latencies_look_like_seconds(const auto& sweep) {
-    constexpr double implausible_gpus = 400.0;
-    const auto suspicious = std::count_if(sweep.points.begin(), sweep.points.end(), [&](const auto& point) {
-        return point.throughput_per_gpu > 0.0 &&
-               implied_throughput(sweep, point) > implausible_gpus * point.throughput_per_gpu;
-    });
-    return 2 * suspicious > std::ssize(sweep.points);
+// seconds make it 1,000 times larger, and latencies in microseconds 1,000 times smaller.
+void check_latencies(const auto& sweep, const std::string& name, std::vector<std::string>& notes) {
+    constexpr double gpus_max = 400.0;
+    constexpr double gpus_min = 0.02;
+    std::size_t zero = 0;
+    std::size_t small = 0;
+    std::size_t large = 0;
+    for (const auto& point : sweep.points) {
+        if (latency_of(point) == Millis{0.0}) {
+            ++zero;
+        } else if (point.throughput_per_gpu > 0.0) {
+            const double gpus = implied_throughput(sweep, point) / point.throughput_per_gpu;
+            small += gpus > gpus_max ? 1 : 0;
+            large += gpus < gpus_min ? 1 : 0;
+        }
+    }
+    const std::size_t points = sweep.points.size();
+    if (zero > 0)
+        notes.push_back(name + " is 0 at " + std::to_string(zero) + " of " + std::to_string(points) +
+                        " points, which makes nearby estimates too low; remove failed measurements");
+    if (2 * small > points)
+        notes.push_back(name +
+                        " values are too small for the throughput column and look like seconds; "
+                        "they are read as milliseconds, so multiply them by 1000");
+    if (2 * large > points)
+        notes.push_back(name +
+                        " values are too large for the throughput column and look like microseconds; "
+                        "they are read as milliseconds, so divide them by 1000");
 }
 
 template <class Sweep, class Columns>
@@ -103,11 +126,7 @@ void load_part(ProfilePart<Sweep>& part, const Place& place, std::string_view ro
     if (!row) return;
     profile::Findings findings;
     part.sweep = profile::check(columns_of(*arrays, *row), findings);
-    if (part.sweep && latencies_look_like_seconds(*part.sweep)) {
-        findings.notes.push_back(std::string{role == "prefill" ? "TTFT" : "ITL"} +
-                                 " values are too small for the throughput column and look like seconds; "
-                                 "they are read as milliseconds, so multiply them by 1000");
-    }
+    if (part.sweep) check_latencies(*part.sweep, role == "prefill" ? "TTFT" : "ITL", findings.notes);
     for (const std::string& problem : findings.problems)
         loaded.problems.push_back(part.file + ": " + problem);
     for (const std::string& note : findings.notes) loaded.notes.push_back(part.file + ": " + note);
