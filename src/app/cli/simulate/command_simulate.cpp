@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -105,9 +106,10 @@ int run(Arguments& a) {
     const Comparison comparison = compare(simulation->contestants, a.run);
     if (comparison.interrupted) return stopped;
     const std::vector<SummaryRow> rows = summarise(comparison);
-    if (rows.front().cut > 0) {
+    // `cut` includes requests that arrive outside the scored period.
+    if (const auto cut = std::min(rows.front().cut, rows.front().requests); cut > 0) {
         std::fprintf(stderr, "warning: truncated %lld of %lld requests to fit the engine\n",
-                     static_cast<long long>(rows.front().cut), static_cast<long long>(rows.front().requests));
+                     static_cast<long long>(cut), static_cast<long long>(rows.front().requests));
     }
     if (a.html) {
         const auto written = write_page(*a.html, simulation_page(*simulation, a.run, comparison, rows));

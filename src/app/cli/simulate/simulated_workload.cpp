@@ -59,6 +59,9 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
                               : scan_request_files(*files, o.reader);
     if (!trace) return failure(trace.error().message);
     workload.warnings = trace->warnings;
+    if (o.isl || o.osl)
+        workload.warnings.emplace_back(
+            "--isl and --osl do not change the lengths of a trace; they only replace lengths of 0");
     workload.assumptions = trace->assumptions;
     workload.about = fmt::format("{} ({})", source, trace->origin);
     workload.unknown = trace->unknown;
@@ -110,8 +113,8 @@ Result<Workload> make_workload(const WorkloadOptions& o, const AppConfig& config
     constexpr std::int64_t isl_most = 1'000'000;
     constexpr std::int64_t osl_most = 100'000;
     Workload workload;
-    workload.traffic.isl = {o.isl, o.spread, isl_most};
-    workload.traffic.osl = {o.osl, o.spread, osl_most};
+    workload.traffic.isl = {o.isl.value_or(3000.0), o.spread, isl_most};
+    workload.traffic.osl = {o.osl.value_or(300.0), o.spread, osl_most};
     workload.traffic.kv_hit_rate = o.kv_hit_rate;
     const std::string source = o.source.value_or("sine");
     const auto shape = shape_named(source);

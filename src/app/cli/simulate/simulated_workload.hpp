@@ -22,9 +22,9 @@ struct WorkloadOptions {
     std::optional<double> rate;  // requests/s; not given: 10
     std::optional<double> peak;  // at the top; not given: three times the rate
     // Of shapes, and of traces that do not tell of single requests.
-    double isl = 3000.0;  // mean tokens
-    double osl = 300.0;
-    double spread = 0.5;  // deviation of the logarithm of lengths
+    std::optional<double> isl;  // mean tokens; not given: 3000
+    std::optional<double> osl;  // not given: 300
+    double spread = 0.5;        // deviation of the logarithm of lengths
     // Of traces.
     double scale = 1.0;  // so many times as many requests
     double speed = 1.0;  // so many times as fast
