@@ -1,8 +1,10 @@
 """Request traces as simulate, forecast and the warm-up read them. Usage: trace_program_test.py DYNAPLAN SOURCE_ROOT"""
 
+import datetime
 import json
 import os
 import pathlib
+import random
 import subprocess
 import sys
 import tempfile
@@ -32,6 +34,15 @@ def jsonl(records) -> str:
 
 
 PLAIN = table("time,isl,osl", "{unix},900,9")
+RATES = "time,rate,isl,osl"
+# Seconds after EPOCH of 600 requests in 20 minutes.
+ARRIVALS = [2 * i + i * i % 7 / 4 for i in range(600)]
+
+
+def rows_at(header: str, row: str, seconds) -> str:
+    rows = [row.format(unix=EPOCH + s, at=datetime.datetime.fromtimestamp(EPOCH + s, datetime.timezone.utc), latency=1 + i * 3 % 7)
+            for i, s in enumerate(seconds)]
+    return "\n".join([header, *rows, ""])
 
 
 class Traces(unittest.TestCase):
@@ -162,11 +173,116 @@ class Traces(unittest.TestCase):
         for text, says in ((table("time,requests,isl,osl", "{ms},1,900,9"), "--time-unit ms"),
                            (jsonl({"timestamp": 60 * m, "input_length": 9, "output_length": 9} for m in MINUTES), "--time-unit s"),
                            (table("time,requests,isl_total,osl_total", "{s},1{m},1{m}00,1{m}0"), "cumulative counter"),
-                           (table("time,isl_total,osl_total", "{s},900,9"), "add a requests column"),
+                           (table("time,isl_total,osl_total", "{s},900,9"), "if a row covers several requests"),
                            (table("date,requests,isl,osl", "2026-04-21,2,900,9"), "--row-seconds"),
-                           (jsonl({"time": m * m, "qps": 1, "isl": 9, "osl": 9} for m in MINUTES), '"qps" is constant'),
-                           (table("time,api_calls,isl,osl", "{s},5,900,9"), '"api_calls" counts requests')):
+                           (table("time,api_calls,isl,osl", "{s},5,900,9"), 'unused numeric columns: "api_calls"')):
             self.assertIn(says, self.run_on(text, *SIMULATE, "--minutes", "1").stderr)
+
+    def forecast(self, text: str, *flags: str) -> str:
+        return self.run_on(text, *FORECAST, *flags).stderr
+
+    def test_the_row_duration_does_not_depend_on_the_order_of_rows(self) -> None:
+        times = [60 * m for m in range(4000)]
+        for order in (random.Random(1).sample(times, len(times)), times[::2] + times[1::2]):
+            output = self.forecast(rows_at(RATES, "{unix},2,900,9", order))
+            self.assertIn("4000 windows of 60 s, 480000 requests", output)
+            self.assertIn("; 60 s per row", output)
+            self.assertNotIn("warning", output)
+        piped = subprocess.run([PROGRAM, "forecast", "/dev/stdin"], input=rows_at(RATES, "{unix},2,900,9", order),
+                               capture_output=True, text=True, timeout=100)
+        self.assertEqual(piped.returncode, 1)
+        self.assertIn("--row-seconds 60", piped.stderr)
+
+    def test_rates_without_one_step_need_the_row_duration(self) -> None:
+        for times in ([*range(0, 6000, 300), *range(6000, 90_000, 60)], [*range(0, 600, 60), *range(600, 9000, 300)]):
+            self.assert_refused(rows_at(RATES, "{unix},2,900,9", times), "instead of")
+            self.assertIn("--row-seconds", self.forecast(rows_at("time,requests,isl,osl", "{unix},2,900,9", times)))
+        two_series = rows_at(RATES, "{unix},2,900,9", (60 * m + offset for m in MINUTES for offset in (0, 7)))
+        self.assert_refused(two_series, "unevenly spaced")
+        self.assertNotIn("warning", self.forecast(two_series, "--row-seconds", "60"))
+        self.assert_refused(jsonl({"time": m * m, "qps": 1, "isl": 9, "osl": 9} for m in MINUTES), "if each row is one request")
+        self.assertNotIn("warning", self.forecast(rows_at(RATES, "{unix},2,900,9", (60 * m + m * m % 3 for m in range(99)))))
+
+    def test_usage_exports_are_not_taken_for_single_requests(self) -> None:
+        self.assert_same(
+            table("time,requests,isl,osl", "{s},30,900,9"), table("time,rpm,isl,osl", "{s},30,900,9"),
+            table("time,cnt,isl,osl", "{s},30,900,9"), table("time,Invocations,isl,osl", "{s},30,900,9"),
+            table("start_time,num_model_requests,input_tokens,output_tokens", "{unix},30.0,27000.0,270.0"),
+            json.dumps({"results": [{"date": f"2026-04-21 08:{m:02}", "metrics": {
+                "api_requests": 30, "prompt_tokens": 27000, "completion_tokens": 270}} for m in MINUTES]}))
+        self.assertIn("if they are totals", self.forecast(table("time,RequestCount,InputTokenCount,OutputTokenCount", "{s},5,900,9")))
+        for times in (range(0, 1200, 15), (60 * m * m for m in MINUTES)):
+            text = rows_at("time,model,n,qwen2.5,isl,osl", "{unix},a,5,1.5,900,9", times)
+            self.assertIn('unused numeric columns: "n", "qwen2.5"', self.forecast(text))
+            self.assertNotIn("warning", self.forecast(text, "--columns", "requests="))
+        self.assertIn('columns: "n"', self.forecast(jsonl({"time": 60 * m, "n": 5, "isl": 900, "osl": 9} for m in MINUTES)))
+        busy_log = rows_at("time,status,isl,osl", "{unix},200,900,9", (i // 3 for i in range(3600)))
+        self.assertNotIn("warning", self.forecast(busy_log))
+
+    def test_requests_with_coarse_times_are_spread(self) -> None:
+        self.assert_read(rows_at("time,isl,osl", "{at:%m/%d/%Y %H:%M},900,9", ARRIVALS), "spreading", requests=600)
+        days = rows_at("date,isl,osl", "{at:%F},900,9", [0] * 240 + [86_400] * 240)
+        played = json.loads(self.run_on(days, *SIMULATE, "--minutes", "60").stdout)["rows"][0]["requests"]
+        self.assertAlmostEqual(played, 10, delta=2)
+        one_time = rows_at("time,isl,osl", "1.77676E+12,900,9", ARRIVALS)
+        self.assert_refused(one_time, "all 600 requests have the same time")
+        self.assertIn("20 windows of 60 s, 600 requests", self.forecast(one_time, "--row-seconds", "1200"))
+        bursts = jsonl({"timestamp": 60_000 * (i // 30), "input_length": 9, "output_length": 9} for i in range(600))
+        self.assertIn("arrive in bursts", self.forecast(bursts))
+        seconds = jsonl({"timestamp": int(24 * s), "input_length": 9, "output_length": 9} for s in ARRIVALS)
+        self.assertIn("--time-unit", self.run_on(seconds, *SIMULATE).stderr)
+
+    def test_a_better_time_column_is_found_by_its_content(self) -> None:
+        for header, row, columns in (("sent,time", "{at:%FT%T},{latency}", "time=sent"), ("date,sent", "{at:%F},{at:%FT%T}", "time=sent"),
+                                     ("date,clock", "{at:%F},{at:%T}", "date=date,time=clock")):
+            text = rows_at(header + ",isl,osl", row + ",900,9", ARRIVALS)
+            self.assert_refused(text, "columns " + columns)
+            self.assertIn("20 windows of 60 s, 600 requests", self.forecast(text, "--columns", columns))
+
+    def test_gaps_and_repeated_times_get_a_warning(self) -> None:
+        def minutes(*numbers: int) -> str:
+            return rows_at(RATES, "{unix},2,900,9", (60 * m for m in numbers))
+
+        self.assertIn("2026-04-21T08:20:00Z to 2026-04-21T08:30:00Z", self.forecast(minutes(*range(20), *range(30, 50))))
+        self.assertIn("2026-04-21T08:10:00Z to 2026-04-21T08:20:00Z", self.forecast(minutes(*range(20), *range(10, 30))))
+        nulls = table(RATES, "{s},2,900,9").replace("\n300,2,900,9", "\n300,,,")
+        self.assertIn("300 s to 360 s", self.forecast(nulls, "--skip-bad-rows"))
+        self.assertNotIn("warning", self.forecast(minutes(*MINUTES, *MINUTES)))
+        self.assertEqual(self.forecast(minutes(*MINUTES, 900_000)).count("warning"), 1)
+
+    def test_a_cumulative_request_count_gets_a_warning(self) -> None:
+        for order in (MINUTES, MINUTES[::-1]):
+            self.assertIn('"requests_total" keeps growing', self.forecast(table("time,requests_total,isl,osl", "{s},5{s:04},900,9", order)))
+        self.assertNotIn("warning", self.forecast(table("time,requests,isl,osl", "{s},1{m:02},900,9")))
+
+    def test_cached_input_tokens_count(self) -> None:
+        cached = {"input_tokens": 4, "cache_read_input_tokens": 800, "cache_creation_input_tokens": 96}
+        text = jsonl({"time": 60 * m, "usage": {**(cached if m else {"input_tokens": 900}), "output_tokens": 9}} for m in MINUTES)
+        self.assert_same(PLAIN, text, table("time,input_tokens,cache_read_input_tokens,output_tokens", "{s},100,800,9"),
+                         table("time,prompt_tokens,cache_read_input_tokens,completion_tokens", "{s},900,800,9"))
+        self.assertIn("cache_read_input_tokens", self.forecast(text))
+
+    def test_dates_with_two_digit_years(self) -> None:
+        for spelling in ("%y/%m/%d", "%d/%m/%y"):
+            text = rows_at("time,requests,isl,osl", "{at:" + spelling + " %H:%M},60,900,9", range(0, 72 * 3600, 3600))
+            self.assertIn("4320 windows", self.forecast(text))
+        one_day = table("time,requests,isl,osl", "26/04/21 08:{m:02},5,900,9")
+        self.assertIn("--date-order ymd", self.forecast(one_day))
+        self.assert_read(one_day, "year first", requests=100, date_order="ymd")
+
+    def test_simulate_reports_what_it_changed_or_ignored(self) -> None:
+        self.assertIn("warning: --isl and --osl", self.run_on(PLAIN, *SIMULATE, "--minutes", "1", "--isl", "100").stderr)
+        self.assertIn("truncated 1 of 1 ", self.run_on(table("time,isl,osl", "{s},9000000,9"), *SIMULATE, "--minutes", "1").stderr)
+
+    def test_implausible_profiles_and_settings_get_a_warning(self) -> None:
+        for ttft, says in (([15, 41, 80, 0], "TTFT is 0 at 1 of 4 points"), ([15e3, 41e3, 80e3, 170e3], "microseconds")):
+            (self.folder / "prefill_raw_data.json").write_text(json.dumps(
+                {"prefill_isl": [200, 800, 1600, 3200], "prefill_ttft": ttft, "prefill_thpt_per_gpu": [13333, 19512, 20000, 18824]}))
+            self.assertIn(says, self.run_on("", "profile", "show", ".").stderr)
+        for setting, says in (("load_adjustment_interval: 5000", "looks like milliseconds"), ("itl: 500\nttft: 50", "swapped"),
+                              ("throughput_adjustment_interval: 180000", "looks like milliseconds")):
+            self.assertIn(says, self.run_on(setting, "config", "check", "trace").stderr)
+        self.assertNotIn("looks like", self.run_on("throughput_adjustment_interval: 3600", "config", "check", "trace").stderr)
 
     def test_more_than_one_percent_of_invalid_rows_needs_the_flag(self) -> None:
         for row, says in (("0,2,950,9", "4 fields, header has 3"), ('0,"9,9', "unclosed quote"), ("0,many,9", 'column "isl": "many"')):
@@ -193,6 +309,8 @@ class Traces(unittest.TestCase):
 
     def test_errors_name_the_cause(self) -> None:
         for text, says in (('{"data": {"resultType": "matrix"}}', "Prometheus"), ('{"experiments": []}', "GenAI-Perf"),
+                           ('{"time": {"0": 0}, "isl": {"0": 9}, "osl": {"0": 9}}', 'orient="records"'),
+                           ('{"columns": ["time", "isl", "osl"], "data": [[0, 9, 9]]}', 'orient="records"'),
                            ("[1, 2]", "JSON array"), ("PK\x03\x04", "Excel"), ("Title\ntime,isl,out\n", 'found "time", "isl", "out"')):
             self.assert_refused(text, says, warm_up_code=2)
         self.assert_refused(table("time,isl,osl,osl", "{s},1,2,3"), 'duplicate column "osl"')

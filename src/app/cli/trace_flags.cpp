@@ -15,11 +15,11 @@ void add_trace_flags(CLI::App& command, wire::RequestTraceOptions& options) {
         "Unit of numeric trace times: s, ms, us, ns, min, h or days");
     add("--separator", options.separator, "CHAR", "Field separator of the trace: one character, or tab");
     add("--decimal", options.decimal, "MARK", "Decimal mark of the trace: point or comma");
-    add("--date-order", options.date_order, "ORDER", "Order of dates such as 04/05/2026: dmy or mdy");
+    add("--date-order", options.date_order, "ORDER", "Order of dates such as 04/05/2026: dmy, mdy or ymd");
     add("--header-line", options.header_line, "N",
         "Line of the trace's header; with 0, columns are named 1, 2, 3, ...");
     add("--row-seconds", options.row_seconds, "SECONDS",
-        "Duration of a trace row that has a count or rate, or of a Prometheus step");
+        "Period over which the requests of a trace row arrive, or the Prometheus step");
     command
         .add_flag("--keep-outliers", options.keep_outliers,
                   "Keep trace rows whose time is far from all others")

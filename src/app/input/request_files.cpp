@@ -10,6 +10,7 @@
 
 #include "app/input/files.hpp"
 #include "wire/trace/request_trace_reader.hpp"
+#include "wire/trace/row_timing.hpp"
 
 namespace dynaplan::app {
 
@@ -42,6 +43,37 @@ struct RowTally {
     }
 };
 
+// The result of reading one file once.
+struct FilePass {
+    wire::RequestTraceInfo info;
+    wire::TimeExtent extent;
+    wire::TimeGrid times;
+    std::uint64_t rows = 0;
+    bool aggregated = false;  // some rows are not single requests
+};
+
+// Reads `text` if it is given, else the file.
+Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
+                                std::optional<std::string_view> text) {
+    FilePass pass;
+    if (file.rows) file.rows->clear();
+    const auto take = [&](const wire::Arrivals& row, std::uint64_t line) {
+        ++pass.rows;
+        pass.aggregated = pass.aggregated || row.requests != 1.0 || row.length > Seconds{0.0};
+        pass.extent.add(row, index, line);
+        pass.times.add({seconds_of(row.at)});
+        if (file.rows) file.rows->push_back(row);
+    };
+    wire::RequestTraceReader reader{file.options, take};
+    if (text) {
+        reader.feed(*text);
+    } else if (const auto fed = feed_request_file(file.path, reader); !fed) {
+        return tl::unexpected{fed.error()};
+    }
+    pass.info = reader.finish();
+    return pass;
+}
+
 class TraceScan {
 public:
     explicit TraceScan(wire::RequestTraceOptions options) : options_{std::move(options)} {}
@@ -51,9 +83,9 @@ public:
         const std::size_t index = out_.files.size();
         RequestFiles::File& file = out_.files.emplace_back(RequestFiles::File{path, options_, {}});
         // A late shard of relative milliseconds would look like Unix seconds.
-        if (!first_unit_.empty() && out_.clock == wire::TraceClock::relative &&
+        if (!first_.time_unit.empty() && out_.clock == wire::TraceClock::relative &&
             out_.format == wire::RequestFormat::mooncake)
-            file.options.time_unit = first_unit_;
+            file.options.time_unit = first_.time_unit;
         std::error_code not_regular;
         const bool empty = std::filesystem::file_size(path, not_regular) == 0;
         if (not_regular || empty) file.rows.emplace();
@@ -61,24 +93,30 @@ public:
             out_.warnings.push_back(path + ": is empty");
             return {};
         }
-        const std::uint64_t rows_before = valid_rows_;
-        wire::RequestTraceReader reader{file.options, [&](const wire::Arrivals& row, std::uint64_t line) {
-                                            ++valid_rows_;
-                                            extent_.add(row, index, line);
-                                            if (file.rows) file.rows->push_back(row);
-                                        }};
-        if (text) {
-            reader.feed(*text);
-        } else if (const auto fed = feed_request_file(path, reader); !fed) {
-            return tl::unexpected{TraceError{fed.error(), false}};
+        auto pass = read_file_pass(file, index, text);
+        wire::RowTiming timing;
+        if (pass && !pass->info.failure && pass->aggregated) {
+            timing = wire::find_row_duration(pass->times, pass->info, options_, text || !not_regular);
+            if (timing.refused) return tl::unexpected{TraceError{{prefix(path) + timing.doubt}, true}};
+            if (timing.seconds != pass->info.row_seconds) {
+                file.options.row_seconds = timing.seconds;
+                pass = read_file_pass(file, index, text);
+            }
         }
-        const wire::RequestTraceInfo info = reader.finish();
+        if (!pass) return tl::unexpected{TraceError{pass.error(), false}};
+        if (!timing.doubt.empty()) pass->info.warnings.push_back(timing.doubt);
+        const wire::RequestTraceInfo& info = pass->info;
         if (info.numbered_by_record) numbered_by_record_.insert(index);
         if (info.failure)
             return tl::unexpected{TraceError{{locate(index, *info.failure)}, info.format.has_value()}};
         recognized_ = recognized_ || info.format;
         collect_problems(index, info);
-        if (valid_rows_ == rows_before || !info.format) return {};
+        if (pass->rows == 0 || !info.format) return {};
+        valid_rows_ += pass->rows;
+        aggregated_ = aggregated_ || pass->aggregated;
+        extent_.merge(pass->extent);
+        // Without a reliable row duration, gaps cannot be found.
+        times_.merge(std::move(pass->times), timing.doubt.empty() ? timing.seconds : 0.0);
         return check_format(path, *info.format, info);
     }
 
@@ -102,6 +140,7 @@ public:
                             "continue without them",
                             rows, fmt::join(skipped, " and ")));
         }
+        if (const auto timed = check_times(); !timed) return tl::unexpected{timed.error()};
         if (carried_.count > 0)
             out_.warnings.push_back("carried over missing lengths in " + carried_.text(""));
         return std::move(out_);
@@ -148,7 +187,7 @@ private:
                                    const wire::RequestTraceInfo& info) {
         if (out_.assumptions.empty()) {
             first_path_ = path;
-            first_unit_ = info.time_unit;
+            first_ = info;
             out_.format = format;
             out_.origin = to_string(format);
             out_.clock = info.clock;
@@ -185,12 +224,44 @@ private:
                                     " without rows; check its timestamps");
     }
 
+    TraceResult<void> check_times() {
+        wire::TimeExtent::Group& period = out_.period;
+        const wire::TimeGrid::Points all = times_.points();
+        const wire::TimeGrid::Points points{
+            std::ranges::lower_bound(all, seconds_of(period.first), {}, &wire::TimeGrid::Point::at),
+            std::ranges::upper_bound(all, seconds_of(period.last), {}, &wire::TimeGrid::Point::at)};
+        const std::string name = out_.files.size() == 1 ? prefix(first_path_) : "";
+        if (aggregated_) {
+            for (const std::string& warning : wire::check_coverage(points, out_.clock))
+                out_.warnings.push_back(name + warning);
+            return {};
+        }
+        const wire::RowTiming timing = wire::find_request_spread(points, first_, options_);
+        if (timing.refused) return refuse(name + timing.doubt);
+        out_.spread = Seconds{timing.seconds};
+        period.end += out_.spread;
+        const Seconds duration = period.end - period.first;
+        if (!timing.doubt.empty()) {
+            out_.warnings.push_back(name + timing.doubt);
+        } else if (timing.seconds > 0.0) {
+            out_.assumptions.push_back(
+                fmt::format("{}requests are spread over {:g} s after their time", name, timing.seconds));
+        } else if (first_.unit_assumed && period.rows >= 100 && duration < Seconds{60.0}) {
+            out_.warnings.push_back(fmt::format(
+                "{}all {} requests arrive within {:.3g} s; if the trace is longer, set {} or {} time=NAME",
+                name, period.rows, duration.count(), options_.name("time-unit"), options_.name("columns")));
+        }
+        return {};
+    }
+
     wire::RequestTraceOptions options_;
     RequestFiles out_;
     wire::TimeExtent extent_;
+    wire::TimeGrid times_;
+    bool aggregated_ = false;
     bool recognized_ = false;
     std::string first_path_;
-    std::string first_unit_;
+    wire::RequestTraceInfo first_;  // of the first file with rows
     std::set<std::size_t> numbered_by_record_;
     std::set<std::string> reported_;  // shards repeat the same assumptions and warnings
     std::uint64_t valid_rows_ = 0;
@@ -202,8 +273,11 @@ private:
 }  // namespace
 
 Result<void> RequestFiles::for_each(const std::function<void(const wire::Arrivals&)>& take) const {
-    const auto take_in_period = [&](const wire::Arrivals& row, std::uint64_t /*line*/) {
-        if (row.at >= period.first && row.at <= period.last) take(row);
+    std::uint64_t index = 0;
+    const auto take_in_period = [&](wire::Arrivals row, std::uint64_t /*line*/) {
+        if (row.at < period.first || row.at > period.last) return;
+        if (spread > Seconds{0.0}) row.at += wire::spread_offset(index++, spread);
+        take(row);
     };
     for (const File& file : files) {
         if (file.rows) {

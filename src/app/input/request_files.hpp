@@ -1,7 +1,8 @@
 // A request trace in one or more files (docs/reference/traces.md). Every command reads traces through this.
 //
 // A scan validates the files and finds their period and outliers. A second pass then delivers the rows, so
-// memory does not grow with the files. Only rows from a pipe or a string are kept between the passes.
+// memory does not grow with the files. Only rows from a pipe or a string are kept between the passes. The
+// scan reads a file again if its first rows gave the wrong row duration.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,7 @@ struct RequestFiles {
     wire::TraceClock clock{};
     Seconds unknown{0.0};                  // gaps that were cut out of the period
     wire::TimeExtent::Group period;        // without outliers
+    Seconds spread{0.0};                   // single requests are moved up to this far after their time
     std::vector<std::string> assumptions;  // one line for each way in which files were read
     std::vector<std::string> warnings;
     std::string first_defect;  // an invalid row or a damaged file, if there is any

@@ -128,6 +128,13 @@ std::string quote_cell(std::string_view text) {
     return '"' + out + (text.size() > out.size() ? "...\"" : "\"");
 }
 
+std::string significant_digits(double value, int digits) {
+    std::array<char, 32> text{};
+    return {
+        text.data(),
+        std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, digits).ptr};
+}
+
 bool is_missing_value(std::string_view text) {
     constexpr std::array<std::string_view, 8> words{"",   "nan",       "null",   "none",
                                                     "na", "undefined", "nodata", "div0"};
@@ -175,6 +182,18 @@ std::optional<double> parse_cell_date(std::string_view text, bool day_first) {
     }
     if (!at) return std::nullopt;
     return seconds_of(*at);
+}
+
+std::optional<double> parse_short_year_date(std::string_view text) {
+    if (text.find_first_not_of(cell_digits) != 2) return std::nullopt;
+    return parse_cell_date("20" + std::string{text}, false);
+}
+
+std::optional<double> parse_any_cell_date(std::string_view text) {
+    for (const bool day_first : {true, false}) {
+        if (const auto at = parse_cell_date(text, day_first)) return at;
+    }
+    return parse_short_year_date(text);
 }
 
 std::optional<double> parse_compact_date(double number) {

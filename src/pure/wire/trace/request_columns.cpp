@@ -25,7 +25,7 @@ struct PublishedLayout {
     PerColumn<std::string_view> names;
     bool totals = false;
 };
-constexpr std::array<PublishedLayout, 9> published_layouts{{
+constexpr std::array<PublishedLayout, 13> published_layouts{{
     {RequestFormat::mooncake, true, {"timestamp", "", "inputlength", "outputlength"}},
     {RequestFormat::llmservingsim, true, {"arrivaltimens", "", "inputtoks", "outputtoks"}},
     {RequestFormat::vllm_bench, true, {"starttimes", "", "inputlens", "outputlens"}},
@@ -36,6 +36,17 @@ constexpr std::array<PublishedLayout, 9> published_layouts{{
     // LiteLLM's daily spend tables.
     {RequestFormat::plain, false, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
     {RequestFormat::json, true, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
+    {RequestFormat::json,
+     true,
+     {"date", "metricsapirequests", "metricsprompttokens", "metricscompletiontokens"},
+     true},
+    {RequestFormat::plain,
+     false,
+     {"date", "metricsapirequests", "metricsprompttokens", "metricscompletiontokens"},
+     true},
+    // OpenAI's usage export.
+    {RequestFormat::plain, false, {"starttime", "nummodelrequests", "inputtokens", "outputtokens"}, true},
+    {RequestFormat::json, true, {"starttime", "nummodelrequests", "inputtokens", "outputtokens"}, true},
 }};
 
 // Folded names between spaces, in order of preference.
@@ -43,8 +54,9 @@ constexpr PerColumn<std::string_view> usual_names{
     " arrivaltime arrivedat arrival requeststart requestreceived receivedat starttime starttimes startedat "
     "timestamp time datetime ts t createdat created eventtime start unixtime epoch timeofday "
     "startdate date ",
-    " requests numrequests numreq requestcount nrequests totalrequests requeststotal apirequests reqs count "
-    "raterps rps qps requestrate requestss rate ",
+    " requests numrequests numreq requestcount nrequests totalrequests requeststotal apirequests "
+    "nummodelrequests requestscount reqcount invocations invocationcount reqs count cnt "
+    "raterps rps qps rpm requestrate requestss rate ",
     " isl inputlength inputtokens prompttokens inputlen inputlens inputtoks promptlength promptlen "
     "inputsequencelength inputtokencount prompttokencount contexttokens requesttokens prefilltokens tokensin "
     "intokens ",
@@ -180,6 +192,23 @@ RequestLayout detect_columns(const std::vector<std::string>& names, const std::v
     return layout;
 }
 
+// Completes a layout whose columns are known.
+void add_other_columns(RequestLayout& layout, const std::vector<std::string>& names) {
+    constexpr std::size_t unused_max = 64;
+    constexpr std::string_view uncached = "input_tokens";
+    const ColumnChoice& isl = layout.columns[isl_column];
+    if (!isl.chosen && isl.name.ends_with(uncached)) {
+        const std::string prefix = isl.name.substr(0, isl.name.size() - uncached.size());
+        for (std::size_t i = 0; i < layout.cached.size(); ++i)
+            layout.cached[i] = prefix + std::string{cached_token_names[i]};
+    }
+    for (std::size_t i = 0; i < names.size() && layout.unused.size() < unused_max; ++i) {
+        if (std::ranges::count(layout.index, std::optional{i}) == 0) layout.unused.push_back(i);
+    }
+}
+
+}  // namespace
+
 std::string list_names(const std::vector<std::string>& names) {
     constexpr std::size_t shown = 20;
     std::string text;
@@ -188,15 +217,6 @@ std::string list_names(const std::vector<std::string>& names) {
     if (names.size() > shown) text += ", ...";
     return names.empty() ? "no names" : text;
 }
-
-bool suggests_count(std::string_view folded) {
-    return !folded.ends_with("id") &&
-           std::ranges::any_of(
-               std::array{"req", "count", "rate", "rpm", "throughput", "calls", "hits"},
-               [folded](const char* part) { return folded.find(part) != std::string_view::npos; });
-}
-
-}  // namespace
 
 const TimeUnit* find_time_unit(std::string_view text) {
     for (const TimeUnit& unit : time_units) {
@@ -267,8 +287,10 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
             (layout.columns[c].per_seconds > 0.0 || (match.mean && !choice && !choices[count_column])))
             aggregate = name;
         if (c == isl_column)
-            layout.possible_totals = !choice && !match.mean && !derived &&
-                                     folded[*index].ends_with("tokens") && !folded[*index].starts_with("isl");
+            layout.possible_totals =
+                !choice && !match.mean && !derived &&
+                (folded[*index].ends_with("tokens") || folded[*index].ends_with("tokencount")) &&
+                !folded[*index].starts_with("isl");
         if (std::ranges::count(names, name) > 1) layout.duplicate = name;
     }
     if (!missing.empty()) {
@@ -284,10 +306,8 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                                       " covers several requests, but no column counts them; set " +
                                       options.name("columns") + " requests=NAME or rate=NAME"}};
     }
-    for (std::size_t i = 0; i < names.size() && !layout.has_count() && !choices[count_column]; ++i) {
-        if (std::ranges::count(layout.index, std::optional{i}) == 0 && suggests_count(folded[i]))
-            layout.possible_count = names[i];
-    }
+    layout.count_unknown = !layout.has_count() && !layout.published && !choices[count_column];
+    add_other_columns(layout, names);
     return layout;
 }
 

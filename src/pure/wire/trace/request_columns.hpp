@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "wire/trace/request_options.hpp"
@@ -20,6 +21,12 @@ inline constexpr std::array trace_columns{time_column, count_column, isl_column,
 constexpr bool is_length(TraceColumn c) { return c == isl_column || c == osl_column; }
 template <class T>
 using PerColumn = std::array<T, trace_columns.size()>;
+
+// Anthropic's API reports these tokens in addition to input_tokens.
+inline constexpr std::array<std::string_view, 2> cached_token_names{"cache_read_input_tokens",
+                                                                    "cache_creation_input_tokens"};
+template <class T>
+using PerCachedColumn = std::array<T, cached_token_names.size()>;
 
 struct TimeUnit {
     std::string_view symbol;
@@ -46,10 +53,12 @@ struct RequestLayout {
     const TimeUnit* unit = nullptr;  // stated by the column's name
     char separator = '\0';           // none in JSON
     std::string duplicate{};         // a selected name that occurs twice
-    std::string possible_count{};    // an unused column whose name suggests a request count
+    bool count_unknown = false;      // neither a column, the format nor an option says what a row counts
     bool possible_totals = false;    // the names do not say whether lengths are means
     bool published = false;          // the names are those of a known format
     bool hour_of_day = false;        // the time column has the hour of the date column
+    PerCachedColumn<std::string> cached{};  // names of columns to add to the ISL, which may be absent
+    std::vector<std::size_t> unused{};      // the first few columns without a role
 
     [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
     // "time=ts,isl=in,osl=out", as the `columns` option takes it.
@@ -66,6 +75,9 @@ using LayoutMatch = tl::expected<RequestLayout, LayoutMismatch>;
 LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                           const RequestTraceOptions& options);
 
+// For messages: quoted, and cut off after the first few.
+std::string list_names(const std::vector<std::string>& names);
+
 struct RawCell {
     std::string text{};
     std::optional<double> number{};  // a JSON number, which has no text
@@ -77,7 +89,10 @@ struct RawRow {
     PerColumn<RawCell> cells{};
     std::string error{};            // set if the row is malformed
     bool lengths_optional = false;  // missing lengths are carried over
+    PerCachedColumn<RawCell> cached{};
+    std::vector<std::pair<std::string, RawCell>> unused{};  // by column name; only in the first rows
 };
+inline constexpr std::size_t rows_with_unused_cells = 100;
 using TakeRawRow = std::function<void(const RawRow&)>;
 
 }  // namespace dynaplan::wire

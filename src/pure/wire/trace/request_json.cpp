@@ -113,6 +113,21 @@ bool may_be_count(MaybeElement element) {
     return is_missing_value(cell.text) || (cell.text.front() >= '0' && cell.text.front() <= '9');
 }
 
+// The "split" and "columns" layouts of DataFrame.to_json.
+bool is_data_frame(dom::element root) {
+    const auto rows = array_items(child_at(root, "data"));
+    if (child_at(root, "columns") && !rows.empty() && rows.front().is_array()) return true;
+    dom::object columns;
+    if (root.get(columns) != simdjson::SUCCESS || columns.size() < 2) return false;
+    for (const dom::key_value_pair column : columns) {
+        dom::object cells;
+        if (column.value.get(cells) != simdjson::SUCCESS || cells.size() == 0 ||
+            !parse_cell_number(cells.begin().key(), '.'))
+            return false;
+    }
+    return true;
+}
+
 // Explains files that are often mistaken for a request trace. Empty for others.
 std::string_view explain_other_json(dom::element root) {
     if (child_at(child_at(root, "data"), "resultType") || child_at(root, "resultType"))
@@ -130,6 +145,8 @@ std::string_view explain_other_json(dom::element root) {
     if (string_at(child_at(root, "event"), "schema").starts_with("dynamo.fpm."))
         return "this is an FPM trace, which has forward passes but no requests; use `dynaplan replay` or "
                "`dynaplan simulate --engine-trace`";
+    if (is_data_frame(root))
+        return "this looks like a pandas DataFrame; write it with to_json(orient=\"records\") or to_csv()";
     return {};
 }
 
@@ -138,7 +155,7 @@ std::string_view explain_other_json(dom::element root) {
 struct RequestJson::State {
     LayoutMatch match_record(dom::element record, const RequestTraceOptions& options);
     LayoutMatch match_array(const KeyPath& path, const RequestTraceOptions& options);
-    void emit_record(dom::element record, std::uint64_t line) const;
+    void emit_record(dom::element record, std::uint64_t line);
     void emit_parallel_arrays();
 
     TakeRawRow take;
@@ -146,6 +163,9 @@ struct RequestJson::State {
     dom::element root;
     RequestFormat format{};
     PerColumn<KeyPath> paths;
+    PerCachedColumn<KeyPath> cached_paths;
+    std::vector<KeyPath> unused_paths;
+    std::size_t emitted = 0;
     std::optional<KeyPath> array_path;  // of the array of records
     bool parallel_arrays = false;
     std::uint64_t records = 0;
@@ -195,8 +215,17 @@ LayoutMatch RequestJson::State::match_record(dom::element record, const RequestT
         layout->columns[c] = {};
         paths[c].clear();
     }
-    if (parallel_arrays && array_items(child_at(record, layout->possible_count)).empty())
-        layout->possible_count.clear();
+    unused_paths.clear();
+    for (const std::size_t i : layout->unused) unused_paths.push_back(leaves[i]);
+    // The first record may lack these fields.
+    for (std::size_t i = 0; i < cached_paths.size() && !layout->cached[i].empty(); ++i) {
+        const std::string& key = paths[isl_column].back();
+        if (!layout->columns[isl_column].name.ends_with(key)) break;
+        cached_paths[i] = paths[isl_column];
+        cached_paths[i].back() =
+            layout->cached[i].substr(layout->columns[isl_column].name.size() - key.size());
+    }
+    if (fixed) layout->count_unknown = false;
     if (layout->format == RequestFormat::mooncake && time && time->is_string())
         layout->format =
             parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
@@ -217,11 +246,18 @@ LayoutMatch RequestJson::State::match_array(const KeyPath& path, const RequestTr
     return layout;
 }
 
-void RequestJson::State::emit_record(dom::element record, std::uint64_t line) const {
+void RequestJson::State::emit_record(dom::element record, std::uint64_t line) {
     const MaybeElement fields = format == RequestFormat::dynamo ? dynamo_event(record) : record;
     RawRow row{.line = line, .lengths_optional = !paths[count_column].empty()};
     for (const TraceColumn c : trace_columns) {
         if (!paths[c].empty()) row.cells[c] = raw_cell(descendant_at(fields, paths[c]));
+    }
+    for (std::size_t i = 0; i < cached_paths.size(); ++i) {
+        if (!cached_paths[i].empty()) row.cached[i] = raw_cell(descendant_at(fields, cached_paths[i]));
+    }
+    if (++emitted <= rows_with_unused_cells) {
+        for (const KeyPath& path : unused_paths)
+            row.unused.emplace_back(dotted_name(path), raw_cell(descendant_at(fields, path)));
     }
     RawCell& isl = row.cells[isl_column];
     if (format == RequestFormat::dynamo) {
@@ -245,8 +281,22 @@ void RequestJson::State::emit_parallel_arrays() {
         columns[c] = array_items(descendant_at(root, paths[c]));
         size = std::max(size, columns[c].size());
     }
+    PerCachedColumn<std::vector<dom::element>> cached;
+    std::ranges::transform(cached_paths, cached.begin(),
+                           [this](const KeyPath& path) { return array_items(descendant_at(root, path)); });
+    std::vector<std::pair<std::string, std::vector<dom::element>>> unused;
+    for (const KeyPath& path : unused_paths) {
+        auto items = array_items(descendant_at(root, path));
+        if (items.size() == size) unused.emplace_back(dotted_name(path), std::move(items));
+    }
     for (std::size_t i = 0; i < size; ++i) {
         RawRow row{.line = ++records, .lengths_optional = !paths[count_column].empty()};
+        for (std::size_t c = 0; c < cached.size(); ++c) {
+            if (cached[c].size() == size) row.cached[c] = raw_cell(cached[c][i]);
+        }
+        if (++emitted <= rows_with_unused_cells) {
+            for (const auto& [name, items] : unused) row.unused.emplace_back(name, raw_cell(items[i]));
+        }
         for (const TraceColumn c : trace_columns) {
             if (columns[c].size() == size) {
                 row.cells[c] = raw_cell(columns[c][i]);

@@ -25,8 +25,8 @@ Result<void> RequestTraceOptions::validate() const {
         return failure(name("separator") + ": must be tab, or one character other than a quote");
     if (decimal && decimal != "point" && decimal != "comma")
         return failure(name("decimal") + ": must be point or comma");
-    if (date_order && date_order != "dmy" && date_order != "mdy")
-        return failure(name("date-order") + ": must be dmy or mdy");
+    if (date_order && date_order != "dmy" && date_order != "mdy" && date_order != "ymd")
+        return failure(name("date-order") + ": must be dmy, mdy or ymd");
     if (header_line && *header_line < 0) return failure(name("header-line") + ": must not be negative");
     if (row_seconds && !(*row_seconds >= 0.001 && *row_seconds <= 1e7))
         return failure(name("row-seconds") + ": must be between 0.001 and 10000000");

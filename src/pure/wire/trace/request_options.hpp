@@ -15,7 +15,7 @@ struct RequestTraceOptions {
     std::optional<std::string> time_unit{};     // s, ms, us, ns, min, h or days
     std::optional<std::string> separator{};     // one character, or "tab"
     std::optional<std::string> decimal{};       // point or comma
-    std::optional<std::string> date_order{};    // dmy or mdy
+    std::optional<std::string> date_order{};    // dmy, mdy or ymd
     std::optional<std::int64_t> header_line{};  // 0: no header
     std::optional<double> row_seconds{};
     bool keep_outliers = false;

@@ -53,7 +53,12 @@ LayoutMatch RequestTable::open(std::string_view line, const RequestTraceOptions&
         if (match) {
             match->separator = separator;
             layout_ = *match;
-            header_cells_ = cells_.size();
+            header_ = cells_;
+            for (std::size_t i = 0; i < cached_index_.size(); ++i) {
+                const std::string& name = layout_.cached[i];
+                const auto found = name.empty() ? header_.end() : std::ranges::find(header_, name);
+                cached_index_[i] = static_cast<std::size_t>(found - header_.begin());
+            }
             return match;
         }
         if (match.error().score > closest.score) closest = match.error();
@@ -74,7 +79,7 @@ void RequestTable::add_line(std::string_view line, std::uint64_t number) {
     open_bytes_ += line.size() + sizeof(open_lines_.front());
     if (text_after_quote_ || open_bytes_ > row_bytes_max_) return flush();
     if (in_quotes_) return;
-    if (cells_.size() != header_cells_ && cells_.size() != first_row_cells_) return flush();
+    if (cells_.size() != header_.size() && cells_.size() != first_row_cells_) return flush();
     emit(open_lines_.front().first);
     open_lines_.clear();
 }
@@ -90,8 +95,8 @@ void RequestTable::flush() {
 // Empty rows, comments, repeated headers and totals.
 bool RequestTable::is_decoration() const {
     const std::string& first = cells_.front();
-    if (first.starts_with('#') && (cells_.size() < header_cells_ || layout_.index[time_column] == 0U)) {
-        const bool spreadsheet_error = first.size() > 1 && first[1] != ' ' && cells_.size() == header_cells_;
+    if (first.starts_with('#') && (cells_.size() < header_.size() || layout_.index[time_column] == 0U)) {
+        const bool spreadsheet_error = first.size() > 1 && first[1] != ' ' && cells_.size() == header_.size();
         if (!spreadsheet_error) return true;
     }
     const std::string& time = row_.cells[time_column].text;
@@ -108,21 +113,29 @@ bool RequestTable::is_decoration() const {
 void RequestTable::emit(std::uint64_t number) {
     row_.line = number;
     row_.error.clear();
-    row_.lengths_optional = layout_.has_count() && cells_.size() >= header_cells_;
+    row_.lengths_optional = layout_.has_count() && cells_.size() >= header_.size();
     for (const TraceColumn c : trace_columns) {
         const std::size_t i = layout_.index[c].value_or(cells_.size());
         row_.cells[c].text = i < cells_.size() ? trim_cell(cells_[i]) : "";
     }
     if (is_decoration()) return;
+    const auto cell_at = [this](std::size_t i) {
+        return RawCell{i < cells_.size() ? std::string{trim_cell(cells_[i])} : "", {}};
+    };
+    std::ranges::transform(cached_index_, row_.cached.begin(), cell_at);
+    row_.unused.clear();
+    if (++rows_ <= rows_with_unused_cells) {
+        for (const std::size_t i : layout_.unused) row_.unused.emplace_back(header_[i], cell_at(i));
+    }
     if (first_row_cells_ == 0) first_row_cells_ = cells_.size();
     // Some writers end every row, but not the header, with a separator.
     std::size_t used = cells_.size();
-    while (cells_.size() == first_row_cells_ && used > header_cells_ && cells_[used - 1].empty()) --used;
+    while (cells_.size() == first_row_cells_ && used > header_.size() && cells_[used - 1].empty()) --used;
     if (in_quotes_) {
         row_.error = "unclosed quote before " + quote_cell(cells_.back());
-    } else if (used > header_cells_) {
-        row_.error = std::to_string(cells_.size()) + " fields, header has " + std::to_string(header_cells_) +
-                     " (extra: " + quote_cell(cells_[header_cells_]) +
+    } else if (used > header_.size()) {
+        row_.error = std::to_string(cells_.size()) + " fields, header has " + std::to_string(header_.size()) +
+                     " (extra: " + quote_cell(cells_[header_.size()]) +
                      "); quote values that contain the separator";
     }
     take_(row_);

@@ -32,7 +32,9 @@ private:
     std::size_t row_bytes_max_;
     std::string separators_ = ",;\t|";
     RequestLayout layout_;
-    std::size_t header_cells_ = 0;
+    std::vector<std::string> header_;
+    PerCachedColumn<std::size_t> cached_index_{};  // beyond the header if there is no such column
+    std::size_t rows_ = 0;
     std::size_t first_row_cells_ = 0;
 
     std::vector<std::string> cells_;

@@ -74,6 +74,10 @@ struct RequestTraceInfo {
     TraceClock clock = TraceClock::relative;
     std::string time_unit;            // empty for dates
     bool numbered_by_record = false;  // "lines" are positions in a JSON array
+    bool unit_assumed = false;        // the time unit is a default, and no warning questions it
+    bool published = false;           // the column names are those of a known format
+    bool has_rates = false;           // the row duration multiplies a column
+    double row_seconds = 0.0;         // from the options or the first rows
     std::vector<std::string> assumptions;
     std::vector<std::string> warnings;
     RowProblems invalid;

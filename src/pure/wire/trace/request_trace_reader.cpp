@@ -16,6 +16,10 @@ constexpr std::size_t preamble_lines_max = 100;
 constexpr std::size_t sample_rows = 1000;
 constexpr std::size_t sample_cell_bytes = 256;
 
+void shorten_for_sample(std::string& text) {
+    if (text.size() > sample_cell_bytes) text = text.substr(0, sample_cell_bytes) + "...";
+}
+
 bool is_comment_line(std::string_view line) {
     return line.starts_with('#') || line.starts_with("//") || line.starts_with("```");
 }
@@ -183,9 +187,11 @@ private:
         values_->normalize(row_);
         if (settled_) return convert(row_);
         RawRow& kept = sample_.emplace_back(row_);
-        for (RawCell& cell : kept.cells) {
-            if (cell.text.size() > sample_cell_bytes)
-                cell.text = cell.text.substr(0, sample_cell_bytes) + "...";
+        for (RawCell& cell : kept.cells) shorten_for_sample(cell.text);
+        for (RawCell& cell : kept.cached) shorten_for_sample(cell.text);
+        for (auto& [name, cell] : kept.unused) {
+            shorten_for_sample(name);
+            shorten_for_sample(cell.text);
         }
         if (sample_.size() >= sample_rows) settle();
     }

@@ -1,11 +1,10 @@
 #include "wire/trace/request_values.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
-#include <functional>
 
 #include "wire/trace/cell_text.hpp"
+#include "wire/trace/sample_spacing.hpp"
 
 namespace dynaplan::wire {
 
@@ -15,13 +14,6 @@ namespace {
 constexpr double serial_day_1970 = 25'569.0;
 constexpr double serial_day_2010 = 40'179.0;
 constexpr double serial_day_2050 = 54'789.0;
-
-std::string significant_digits(double value, int digits = 6) {
-    std::array<char, 32> text{};
-    return {
-        text.data(),
-        std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, digits).ptr};
-}
 
 // Compares two ways to read the same cells.
 struct ReadingVotes {
@@ -46,42 +38,6 @@ struct ReadingVotes {
 };
 
 }  // namespace
-
-// Quartiles and the median gap, which a few outliers do not move.
-struct RequestValues::Spacing {
-    explicit Spacing(std::vector<double> times) : count{times.size()} {
-        if (times.empty()) return;
-        std::ranges::sort(times);
-        low = times[count / 4];
-        high = times[count - 1 - count / 4];
-        fractional =
-            2 * std::ranges::count_if(times, [](double t) { return t != std::floor(t); }) > std::ssize(times);
-        std::vector<double> gaps;
-        for (std::size_t i = 1; i < count; ++i) {
-            if (times[i] > times[i - 1]) gaps.push_back(times[i] - times[i - 1]);
-        }
-        if (gaps.empty()) return;
-        std::ranges::sort(gaps);
-        gap = gaps[(gaps.size() - 1) / 2];
-        regular = gaps.size() >= 4 && gaps[gaps.size() * 3 / 4] == gaps.front();
-    }
-
-    // The unit in which the times are Unix times of this century, or null.
-    [[nodiscard]] const TimeUnit* unix_unit() const {
-        for (const char* symbol : {"s", "ms", "us", "ns"}) {
-            const TimeUnit* unit = find_time_unit(symbol);
-            if (low >= 1e9 * unit->ticks && high < 4e9 * unit->ticks && high < 1.1 * low) return unit;
-        }
-        return nullptr;
-    }
-
-    std::size_t count;
-    double low = 0.0;
-    double high = 0.0;
-    double gap = 0.0;
-    bool fractional = false;
-    bool regular = false;
-};
 
 void RequestValues::normalize(RawRow& row) {
     RawCell& time = row.cells[time_column];
@@ -119,8 +75,7 @@ RequestValues::Inferred RequestValues::infer(const Sample& sample) {
     for (const RawRow& row : sample) {
         if (number(row, time_column))
             ++numbers;
-        else if (parse_cell_date(row.cells[time_column].text, true) ||
-                 parse_cell_date(row.cells[time_column].text, false))
+        else if (parse_any_cell_date(row.cells[time_column].text))
             ++dates;
     }
     if (joined_dates_) {
@@ -133,7 +88,7 @@ RequestValues::Inferred RequestValues::infer(const Sample& sample) {
     if (compact_dates_) info_.assumptions.emplace_back("time as YYYYMMDDhhmmss");
     if (auto done = dates >= numbers || compact_dates_ ? infer_date_order(sample) : infer_unit(sample); !done)
         return done;
-    if (auto done = check_against_dates(sample); !done) return done;
+    if (auto done = check_time_column(sample); !done) return done;
     return infer_rows(sample);
 }
 
@@ -144,65 +99,6 @@ bool RequestValues::has_compact_dates(const Sample& sample) const {
         return parse_compact_date(number(row, time_column).value_or(0.0)).has_value();
     });
     return 10 * dates > 9 * std::ssize(sample);
-}
-
-// A column named "time" may be a latency. Its order then differs from that of the dates beside it.
-RequestValues::Inferred RequestValues::check_against_dates(const Sample& sample) {
-    if (info_.clock != TraceClock::relative || layout_.columns[time_column].chosen) return {};
-    int steps = 0;
-    int opposed = 0;
-    std::optional<std::pair<double, double>> previous;
-    for (const RawRow& row : sample) {
-        const std::string& text = row.cells[date_column].text;
-        const auto time = number(row, time_column);
-        const double date =
-            parse_cell_date(text, true)
-                .value_or(parse_cell_date(text, false).value_or(number(row, date_column).value_or(0.0)));
-        if (!time || date < 1e9) continue;
-        const double product = previous ? (*time - previous->first) * (date - previous->second) : 0.0;
-        steps += product != 0.0 ? 1 : 0;
-        opposed += product < 0.0 ? 1 : 0;
-        previous = {*time, date};
-    }
-    if (4 * opposed <= steps) return {};
-    auto doubt = problem(sample.front(), time_column,
-                         "may not be an arrival time: " + quote_cell(layout_.columns[date_column].name) +
-                             " orders the rows differently; set " + options_.name("columns") + " time=NAME");
-    if (!layout_.published) return doubt;
-    info_.warnings.push_back(doubt.value().message);
-    return {};
-}
-
-// Warns about values that are unlikely to be the traffic of one row.
-void RequestValues::check_aggregates(const Sample& sample, const Spacing& times) {
-    constexpr std::size_t rows_min = 10;
-    const auto steps = [&](TraceColumn c, auto compare) {
-        std::size_t found = 0;
-        for (std::size_t i = 1; i < sample.size(); ++i) {
-            if (compare(number(sample[i - 1], c), number(sample[i], c))) ++found;
-        }
-        return found;
-    };
-    // A counter falls only at a restart.
-    const auto accumulates = [&](TraceColumn c) {
-        return steps(c, std::less{}) >= rows_min * (1 + 2 * steps(c, std::greater{}));
-    };
-    const ColumnChoice& isl = layout_.columns[isl_column];
-    const ColumnChoice& count = layout_.columns[count_column];
-    if ((isl.derived || layout_.possible_totals) && isl.per_seconds == 0.0 && accumulates(isl_column) &&
-        accumulates(osl_column))
-        info_.warnings.push_back(
-            quote_cell(isl.name) +
-            " keeps growing like a cumulative counter; if it is one, export its increase per row instead");
-    if (isl.derived && !isl.chosen && !layout_.has_count() && times.regular)
-        info_.warnings.push_back("assuming one request per row; if " + quote_cell(isl.name) +
-                                 " covers several requests, add a requests column");
-    if (count.derived && !count.chosen && !times.regular && times.count >= rows_min &&
-        steps(count_column, std::not_equal_to{}) == 0)
-        info_.warnings.push_back(
-            quote_cell(count.name) +
-            " is constant and the rows are unevenly spaced; if each row is one request, set " +
-            options_.name("columns") + " requests=");
 }
 
 RequestValues::Inferred RequestValues::infer_decimal(const Sample& sample) {
@@ -251,14 +147,38 @@ RequestValues::Inferred RequestValues::infer_date_order(const Sample& sample) {
     if (!options_.date_order && votes.undecided())
         return problem(*votes.disputed, time_column,
                        "is ambiguous; set " + options_.name("date-order") +
-                           " to dmy or mdy, or write dates as 2026-04-21T08:00:00Z");
+                           " to dmy, mdy or ymd, or write dates as 2026-04-21T08:00:00Z");
     day_first_ = options_.date_order ? options_.date_order == "dmy" : votes.first > votes.second;
+    year_first_ = options_.date_order ? options_.date_order == "ymd" : infer_year_first(sample);
     info_.clock = TraceClock::dates;
     info_.assumptions.emplace_back("dates in UTC unless they have an offset");
-    if (votes.first + votes.second > 0 || votes.disputed != nullptr)
+    if (year_first_) {
+        info_.assumptions.emplace_back("year first");
+    } else if (votes.first + votes.second > 0 || votes.disputed != nullptr) {
         info_.assumptions.emplace_back(day_first_ ? "day before month" : "month before day");
+    }
     if (options_.time_unit) info_.warnings.push_back(options_.name("time-unit") + " has no effect on dates");
     return {};
+}
+
+// In 26/04/21 the year may be at either end. The wrong reading puts consecutive days a year apart.
+bool RequestValues::infer_year_first(const Sample& sample) {
+    std::vector<double> as_first;
+    std::vector<double> as_last;
+    for (const RawRow& row : sample) {
+        const std::string& text = row.cells[time_column].text;
+        if (const auto at = parse_short_year_date(text)) as_first.push_back(*at);
+        if (const auto at = parse_cell_date(text, day_first_)) as_last.push_back(*at);
+    }
+    if (as_first.empty() || as_first.size() < as_last.size()) return false;
+    if (as_last.empty()) return true;
+    const auto span = [](const std::vector<double>& times) {
+        return std::ranges::max(times) - std::ranges::min(times);
+    };
+    if (span(as_first) == span(as_last))
+        info_.warnings.push_back("assuming that the two-digit year comes last; if it comes first, set " +
+                                 options_.name("date-order") + " ymd");
+    return span(as_first) < span(as_last);
 }
 
 RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
@@ -269,7 +189,7 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
         if (const auto value = number(row, time_column)) values.push_back(*value);
         aggregated = aggregated || number(row, count_column).value_or(1.0) != 1.0;
     }
-    const Spacing times{std::move(values)};
+    const SampleSpacing times{std::move(values)};
     const TimeUnit* const by_magnitude = times.unix_unit();
     const TimeUnit* const days = find_time_unit("days");
     const RequestFormat format = layout_.format;
@@ -319,7 +239,7 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
 }
 
 // Nothing states the unit of these relative times, so warn if the default gives an unlikely pace.
-void RequestValues::assume_default_unit(const Spacing& times) {
+void RequestValues::assume_default_unit(const SampleSpacing& times) {
     const bool milliseconds = layout_.format == RequestFormat::mooncake;
     unit_ = find_time_unit(milliseconds ? "ms" : "s");
     bool unlikely = times.count >= 10 && times.gap >= 100.0;
@@ -329,6 +249,7 @@ void RequestValues::assume_default_unit(const Spacing& times) {
         unlikely = times.gap >= 1000.0 &&
                    (std::fmod(times.gap, 300.0) != 0.0 || std::fmod(times.gap, 1000.0) == 0.0);
     }
+    info_.unit_assumed = !unlikely;
     if (unlikely) {
         info_.warnings.push_back("assuming time in " + std::string{unit_->name} + ", rows are " +
                                  significant_digits(times.gap / unit_->ticks) + " s apart; if the unit is " +
@@ -342,16 +263,20 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     for (const RawRow& row : sample) {
         if (const auto at = seconds(row)) values.push_back(*at);
     }
-    const Spacing times{std::move(values)};
+    const SampleSpacing times{std::move(values)};
     constexpr double servegen_seconds = 600.0;
-    row_seconds_ = options_.row_seconds.value_or(
+    info_.row_seconds = options_.row_seconds.value_or(
         times.gap == 0.0 && layout_.format == RequestFormat::servegen ? servegen_seconds : times.gap);
+    info_.published = layout_.published;
     for (const TraceColumn c : trace_columns) {
-        if (layout_.columns[c].per_seconds > 0.0 && row_seconds_ == 0.0 && times.count > 0)
+        if (layout_.columns[c].per_seconds == 0.0) continue;
+        info_.has_rates = true;
+        if (info_.row_seconds == 0.0 && times.count > 0)
             return problem(sample.front(), c,
                            "is a rate, but the row has no duration; set " + options_.name("row-seconds"));
     }
-    check_aggregates(sample, times);
+    check_counters(sample);
+    check_single_requests(sample, times);
     bool aggregated = false;
     for (const RawRow& row : sample) {
         const double count = row.error.empty() ? requests(row).value_or(0.0) : 0.0;
@@ -361,22 +286,15 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
             if (const auto value = length(row, c, count); value && !last_length_[c]) last_length_[c] = *value;
         }
     }
-    info_.assumptions.push_back(aggregated ? significant_digits(row_seconds_) + " s per row"
+    info_.assumptions.push_back(aggregated ? significant_digits(info_.row_seconds) + " s per row"
                                            : "one request per row");
-    if (aggregated && row_seconds_ == 0.0)
+    if (aggregated && info_.row_seconds == 0.0)
         info_.warnings.push_back("the rows have no duration, so their requests arrive at once; set " +
                                  options_.name("row-seconds"));
     if (aggregated && layout_.possible_totals)
         info_.warnings.push_back(
             "assuming that token counts are means per request; if they are totals per row, set " +
             options_.name("columns") + " isl_total=NAME,osl_total=NAME");
-    if (times.regular && !layout_.possible_count.empty())
-        info_.warnings.push_back("assuming one request per row; if " + quote_cell(layout_.possible_count) +
-                                 " counts requests, set " + options_.name("columns") +
-                                 " requests=NAME or rate=NAME");
-    if (options_.row_seconds && !layout_.has_count())
-        info_.warnings.push_back(options_.name("row-seconds") +
-                                 " has no effect without a count or rate column");
     return {};
 }
 
@@ -399,6 +317,7 @@ tl::expected<double, RowProblem> RequestValues::seconds(const RawRow& row) const
     const RawCell& cell = row.cells[time_column];
     auto value = unit_ != nullptr || compact_dates_ ? number(row, time_column)
                                                     : parse_cell_date(cell.text, day_first_);
+    if (const auto date = year_first_ ? parse_short_year_date(cell.text) : std::nullopt) value = date;
     if (value && compact_dates_) value = parse_compact_date(*value);
     if (!value && unit_ != nullptr) return problem(row, time_column, "is not a number");
     if (!value)
@@ -419,7 +338,7 @@ tl::expected<double, RowProblem> RequestValues::amount(const RawRow& row, TraceC
     if (*value < 0.0) return problem(row, column, "is negative");
     if (*value > amount_max) return problem(row, column, "is out of range");
     const double period = layout_.columns[column].per_seconds;
-    return period > 0.0 ? *value * row_seconds_ / period : *value;
+    return period > 0.0 ? *value * info_.row_seconds / period : *value;
 }
 
 tl::expected<double, RowProblem> RequestValues::requests(const RawRow& row) const {
@@ -427,10 +346,21 @@ tl::expected<double, RowProblem> RequestValues::requests(const RawRow& row) cons
     return amount(row, count_column);
 }
 
+double RequestValues::cached_tokens(const RawRow& row) const {
+    double tokens = 0.0;
+    for (const RawCell& cell : row.cached) {
+        if (!cell.number && cell.text.empty()) continue;
+        const auto value = cell.number ? cell.number : parse_cell_number(cell.text, decimal_[isl_column]);
+        tokens += std::max(value.value_or(0.0), 0.0);
+    }
+    return tokens;
+}
+
 tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceColumn column,
                                                        double count) const {
     auto value = amount(row, column);
     if (!value) return value;
+    if (column == isl_column) *value += cached_tokens(row);
     if (layout_.columns[column].derived) *value /= count;
     if (*value > request_length_max) return problem(row, column, "is out of range");
     const bool published =
@@ -447,7 +377,7 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     const auto count = requests(row);
     if (!count) return tl::unexpected{count.error()};
     const bool single = *count == 1.0 && !layout_.columns[count_column].derived;
-    Arrivals out{at_seconds(*at), Seconds{single ? 0.0 : row_seconds_}, *count, 0.0, 0.0};
+    Arrivals out{at_seconds(*at), Seconds{single ? 0.0 : info_.row_seconds}, *count, 0.0, 0.0};
     if (*count == 0.0) return out;
     std::optional<RowProblem> carried;
     for (const TraceColumn c : {isl_column, osl_column}) {
@@ -461,6 +391,11 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     }
     last_length_[isl_column] = out.isl;
     last_length_[osl_column] = out.osl;
+    if (!saw_cached_ && cached_tokens(row) > 0.0) {
+        saw_cached_ = true;
+        info_.assumptions.push_back("isl includes " + std::string{cached_token_names[0]} + " and " +
+                                    std::string{cached_token_names[1]});
+    }
     if (carried) info_.carried.add(*carried);
     return out;
 }

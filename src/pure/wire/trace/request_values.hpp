@@ -11,6 +11,8 @@
 
 namespace dynaplan::wire {
 
+struct SampleSpacing;
+
 class RequestValues {
 public:
     using Sample = std::vector<RawRow>;
@@ -27,21 +29,24 @@ public:
     tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
 
 private:
-    struct Spacing;
-
     Inferred infer_decimal(const Sample& sample);
     Inferred infer_date_order(const Sample& sample);
+    bool infer_year_first(const Sample& sample);
     Inferred infer_unit(const Sample& sample);
-    void assume_default_unit(const Spacing& times);
+    void assume_default_unit(const SampleSpacing& times);
     Inferred infer_rows(const Sample& sample);
     [[nodiscard]] bool has_compact_dates(const Sample& sample) const;
-    Inferred check_against_dates(const Sample& sample);
-    void check_aggregates(const Sample& sample, const Spacing& times);
+
+    // In request_doubts.cpp.
+    Inferred check_time_column(const Sample& sample);
+    void check_counters(const Sample& sample);
+    void check_single_requests(const Sample& sample, const SampleSpacing& times);
 
     [[nodiscard]] std::optional<double> number(const RawRow& row, TraceColumn column) const;
     [[nodiscard]] tl::expected<double, RowProblem> seconds(const RawRow& row) const;
     [[nodiscard]] tl::expected<double, RowProblem> amount(const RawRow& row, TraceColumn column) const;
     [[nodiscard]] tl::expected<double, RowProblem> requests(const RawRow& row) const;
+    [[nodiscard]] double cached_tokens(const RawRow& row) const;
     [[nodiscard]] tl::expected<double, RowProblem> length(const RawRow& row, TraceColumn column,
                                                           double count) const;
     [[nodiscard]] tl::unexpected<RowProblem> problem(const RawRow& row, TraceColumn column,
@@ -52,12 +57,13 @@ private:
     RequestTraceInfo& info_;
     PerColumn<char> decimal_{};
     bool day_first_ = false;
+    bool year_first_ = false;
     const TimeUnit* unit_ = nullptr;  // null: times are dates
     bool joined_dates_ = false;
     bool compact_dates_ = false;
     bool saw_count_ = false;
     bool serial_dates_ = false;
-    double row_seconds_ = 0.0;
+    bool saw_cached_ = false;
     PerColumn<std::optional<double>> last_length_{};
 };
 

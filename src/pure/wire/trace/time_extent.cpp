@@ -52,13 +52,25 @@ void TimeExtent::insert(const Group& group) {
     buckets_[static_cast<std::int64_t>(std::floor(seconds_of(group.first) / bucket_seconds_))].merge(group);
 }
 
-void TimeExtent::add(const Arrivals& row, std::size_t file, std::uint64_t line) {
+void TimeExtent::widen_buckets() {
+    bucket_seconds_ *= 2.0;
+    for (const auto& [key, group] : std::exchange(buckets_, {})) insert(group);
+}
+
+void TimeExtent::limit_buckets() {
     constexpr std::size_t buckets_max = 16'384;
+    while (buckets_.size() > buckets_max) widen_buckets();
+}
+
+void TimeExtent::add(const Arrivals& row, std::size_t file, std::uint64_t line) {
     insert({row.at, row.at, row.at + row.length, 1, row.requests, file, line});
-    while (buckets_.size() > buckets_max) {
-        bucket_seconds_ *= 2.0;
-        for (const auto& [key, group] : std::exchange(buckets_, {})) insert(group);
-    }
+    limit_buckets();
+}
+
+void TimeExtent::merge(const TimeExtent& other) {
+    while (bucket_seconds_ < other.bucket_seconds_) widen_buckets();
+    for (const auto& [key, group] : other.buckets_) insert(group);
+    limit_buckets();
 }
 
 TimeExtent::Split TimeExtent::split(bool keep_outliers) const {

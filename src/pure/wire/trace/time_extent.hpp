@@ -34,10 +34,13 @@ public:
     static std::uint64_t few(std::uint64_t rows);
 
     void add(const Arrivals& row, std::size_t file, std::uint64_t line);
+    void merge(const TimeExtent& other);
     [[nodiscard]] Split split(bool keep_outliers) const;
 
 private:
     void insert(const Group& group);
+    void widen_buckets();
+    void limit_buckets();
 
     double bucket_seconds_ = 60.0;
     std::map<std::int64_t, Group> buckets_;
