@@ -42,6 +42,7 @@ constexpr auto series_rows = [] {
     return std::to_array<SeriesRow>({
         {vllm, running, required, "num_requests_running"},
         {vllm, waiting, required, "num_requests_waiting"},
+        {vllm, deferred, optional, "num_requests_waiting_by_reason", "reason", "deferred"},
         {vllm, passes, required, "iteration_tokens_total_count"},
         {vllm, itl_count, required, "inter_token_latency_seconds_count"},
         {vllm, itl_count, fallback, "time_per_output_token_seconds_count"},

@@ -31,6 +31,7 @@ enum class Quantity : std::uint8_t {
     // Gauges.
     running,
     waiting,
+    deferred,    // included in `waiting`, but not for lack of capacity
     in_transit,  // neither running nor waiting for capacity, such as in a KV transfer
     kv_usage,    // 0 to 1
     kv_tokens,

@@ -37,15 +37,16 @@ void add_increase(Quantities& to, const Quantities& before, const Quantities& no
     }
 }
 
-Capabilities capabilities_on(const Quantities& q) {
+// A setting overrides the page, whose KV size is wrong for hybrid models on some versions of vLLM.
+Capabilities capabilities_on(const Quantities& q, const Capabilities& configured) {
     const auto count = [&](Quantity which) {
         constexpr double largest = 1e12;
         return q[which] >= 1.0 && q[which] <= largest ? std::optional{static_cast<std::int64_t>(q[which])}
                                                       : std::nullopt;
     };
     Capabilities c;
-    c.max_kv_tokens = count(Quantity::kv_capacity);
-    c.context_length = count(Quantity::context_length);
+    if (!configured.max_kv_tokens) c.max_kv_tokens = count(Quantity::kv_capacity);
+    if (!configured.context_length) c.context_length = count(Quantity::context_length);
     return c;
 }
 
@@ -81,6 +82,7 @@ struct EngineReader::State {
     EngineReaderOptions options;
     EnginePage last{};
     Seconds last_at{0.0};
+    std::optional<EnginePage> before_reset{};
     std::optional<Seconds> reset_at{};
     std::optional<Seconds> unstable_until{};
     std::int64_t pages = 0;
@@ -96,6 +98,7 @@ struct EngineReader::State {
                            .increase = {},
                            .elapsed = std::max(0.0, (at - last_at).count()),
                            .prefills = options.aggregated || out.role == Role::prefill,
+                           .decodes = out.role == Role::decode,
                            .kv_capacity = static_cast<double>(kv_capacity),
                            .input_length = options.input_length};
             add_increase(in.increase, in.before, now, 1.0);
@@ -128,19 +131,23 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     out.role = s.options.role.value_or(page->role.value_or(Role::decode));
     out.role_known = s.options.role || page->role;
     for (const auto& rank : page->ranks) out.ranks.push_back(rank.first);
-    out.capabilities = capabilities_on(page->ranks.begin()->second);
+    out.capabilities = capabilities_on(page->ranks.begin()->second, s.options.capabilities[out.role]);
     out.notices = notices_for(*page, out, s.options);
     out.reset = s.pages > 0 && restarted(s.last, *page);
     if (out.reset) {
         if (s.reset_at > at - resets_apart) s.unstable_until = at + resets_apart;
         s.reset_at = at;
+        s.before_reset = s.last;
         s.windows.clear();
     }
+    // Counters that return to their level before a reset were only missing. Their jump is not new work.
+    const bool returned = s.before_reset && !restarted(*s.before_reset, *page);
+    if (returned) s.before_reset.reset();
     if (s.unstable_until > at) {
         out.notices.push_back("the counters of " + s.options.worker_id +
                               " reset repeatedly, so its load is unknown; if it is a load balancer, scrape "
                               "each replica directly");
-    } else if (s.pages > 0 && !out.reset) {
+    } else if (s.pages > 0 && !out.reset && !returned) {
         s.add_reports(*page, at, out);
     }
     ++s.pages;

@@ -12,6 +12,7 @@ constexpr double recent_share = 0.95;  // kept per window with new requests
 constexpr double assumed_input_length = 1024.0;
 constexpr double continuous_requests = 4.0;  // this many do not all finish before the next one starts
 constexpr double longest_straddle_s = 1.0;   // of a pass that began before the window
+constexpr double longest_transfer_s = 60.0;  // KV that stays in use for longer is a stale gauge
 // llama.cpp prints 6 digits. Beyond this many windows since its start, its mean batch hides a single window.
 constexpr double resolvable_windows = 10'000.0;
 
@@ -41,6 +42,9 @@ double estimate_requests(const WindowInput& in) {
     return std::max({1.0, std::ceil(quotient(tokens, in.now[longest_context])),
                      in.now[running] - in.before[running] + finished});
 }
+
+// The requests that wait for capacity.
+double queued_in(const Quantities& q) { return std::max(0.0, q[Quantity::waiting] - q[Quantity::deferred]); }
 
 double mean_running(const WindowInput& in) {
     return std::max(1.0, (in.before[Quantity::running] + in.now[Quantity::running]) / 2.0);
@@ -95,15 +99,17 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     quiet_s_ = t.passes <= 0.0 && t.running > 0.0 ? quiet_s_ + in.elapsed : 0.0;
     // Gauges move only when a pass ends, so a long pass can span windows that look idle.
     if (t.passes > 0.0) unspent_s_ = std::min(unspent_s_ - t.seconds, longest_straddle_s);
-    // Stale gauges explain a few requests without passes, unless the page has no counters at all.
+    // Stale gauges explain requests without passes, unless the page has no counters at all.
     const bool stale =
-        t.running < continuous_requests && (in.increase.has(passes) || in.increase.has(prompt_tokens));
-    if (quiet_s_ > (stale ? in.engine.stale_gauges_s : 0.0) && in.now[waiting] <= 0.0) return std::nullopt;
-    if (t.running <= 0.0)
-        t.running =
-            std::max(in.now[in_transit], t.passes > 0.0 && in.engine.stale_gauges_s > 0.0 ? 1.0 : 0.0);
-    work.mean.queued.num_prefill_requests = whole_count(in.now[waiting]);
-    work.mean.queued.sum_prefill_tokens = whole_count(in.now[waiting] * input_length(in));
+        in.increase.has(passes) || (in.increase.has(prompt_tokens) && t.running < continuous_requests);
+    if (quiet_s_ > (stale ? in.engine.stale_gauges_s : 0.0) && queued_in(in.now) <= 0.0) return std::nullopt;
+    since_pass_s_ = t.passes > 0.0 ? 0.0 : since_pass_s_ + in.elapsed;
+    // A prefill engine keeps the KV of a finished request until a decode engine has read it.
+    const bool holds_kv = !in.decodes && in.now[kv_usage] > 0.0 && since_pass_s_ < longest_transfer_s;
+    const bool uncounted = holds_kv || (t.passes > 0.0 && in.engine.stale_gauges_s > 0.0);
+    if (t.running <= 0.0) t.running = std::max(in.now[in_transit] + in.now[deferred], uncounted ? 1.0 : 0.0);
+    work.mean.queued.num_prefill_requests = whole_count(queued_in(in.now));
+    work.mean.queued.sum_prefill_tokens = whole_count(queued_in(in.now) * input_length(in));
     return work;
 }
 
@@ -160,7 +166,7 @@ double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t)
 double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t) {
     const Quantities& d = in.increase;
     const double running = std::min(in.before[Quantity::running], in.now[Quantity::running]);
-    const bool queued = std::min(in.before[Quantity::waiting], in.now[Quantity::waiting]) > 0.0;
+    const bool queued = std::min(queued_in(in.before), queued_in(in.now)) > 0.0;
     const bool continuous = queued || running >= continuous_requests || running > t.requests;
     if (in.engine.itl_at_end && continuous) {
         step_s_ = quotient(in.elapsed + quiet_s_, t.passes);

@@ -125,7 +125,7 @@ TEST_CASE("engine reader: SGLang counts one tensor rank per engine, from counter
 
 TEST_CASE("engine reader: SGLang's gauges may lag for half a minute before the load is unknown") {
     EachSecond read;
-    const std::string page = renamed(sglang_page(5, {R"(tp_rank="0")"}), "} 10.0", "} 1.0");
+    const std::string page = sglang_page(5, {R"(tp_rank="0")"});
     for (int i = 0; i < 30; ++i) read(page);
     CHECK(is_idle_heartbeat(read(page).reports.at(0).fpm.pass));
     for (int i = 0; i < 10; ++i) read(page);
@@ -267,12 +267,48 @@ TEST_CASE("engine reader: passes that several API servers count do not shorten t
     CHECK(scrape.reports.at(0).totals == one_second);
 }
 
-TEST_CASE("engine reader: an invalid optional gauge is absent, and a frozen large batch is unknown at once") {
+TEST_CASE("engine reader: an invalid optional gauge is absent, and Ray's pages are refused") {
     CHECK(EachSecond{}(renamed(vllm_page(1), "0.250000", "-nan")).ranks.size() == 1);
+    CHECK(EachSecond{}.refuses(renamed(vllm_page(1), "vllm:", "ray_vllm_"), "Ray"));
+}
+
+TEST_CASE("engine reader: counters that are missing from one page do not return as a burst") {
+    const auto page = [](double s) { return sglang_page(s, {R"(tp_rank="0")"}); };
     EachSecond read;
-    read(sglang_page(5, {R"(tp_rank="0")"}));
-    CHECK(read(sglang_page(5, {R"(tp_rank="0")"})).reports.empty());
-    CHECK(read.refuses(renamed(vllm_page(1), "vllm:", "ray_vllm_"), "Ray"));
+    read(page(1000));
+    CHECK(read(page(0)).reports.empty());
+    CHECK(read(page(1002)).reports.empty());
+    CHECK(read(page(1003)).reports.at(0).totals == one_second);
+}
+
+TEST_CASE("engine reader: a vLLM prefill engine is busy until its KV has been read, for a minute at most") {
+    EachSecond read{wire::EngineReader{{"w", Role::prefill, false}}};
+    const auto running = [&](const std::string& page) {
+        return read(page).reports.at(0).totals.value_or(PassTotals{}).running;
+    };
+    read(vllm_page(1));
+    CHECK(running(vllm_page(2, 0)) == 1.0);
+    CHECK(running(renamed(vllm_page(2, 0), "0.250000", "0")) == 0.0);
+    CHECK(running(vllm_page(2, 0)) == 1.0);
+    for (int i = 0; i < 60; ++i) read(vllm_page(2, 0));
+    CHECK(running(vllm_page(2, 0)) == 0.0);
+}
+
+TEST_CASE("engine reader: requests that vLLM defers are not a queue, but keep the engine busy") {
+    const std::string deferred =
+        series_line("vllm:num_requests_waiting_by_reason", R"(engine="0",reason="deferred")", 6);
+    EachSecond read;
+    read(vllm_page(1));
+    CHECK(read(vllm_page(2, 10, 8) + deferred).reports.at(0).fpm.pass.queued.num_prefill_requests == 2);
+    CHECK(read(vllm_page(2, 0, 6) + deferred).reports.at(0).totals.value_or(PassTotals{}).running == 6.0);
+}
+
+TEST_CASE("engine reader: a configured KV size overrides the page") {
+    wire::EngineReaderOptions options{"w"};
+    options.capabilities.decode.max_kv_tokens = 8000;
+    EachSecond read{wire::EngineReader{options}};
+    CHECK_FALSE(read(vllm_page(1)).capabilities.max_kv_tokens.has_value());
+    CHECK(read(vllm_page(2)).reports.at(0).fpm.pass.scheduled.sum_decode_kv_tokens == 2000);
 }
 
 TEST_CASE("engine reader: a long pass keeps its time although the gauges showed no request") {
