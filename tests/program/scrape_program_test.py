@@ -230,6 +230,16 @@ class TargetFiles(ScrapeCase):
             planner.wait_ready(len(engines))
         self.assertEqual(len(a.connections), 1)
 
+    def test_an_engine_that_is_skipped_for_its_id_blocks_scale_down(self):
+        a, b = self.engine(), self.engine()
+        self.file.write_text(a.url + "\n")
+        planner = self.serve([{"file": str(self.file)}])
+        planner.wait_ready(1)
+        until(lambda: "engines_missing" not in planner.holds(), "no hold")
+        self.file.write_text(json.dumps([{"targets": [a.worker_id, b.worker_id], "labels": {"worker_id": a.worker_id}}]))
+        planner.wait_remark("set a unique worker_id; scale-down is blocked")
+        self.assertIn("engines_missing", planner.holds())
+
     def test_bad_file_keeps_the_previous_targets(self):
         a, b = self.engine(), self.engine()
         good = f"{a.url}\n{b.url}/metrics\n"

@@ -162,12 +162,18 @@ private:
 
     void publish_lists() {
         fleet_.listed(std::ranges::all_of(lists_, &List::read),
-                      std::ranges::any_of(lists_, [](const List& list) { return !list.error.empty(); }));
+                      engine_skipped_ ||
+                          std::ranges::any_of(lists_, [](const List& list) { return !list.error.empty(); }));
     }
 
     void skip(const port::ScrapeTarget& target, const std::string& reason) {
         constexpr std::size_t max_remarks = 20;
         if (skipped_.size() < max_remarks) skipped_.insert("skipping " + target.url + ": " + reason);
+    }
+
+    void skip_engine(const port::ScrapeTarget& target, const std::string& reason) {
+        engine_skipped_ = true;
+        skip(target, reason + "; scale-down is blocked until then");
     }
 
     // By worker ID. Of conflicting targets, the first one wins.
@@ -181,12 +187,12 @@ private:
                 if (target.role && !has_role(mode, *target.role)) {
                     skip(target, "mode " + std::string{to_string(mode)} + " has no role " +
                                      std::string{to_string(*target.role)});
-                } else if (!target.terminating && !urls.insert(target.url).second) {
+                } else if (target.state == port::PodState::ready && !urls.insert(target.url).second) {
                     skip(target, "it repeats an earlier target");
-                } else if (!merged.emplace(target.worker_id, Scraped{target, target_origin(list.entry)})
-                                .second) {
-                    skip(target,
-                         "another target has the ID " + target.worker_id + "; set a unique worker_id");
+                } else if (merged.emplace(target.worker_id, Scraped{target, target_origin(list.entry)})
+                               .first->second.target.url != target.url) {
+                    skip_engine(target,
+                                "another target has the ID " + target.worker_id + "; set a unique worker_id");
                 }
             }
         }
@@ -195,6 +201,7 @@ private:
 
     void reconcile() {
         const std::set<std::string> logged = std::exchange(skipped_, {});
+        engine_skipped_ = false;
         std::map<std::string, Scraped> wanted = merge_lists();
         std::erase_if(scraped_, [&](const auto& entry) {
             const auto found = wanted.find(entry.first);
@@ -206,7 +213,7 @@ private:
         });
         for (auto& [id, engine] : wanted) {
             if (scraped_.contains(id)) {
-                fleet_.set_terminating(id, engine.target.terminating);
+                fleet_.set_state(id, engine.target.state);
             } else {
                 start(std::move(engine));
             }
@@ -224,7 +231,7 @@ private:
             [this, id](traffic::ScrapeResult result, const std::string& text) {
                 return fleet_.take(id, result, text, std::chrono::steady_clock::now().time_since_epoch());
             });
-        if (!loop) return skip(engine.target, loop.error().message);
+        if (!loop) return skip_engine(engine.target, loop.error().message + "; correct the target");
         engine.loop = std::move(*loop);
         fleet_.add(engine.target, engine.origin);
         scraped_.emplace(id, std::move(engine));
@@ -237,6 +244,7 @@ private:
     std::vector<List> lists_;  // never resized: the watches refer to its elements
     std::map<std::string, Scraped> scraped_;
     std::set<std::string> skipped_;
+    bool engine_skipped_ = false;  // a listed engine is not scraped, so its load is unknown
     std::vector<std::shared_ptr<void>> watches_;
 };
 

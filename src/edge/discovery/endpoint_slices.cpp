@@ -12,6 +12,11 @@ net::KubeWatchOptions slice_watch_options(const EndpointSlices::Options& options
         "endpointslices", "kubernetes.io/service-name=" + options.service};
 }
 
+port::PodState state_of(const wire::ServiceEndpoint& endpoint) {
+    if (endpoint.terminating) return port::PodState::terminating;
+    return endpoint.serving ? port::PodState::ready : port::PodState::unready;
+}
+
 }  // namespace
 
 EndpointSlices::EndpointSlices(boost::asio::io_context& io, net::KubeClient& client, Options options,
@@ -51,8 +56,8 @@ void EndpointSlices::publish() {
     if (!endpoints) return fail(endpoints.error().message);
     std::vector<port::ScrapeTarget> targets;
     for (const wire::ServiceEndpoint& endpoint : *endpoints)
-        targets.push_back({"http://" + endpoint.authority + "/metrics", endpoint.name, options_.role,
-                           endpoint.terminating});
+        targets.push_back(
+            {"http://" + endpoint.authority + "/metrics", endpoint.name, options_.role, state_of(endpoint)});
     if (published_ == targets) return;
     error_.clear();
     published_ = targets;

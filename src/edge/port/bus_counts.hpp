@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,8 @@ struct BusCounts {
     // Empty unless the engines are scraped.
     ByCause scrapes;         // by result
     ByCause scrape_targets;  // by current state
+    // Listed targets that do not refuse connections. Their processes may still be running requests.
+    std::set<std::string> live_targets;
 
     // What `readyz` asks: can a report arrive now? Not the same as an outage, which is a BusChanged event:
     // where no publisher is known yet, nothing is connected, and nothing has failed either.

@@ -1,6 +1,7 @@
 // The engines to scrape, as a list, a file or a Service names them.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -11,11 +12,14 @@
 
 namespace dynaplan::port {
 
+// Only a ready pod is a replica. The others can still be running requests.
+enum class PodState : std::uint8_t { ready, unready, terminating };
+
 struct ScrapeTarget {
     std::string url;
     std::string worker_id;  // the pod name on Kubernetes
     std::optional<Role> role{};
-    bool terminating = false;  // still finishes requests, but is no longer a replica
+    PodState state = PodState::ready;
     bool operator==(const ScrapeTarget&) const = default;
 };
 

@@ -121,13 +121,17 @@ Removals DrainTracker::choose(const ScaleTo& scale, TimePoint now) const {
     return removals;
 }
 
+// A scraped worker can stop being a replica long before its process ends.
+bool DrainTracker::is_gone(const std::string& worker_id, const Entry& entry, TimePoint now) const {
+    return entry.left && now >= entry.gone_at && !source_.live_targets.contains(worker_id);
+}
+
 void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
-    const auto leave = [this, now](Entry& entry, bool still_scraped = false) {
+    const auto leave = [this, now](Entry& entry) {
         const bool idle = std::ranges::all_of(entry.ranks, [](const auto& rank) {
             return rank.second.running == 0 && rank.second.queued == 0;
         });
-        const TimePoint deadline = still_scraped ? TimePoint::max() : now + silent_after();
-        if (!entry.left || entry.gone_at == TimePoint::max()) entry.gone_at = idle ? now : deadline;
+        if (!entry.left) entry.gone_at = idle ? now : now + silent_after();
         entry.left = true;
         entry.ranks.clear();
     };
@@ -145,14 +149,9 @@ void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
             ranks.erase(left->engine.dp_rank);
             return false;
         };
-        // A terminating pod leaves rank by rank. Until it also leaves with all_ranks, silence proves nothing.
-        const bool still_scraped =
-            !left->all_ranks && std::ranges::any_of(state.listed[left->engine.worker_id],
-                                                    [](const auto& rank) { return rank.second.has_value(); });
         if (was_last(state.listed[left->engine.worker_id])) state.listed.erase(left->engine.worker_id);
         const auto entry = state.entries.find(left->engine.worker_id);
-        if (entry != state.entries.end() && was_last(entry->second.ranks))
-            leave(entry->second, still_scraped);
+        if (entry != state.entries.end() && was_last(entry->second.ranks)) leave(entry->second);
     } else if (const auto* listing = std::get_if<DiscoveryChanged>(&event)) {
         listing_complete_ = listing->complete;
         for (const Role role : all_roles) {
@@ -171,10 +170,8 @@ void DrainTracker::observe_report(const FpmArrived& report, TimePoint now) {
         if (const auto listed = state.listed.find(report.fpm.worker_id); listed != state.listed.end())
             listed->second[report.fpm.dp_rank] = running_in(*report.totals);
     }
-    if (const auto entry = state.entries.find(report.fpm.worker_id); entry != state.entries.end()) {
+    if (const auto entry = state.entries.find(report.fpm.worker_id); entry != state.entries.end())
         entry->second.ranks[report.fpm.dp_rank].read(report, now, silent_after());
-        if (report.totals && entry->second.left) entry->second.gone_at = TimePoint::max();
-    }
 }
 
 void DrainTracker::Rank::read_pass(const ForwardPass& pass) {
@@ -260,8 +257,9 @@ void DrainTracker::expire(Role role, TimePoint now) {
     state.reached_at = reached ? std::optional{state.reached_at.value_or(now)} : std::nullopt;
     if (state.reached_at && now >= *state.reached_at + retention) {
         // A terminating pod is no longer a replica, but stays listed until it is gone.
-        std::erase_if(state.entries,
-                      [now](const auto& named) { return !named.second.left || now >= named.second.gone_at; });
+        std::erase_if(state.entries, [&](const auto& named) {
+            return !named.second.left || is_gone(named.first, named.second, now);
+        });
     }
     std::erase_if(state.entries, [now](const auto& named) {
         return named.second.expires_at && now >= *named.second.expires_at;
@@ -307,8 +305,8 @@ std::vector<DrainStatus> DrainTracker::status(TimePoint now) const {
             }
             if (heard == 0 || heard < entry.ranks.size()) worker.running = worker.queued = std::nullopt;
             // A worker can leave discovery first and report its last requests afterwards.
-            worker.drained = (entry.left && heard == 0 && now >= entry.gone_at) ||
-                             (worker.running == 0 && worker.queued == 0);
+            worker.drained =
+                (heard == 0 && is_gone(id, entry, now)) || (worker.running == 0 && worker.queued == 0);
             all.push_back(std::move(worker));
         }
     }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "plan/planner.hpp"
+#include "port/bus_counts.hpp"
 #include "runtime/removals.hpp"
 
 namespace dynaplan::runtime {
@@ -29,7 +30,8 @@ public:
     // How long entries stay visible after their role has reached its target.
     static constexpr Seconds retention{60.0};
 
-    explicit DrainTracker(const plan::Planner& planner) : planner_{planner} {}
+    DrainTracker(const plan::Planner& planner, const port::BusCounts& source)
+        : planner_{planner}, source_{source} {}
 
     // Call after the planner has taken the event.
     void observe(const Event& event) {
@@ -77,6 +79,7 @@ private:
     [[nodiscard]] Seconds silent_after() const { return planner_.config().policy.engine_silent; }
     [[nodiscard]] std::vector<Candidate> candidates(Role, TimePoint now) const;
     [[nodiscard]] Entry new_entry(Role, const std::string& worker_id) const;
+    [[nodiscard]] bool is_gone(const std::string& worker_id, const Entry&, TimePoint now) const;
     void observe_discovery(const EventBody&, TimePoint now);
     void observe_report(const FpmArrived&, TimePoint now);
     void adopt(const decision::DecisionRecord&, TimePoint now);
@@ -84,6 +87,7 @@ private:
     void expire(Role, TimePoint now);
 
     const plan::Planner& planner_;
+    const port::BusCounts& source_;
     PerRole<RoleState> roles_;
     bool listing_complete_ = false;
     std::optional<DecisionId> decision_id_;

@@ -181,7 +181,7 @@ private:
     port::TrafficSource* traffic_source_ = nullptr;
     TrafficReadings traffic_;
     plan::Planner planner_;
-    DrainTracker drains_{planner_};
+    DrainTracker drains_{planner_, bus_};
     decision::Coordinator coordinator_;
     TimePoint now_{};
     bool leading_ = false;

@@ -5,6 +5,8 @@
 
 namespace dynaplan::traffic {
 
+using port::PodState;
+
 ScrapeFleet::ScrapeFleet(ScrapeFleetOptions options, port::EventSink& sink, port::BusCounts& counts)
     : options_{std::move(options)}, sink_{sink}, counts_{counts} {
     emit(DiscoveryChanged{false});
@@ -17,12 +19,13 @@ void ScrapeFleet::emit(EventBody body) {
 
 void ScrapeFleet::add(const port::ScrapeTarget& target, TargetOrigin origin) {
     engines_.emplace(target.worker_id, Engine{target, origin, !listed_});
+    counts_.live_targets.insert(target.worker_id);
 }
 
-void ScrapeFleet::set_terminating(const std::string& worker_id, bool terminating) {
+void ScrapeFleet::set_state(const std::string& worker_id, PodState state) {
     Engine& engine = engines_.at(worker_id);
-    if (std::exchange(engine.target.terminating, terminating) == terminating) return;
-    if (!terminating) return leave(engine);
+    if (std::exchange(engine.target.state, state) == state) return;
+    if (state == PodState::ready) return leave(engine);
     // The ranks leave one by one, because all_ranks means that the process is gone.
     if (const auto member = std::exchange(engine.member, std::nullopt)) {
         engine.draining_role = member->role;
@@ -32,6 +35,7 @@ void ScrapeFleet::set_terminating(const std::string& worker_id, bool terminating
 
 void ScrapeFleet::remove(const std::string& worker_id) {
     leave(engines_.at(worker_id));
+    counts_.live_targets.erase(worker_id);
     engines_.erase(worker_id);
 }
 
@@ -50,6 +54,11 @@ bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const 
     if (engine.health == Health::pending) {
         engine.known_at = now - options_.engine_silent;  // no grace without an earlier page
         engine.reached_at = now;
+    }
+    if (result == ScrapeResult::refused) {
+        counts_.live_targets.erase(worker_id);
+    } else {
+        counts_.live_targets.insert(worker_id);
     }
     if (result == ScrapeResult::ok) {
         read(engine, text, now);
@@ -85,7 +94,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
     Seconds oldest_report = now;
     for (const std::int64_t rank : scrape->ranks)
         oldest_report = std::min(oldest_report, engine.reported_at.try_emplace(rank, now).first->second);
-    if (engine.target.terminating) {
+    if (engine.target.state != PodState::ready) {
         engine.draining_role = scrape->role;
     } else {
         join(engine, {scrape->role, std::move(scrape->ranks), scrape->capabilities});
@@ -112,7 +121,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
 
 void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& error, Seconds now) {
     ++counts_.scrapes[std::string{result_name(result)}];
-    if (engine.target.terminating) {
+    if (engine.target.state == PodState::terminating) {
         if (result == ScrapeResult::refused) leave(engine);
         return;
     }
@@ -123,14 +132,17 @@ void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& e
         engine.initial && engine.health == Health::pending && result != ScrapeResult::unavailable;
     const bool gone = result == ScrapeResult::refused ||
                       (engine.origin == TargetOrigin::url && now - engine.reached_at >= gone_after);
-    const bool may_serve =
-        engine.origin == TargetOrigin::service ||
-        (!gone && (reached || engine.member || found_at_start || engine.health == Health::unknown));
+    const bool ready = engine.target.state == PodState::ready;
+    const bool served = engine.member || engine.draining_role || engine.health == Health::unknown;
+    const bool may_serve = (ready && engine.origin == TargetOrigin::service) ||
+                           (!gone && (reached || served || (ready && found_at_start)));
     if (!may_serve) {
         leave(engine);
         engine.reader.reset();
-    } else if (!engine.member && reached && engine.target.role) {
+    } else if (ready && !engine.member && engine.target.role &&
+               (reached || engine.origin != TargetOrigin::url)) {
         // Otherwise a scale-up from the engines that do answer could end below the real fleet size.
+        // An unreachable fixed URL is more likely a replica that has not been started.
         join(engine, {*engine.target.role, {0}, {}});
     }
     engine.health = may_serve ? Health::unknown : Health::down;
@@ -172,8 +184,8 @@ void ScrapeFleet::publish() {
     bool complete = listed_;
     bool held = false;
     for (const auto& [id, engine] : engines_) {
-        if (engine.target.terminating) continue;
-        if (engine.health == Health::up) ++up;
+        if (engine.target.state == PodState::terminating) continue;
+        if (engine.health == Health::up && engine.target.state == PodState::ready) ++up;
         if (engine.health == Health::unknown) ++unknown;
         if (engine.health == Health::pending && engine.initial) complete = false;
         held = held || engine.holds;

@@ -27,7 +27,7 @@ struct ScrapeFleetOptions {
     std::function<void(const std::string&)> on_notice{};          // for every page that has the notice
 };
 
-// A Service lists only the pods that receive requests.
+// A ready pod of a Service receives requests, whatever its scrapes say.
 enum class TargetOrigin : std::uint8_t { url, file, service };
 
 class ScrapeFleet {
@@ -40,11 +40,11 @@ public:
     ScrapeFleet(ScrapeFleetOptions, port::EventSink&, port::BusCounts&);
 
     void add(const port::ScrapeTarget&, TargetOrigin);
-    // The engine stops being a replica. Its reports continue, and show when it has drained.
-    void set_terminating(const std::string& worker_id, bool);
+    // An engine that is not ready is no replica. Its reports continue, and show when it has drained.
+    void set_state(const std::string& worker_id, port::PodState);
     void remove(const std::string& worker_id);
     // Call after changing the targets. `complete`: every list of targets has been read at least once.
-    // `stale`: a list cannot be read now, so unlisted engines may be taking load.
+    // `stale`: a list or a target cannot be used now, so engines that are not scraped may be taking load.
     void listed(bool complete, bool stale = false);
     // Returns whether the engine is up. `now` is on a monotonic clock.
     bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now);

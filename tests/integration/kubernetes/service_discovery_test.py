@@ -32,10 +32,12 @@ class ServiceDiscovery(WorkloadCase):
         self.create_slice("c", shared, self.endpoint(4, ready=True, serving=False))
         self.create_slice("other", self.endpoint(6), service="other")
         planner = self.watch(port="api")
-        self.wait_workers(planner, ["pod-1", "pod-2"])
+        self.wait_workers(planner, ["pod-1", "pod-2", "pod-3", "pod-4"])
+        until(lambda: planner.state()["discovery"]["workers"] == {"decode": 2}, "the unready pods are scraped, but are not replicas")
         self.api.delete("endpointslices", "b")
         self.api.patch("endpointslices", "c", [{"op": "replace", "path": "/endpoints/1/conditions/serving", "value": True}])
         self.wait_workers(planner, ["pod-1", "pod-4"])
+        until(lambda: planner.state()["discovery"]["workers"] == {"decode": 2}, "both pods are replicas")
 
     def test_a_terminating_pod_is_scraped_but_is_no_replica(self):
         self.create_slice("a", self.endpoint(1), self.endpoint(2, ready=False, serving=True, terminating=True))

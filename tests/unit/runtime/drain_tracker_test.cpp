@@ -29,10 +29,12 @@ struct DrainRig {
         tracker.observe(event);
     }
     void join(const std::string& id, std::int64_t rank = 0) {
+        if (scraped) source.live_targets.insert(id);
         take(EngineJoined{Role::decode, {id, rank}, {}});
     }
     void leave(const std::string& id) {
         engines.erase({id, 0});
+        source.live_targets.erase(id);
         take(EngineLeft{Role::decode, {id, 0}, true});
     }
     void follow() { tracker.follow(record.decode ? &record : nullptr, clock.at, clock.wall_ms()); }
@@ -81,7 +83,8 @@ struct DrainRig {
     std::int64_t counter_step = 1;
     HandClock clock;
     plan::Planner planner{decode_config()};
-    DrainTracker tracker{planner};
+    port::BusCounts source;
+    DrainTracker tracker{planner, source};
     decision::DecisionRecord record;
 };
 
@@ -224,10 +227,23 @@ TEST_CASE_FIXTURE(DrainRig, "drain: a new process resumes a recent decision only
     decide(3, 2);
     settle(DecisionState::acknowledged);
     for (const std::int64_t age_s : {10, 3600}) {
-        DrainTracker restarted{planner};
+        DrainTracker restarted{planner, source};
         restarted.follow(&record, clock.at, clock.wall_ms() + 1000 * age_s);
         CHECK(restarted.status(clock.at).size() == (age_s == 10 ? 1 : 0));
     }
+}
+
+TEST_CASE("drain: after a restart, a listed worker that fails its scrapes is not drained") {
+    DrainRig rig{true};
+    rig.decide(3, 2);
+    const plan::Planner planner{decode_config()};
+    DrainTracker restarted{planner, rig.source};
+    restarted.follow(&rig.record, rig.clock.at, rig.clock.wall_ms());
+    restarted.observe({rig.clock.at, DiscoveryChanged{true}});
+    const TimePoint later = rig.clock.at + Seconds{60.0};
+    CHECK_FALSE(restarted.status(later).at(0).drained);
+    rig.source.live_targets.erase("a");
+    CHECK(restarted.status(later).at(0).drained);
 }
 
 TEST_CASE("removals: stored ids are exact and bounded, and are not shown in why") {

@@ -101,7 +101,7 @@ TEST_CASE("scrape fleet: targets that have never answered are not an empty fleet
 TEST_CASE("scrape fleet: a terminating engine reports its load without being a replica") {
     ScrapedPair pair{TargetOrigin::service};
     pair.run(3, ScrapeResult::ok);
-    pair.fleet.set_terminating("b", true);
+    pair.fleet.set_state("b", port::PodState::terminating);
     pair.fleet.listed(true);
     pair.run(1, ScrapeResult::ok);
     pair.run(1, ScrapeResult::timeout);
@@ -110,6 +110,46 @@ TEST_CASE("scrape fleet: a terminating engine reports its load without being a r
     CHECK_FALSE(pair.held);
     pair.fleet.remove("b");
     CHECK_FALSE(pair.reporting.contains("b"));
+}
+
+TEST_CASE(
+    "scrape fleet: a pod that fails readiness keeps its load, and blocks scale-down if that is unknown") {
+    ScrapedPair pair{TargetOrigin::service};
+    pair.run(3, ScrapeResult::ok);
+    pair.fleet.set_state("b", port::PodState::unready);
+    pair.run(1, ScrapeResult::ok);
+    CHECK(pair.reporting.contains("b"));
+    CHECK_FALSE(pair.held);
+    pair.run(10, ScrapeResult::timeout);
+    CHECK(pair.held);
+    CHECK_FALSE(pair.members.contains("b"));
+    CHECK(pair.counts.live_targets.contains("b"));
+    pair.run(1, ScrapeResult::refused);
+    CHECK_FALSE(pair.held);
+    CHECK_FALSE(pair.counts.live_targets.contains("b"));
+    pair.fleet.set_state("b", port::PodState::ready);
+    pair.run(1, ScrapeResult::ok);
+    CHECK(pair.members.contains("b"));
+}
+
+TEST_CASE("scrape fleet: a pod that is still starting blocks nothing") {
+    for (const ScrapeResult result :
+         {ScrapeResult::refused, ScrapeResult::unreachable, ScrapeResult::unavailable}) {
+        ScrapedPair pair{TargetOrigin::service};
+        pair.fleet.set_state("b", port::PodState::unready);
+        pair.run(10, result);
+        CHECK_FALSE(pair.held);
+        CHECK_FALSE(pair.members.contains("b"));
+    }
+}
+
+TEST_CASE("scrape fleet: a listed engine that is unreachable at startup counts as a replica") {
+    for (const TargetOrigin origin : {TargetOrigin::file, TargetOrigin::service}) {
+        ScrapedPair pair{origin};
+        pair.run(1, ScrapeResult::unreachable);
+        CHECK(pair.members.contains("b"));
+        CHECK(pair.held);
+    }
 }
 
 TEST_CASE("scrape fleet: an outage of many engines logs a bounded number of lines") {

@@ -20,13 +20,12 @@ std::optional<EndpointSlice::Endpoint> parse_slice_endpoint(const nlohmann::json
     // With publishNotReadyAddresses, `ready` is always true and only `serving` follows the pod.
     const bool serving = endpoint_condition(endpoint, "serving", endpoint_condition(endpoint, "ready", true));
     const bool terminating = endpoint_condition(endpoint, "terminating", false);
-    if (!serving && !terminating) return std::nullopt;
     const nlohmann::json* addresses = at_path(endpoint, {"addresses"});
     if (addresses == nullptr || !addresses->is_array() || addresses->empty() ||
         !addresses->front().is_string())
         return std::nullopt;
     return EndpointSlice::Endpoint{addresses->front().get<std::string>(),
-                                   text_at(endpoint, {"targetRef", "name"}), terminating};
+                                   text_at(endpoint, {"targetRef", "name"}), terminating, serving};
 }
 
 std::optional<std::int64_t> select_port(const EndpointSlice& slice, const std::optional<std::string>& port) {
@@ -93,6 +92,7 @@ Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::strin
                 by_name.try_emplace(name, ServiceEndpoint{name, authority}).first->second;
             if (!ipv6 && merged.authority.starts_with('[')) merged.authority = authority;
             merged.terminating = merged.terminating || endpoint.terminating;
+            merged.serving = merged.serving || endpoint.serving;
         }
     }
     // Pods that lack a named target port are in a slice of their own.

@@ -16,6 +16,7 @@ struct ServiceEndpoint {
     std::string name;       // the pod name, or HOST:PORT for an endpoint without a pod
     std::string authority;  // HOST:PORT, with brackets around an IPv6 address
     bool terminating = false;
+    bool serving = false;
 };
 
 struct EndpointSlice {
@@ -23,9 +24,10 @@ struct EndpointSlice {
         std::string address;
         std::optional<std::string> pod;
         bool terminating = false;
+        bool serving = true;
     };
     std::map<std::string, std::int64_t> ports;  // TCP only, by name
-    std::vector<Endpoint> endpoints;            // serving or terminating
+    std::vector<Endpoint> endpoints;
 };
 
 // Skips the ports and endpoints that cannot be used.
