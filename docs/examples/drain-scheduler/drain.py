@@ -7,6 +7,7 @@ import sys
 import time
 import urllib.request
 
+PLANNER_URL = os.environ.get("PLANNER_URL")
 TIMEOUT_S = float(os.environ.get("DRAIN_TIMEOUT_S", "300"))
 # Time for the router to apply a cordon, and for the engine's next report to reach the planner.
 SETTLE_S = float(os.environ.get("DRAIN_SETTLE_S", "5"))
@@ -23,7 +24,7 @@ def wait_until_drained(decision_id: int, workers: list[tuple[str, str]]) -> None
     deadline = time.monotonic() + TIMEOUT_S
     while time.monotonic() < deadline:
         try:
-            with urllib.request.urlopen(os.environ["PLANNER_URL"] + "/v1/state", timeout=5) as response:
+            with urllib.request.urlopen(PLANNER_URL + "/v1/state", timeout=5) as response:
                 state = json.load(response)
         except OSError as error:
             print(f"cannot reach the planner, retrying: {error}", file=sys.stderr)
@@ -40,6 +41,8 @@ def wait_until_drained(decision_id: int, workers: list[tuple[str, str]]) -> None
 def main() -> None:
     decision = json.loads(os.environ["DYNAPLAN_DECISION"])
     workers = [(role, worker) for role in ROLES for worker in decision["remove_workers"][role]]
+    if workers and not PLANNER_URL:
+        sys.exit("PLANNER_URL is not set; export the planner's address, such as http://127.0.0.1:9086")
     try:
         for role, worker in workers:
             fleet("cordon", role, worker)

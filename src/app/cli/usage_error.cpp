@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <sstream>
 #include <vector>
@@ -38,6 +39,26 @@ private:
     std::size_t distance_ = std::string::npos;
 };
 
+// Names that other tools use for a command.
+struct CommandSynonym {
+    std::string_view parent;
+    const char* name;
+    const char* command;
+};
+constexpr std::array<CommandSynonym, 7> command_synonyms{{
+    {"dynaplan", "explain", "control --explain"},
+    {"dynaplan", "status", "control --explain"},
+    {"dynaplan", "validate", "config check"},
+    {"config", "validate", "check"},
+    {"decisions", "ack", "complete"},
+    {"decisions", "acknowledge", "complete"},
+    {"decisions", "status", "show"},
+}};
+
+bool is_config_file_name(const std::string& word) {
+    return word.ends_with(".yaml") || word.ends_with(".yml") || word.ends_with(".json");
+}
+
 std::string with_usage_hint(const CLI::App& command, const std::string& problem) {
     return fmt::format("{0}: {1}\nRun '{0} --help' for usage.\n", command_path(command), problem);
 }
@@ -66,7 +87,9 @@ std::optional<std::string> leftover_message(const CLI::App& command) {
             return unknown_option_message(command, word);
         if (command.get_require_subcommand_min() > command.get_subcommands().size())
             return unknown_command_message(command, word);
-        return with_usage_hint(command, "unexpected argument '" + word + "'");
+        const bool config = is_config_file_name(word) && command.get_option_no_throw("--config") != nullptr;
+        return with_usage_hint(command, "unexpected argument '" + word + "'" +
+                                            (config ? "; did you mean '--config " + word + "'?" : ""));
     }
     return std::nullopt;
 }
@@ -114,6 +137,11 @@ std::string unknown_command_message(const CLI::App& parent, const std::string& n
         for (const CLI::App* nested : command->get_subcommands({}))
             suggestion.consider(nested->get_name(), command->get_name() + ' ' + nested->get_name());
     }
+    for (const CommandSynonym& synonym : command_synonyms) {
+        if (synonym.parent == parent.get_name()) suggestion.consider(synonym.name, synonym.command);
+    }
+    if (parent.get_parent() == nullptr && is_config_file_name(name))
+        suggestion.consider(CLI::detail::to_lower(name), "serve --config " + name);
     if (parent.get_version_ptr() != nullptr) suggestion.consider("version", "--version");
     return with_usage_hint(parent, "unknown command '" + name + "'" + suggestion.text());
 }

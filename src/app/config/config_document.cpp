@@ -3,6 +3,7 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <system_error>
 
 #include "app/config/config_node.hpp"
@@ -85,12 +86,39 @@ std::string whitespace_hint(std::string_view text, std::string_view error) {
     return {};
 }
 
+// Finds a "key:value" line up to the line of `error`. YAML reads it as text, and often fails only later.
+std::optional<std::string> missing_space_error(std::string_view text, std::string_view error) {
+    constexpr std::string_view key_characters = "abcdefghijklmnopqrstuvwxyz0123456789_.";
+    int error_line = 0;
+    std::from_chars(error.data(), error.data() + error.size(), error_line);
+    std::ptrdiff_t depth = 0;  // inside brackets, "host:port" is a valid value
+    for (int number = 1; number <= error_line && !text.empty(); ++number) {
+        std::string_view line = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        line = line.substr(0, line.find('#'));
+        line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
+        const auto colon = line.find_first_not_of(key_characters);
+        if (depth == 0 && colon > 0 && colon < line.size() && line[colon] == ':') {
+            const std::string_view value = line.substr(colon + 1);
+            if (!value.empty() && value.front() > ' ' && value.front() <= '~' && !value.starts_with("//"))
+                return document_failure(
+                           number, "add a space after \"" + std::string{line.substr(0, colon + 1)} + "\"")
+                    .value()
+                    .message;
+        }
+        depth += std::ranges::count_if(line, [](char c) { return c == '[' || c == '{'; }) -
+                 std::ranges::count_if(line, [](char c) { return c == ']' || c == '}'; });
+    }
+    return std::nullopt;
+}
+
 Result<Document> checked(std::string place, std::string_view text, Result<Node> node) {
     if (node && node->kind != Node::Kind::map)
         node = document_failure(std::max(1, node->line), "expected a map of fields, such as \"ttft: 500\"");
-    if (!node)
-        return failure(place + ":" + node.error().message + whitespace_hint(text, node.error().message));
-    return Document{std::move(place), std::move(*node)};
+    if (node) return Document{std::move(place), std::move(*node)};
+    const std::string& error = node.error().message;
+    return failure(place + ":" +
+                   missing_space_error(text, error).value_or(error + whitespace_hint(text, error)));
 }
 
 }  // namespace

@@ -107,11 +107,23 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
     keep(Setting{row, at, std::move(*value), {}}, out);
 }
 
+// Explains a missing space, and the names that other autoscalers use.
+std::string known_mistake(const std::string& name) {
+    if (const auto colon = name.find(':'); colon != std::string::npos)
+        return "; add a space after \"" + name.substr(0, colon + 1) + "\"";
+    if (name == "min_replicas" || name == "minReplicas") return "; did you mean min_endpoint?";
+    if (name == "max_replicas" || name == "maxReplicas")
+        return "; did you mean max_gpu_budget? It counts GPUs, not replicas";
+    return {};
+}
+
 void unknown(const std::string& name, const Origin& at, bool allow_unknown, Gathered& out) {
     // A file with more unknown names than this is something else, and comparing costs.
     constexpr int suggestions_max = 100;
     std::string what = "unknown field";
-    if (out.suggestions++ < suggestions_max) {
+    if (const std::string hint = known_mistake(name); !hint.empty()) {
+        what += hint;
+    } else if (out.suggestions++ < suggestions_max) {
         if (const auto near = nearest_row(name); !near.empty()) what += "; did you mean " + near + "?";
     }
     if (allow_unknown) {

@@ -233,7 +233,8 @@ void Follow::acknowledge(const SeenDecision& decision, bool completed) {
             return fail(settled.error().message + ": " + number(decision.id) + " is not acknowledged");
         }
         answered();
-        say(number(decision.id) + " is " + (settled->state.empty() ? "closed" : settled->state));
+        say(number(decision.id) + (settled->state == "failed" ? " is marked as " : " is ") +
+            (settled->state.empty() ? "closed" : settled->state));
         if (options_.json && !print(*settled, true)) return fail("failed to write to standard output");
         handled();
     });
