@@ -699,6 +699,10 @@ components:
             required: [text, why]
             properties:
               text: {type: string, description: Human-readable explanation.}
+              conclusion: {$ref: '#/components/schemas/Conclusion'}
+              findings: {$ref: '#/components/schemas/Findings'}
+              lines: {$ref: '#/components/schemas/StageLines'}
+              scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
               why:
                 type: object
                 description: As in `why` of a decision, one role.
@@ -708,6 +712,23 @@ components:
           type: array
           description: Conditions that block scaling.
           items: {type: object}
+        advisory: {type: boolean}
+        scale_down_window_s: {type: number, nullable: true}
+        warnings: {$ref: '#/components/schemas/Warnings'}
+    Conclusion: {type: string, description: "The result of the last tick or its holds, in words."}
+    Findings:
+      type: array
+      description: "Unreachable latency targets, and hot or slow engines."
+      items: {type: string}
+    StageLines:
+      type: array
+      description: "The replica counts, then one line for each stage."
+      items: {type: string}
+    ScaleDownAt: {type: number, description: "The estimated end of the scale-down window, in Unix seconds. Absent if unknown or not waiting."}
+    Warnings:
+      type: array
+      description: "Current problems of scrapes or discovery, the traffic source and the decision store."
+      items: {type: string}
     Summary:
       type: object
       additionalProperties: false
@@ -735,6 +756,10 @@ components:
               ready: {$ref: '#/components/schemas/Count'}
               expected: {type: integer, minimum: 0, nullable: true}
               text: {type: string, description: "As in `/v1/explain`; empty before the first tick."}
+              conclusion: {$ref: '#/components/schemas/Conclusion'}
+              findings: {$ref: '#/components/schemas/Findings'}
+              lines: {$ref: '#/components/schemas/StageLines'}
+              scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
               desired: {$ref: '#/components/schemas/Count'}
               gpus_per_replica: {type: integer, minimum: 0, nullable: true}
               reason: {type: string, nullable: true, description: The reason that the last tick gave for this role.}
@@ -744,10 +769,7 @@ components:
         target_itl_ms: {type: number}
         gpu_budget: {type: integer, minimum: 0, nullable: true, description: Null means unlimited.}
         scale_down_window_s: {type: number, nullable: true}
-        warnings:
-          type: array
-          description: Current problems of the traffic source and the decision store.
-          items: {type: string}
+        warnings: {$ref: '#/components/schemas/Warnings'}
         decision:
           nullable: true
           description: The newest one, as in `/v1/decisions`.

@@ -77,7 +77,7 @@ class Frontend(http.server.BaseHTTPRequestHandler):
 class Restarted(Planner):
     def __init__(self, config: pathlib.Path):
         Program.__init__(self, DYNAPLAN, "serve", "--config", config)
-        self.url = self.err.until(r" plans .*(http://[0-9.]+:[0-9]+)")
+        self.url = self.err.until(r"starting dynaplan .*(http://[0-9.]+:[0-9]+)")
 
 
 class WithCopy(unittest.TestCase):

@@ -99,11 +99,11 @@ public:
         boost::asio::post(texts_, step_back);
         const PlannerConfig& planner = first().config.planner;
         if (budget_) {
-            spdlog::info("dynaplan {} plans {} deployment{}; GPU allocation: http://{}/v1/deployments",
+            spdlog::info("starting dynaplan {} ({} deployment{}); GPU allocation: http://{}/v1/deployments",
                          program_version, deployments_.size(), deployments_.size() == 1 ? "" : "s",
                          http_->address());
         } else {
-            spdlog::info("dynaplan {} plans mode {} with preset {}; decisions, state and metrics: http://{}",
+            spdlog::info("starting dynaplan {} (mode {}, preset {}); decisions, state and metrics: http://{}",
                          program_version, to_string(planner.mode),
                          planner.preset == Preset::dynamo ? "dynamo" : "dynaplan", http_->address());
         }

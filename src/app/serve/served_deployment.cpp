@@ -235,14 +235,14 @@ void ServedDeployment::arm() {
 }
 
 void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
-    auto changed = changes_between(service_->planner().config(), wanted);
-    const std::size_t n = changed.size();
-    if (auto taken = service_->reconfigure(std::move(changed)); !taken) {
-        say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
-    } else {
-        say(spdlog::level::info,
-            "configuration: " + std::to_string(n) + (n == 1 ? " field changed" : " fields changed"));
-    }
+    const PlannerConfig before = service_->planner().config();
+    if (auto taken = service_->reconfigure(changes_between(before, wanted)); !taken)
+        return say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
+    const std::vector<std::string> changes = runtime::describe_changes(before, service_->planner().config());
+    std::string text = "configuration: " + std::to_string(changes.size()) +
+                       (changes.size() == 1 ? " field changed" : " fields changed");
+    for (std::size_t i = 0; i < changes.size(); ++i) text += (i == 0 ? ": " : ", ") + changes[i];
+    say(spdlog::level::info, text);
 }
 
 void ServedDeployment::quiet() {

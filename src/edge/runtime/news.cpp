@@ -8,6 +8,7 @@
 
 #include "core/algorithm_choice.hpp"
 #include "plan/demand/forecast_span.hpp"
+#include "runtime/findings.hpp"
 
 namespace dynaplan::runtime {
 
@@ -34,7 +35,52 @@ std::vector<NewsLine> News::look() {
         load_ticks_ = service_.counts().load_ticks;
         for (const Role role : all_roles) look_at_silent(role, lines);
     }
+    look_at_advisory_mode(lines);
+    if (service_.diagnostics() && service_.diagnostics_at() != tick_at_) {
+        tick_at_ = service_.diagnostics_at();
+        for (const Role role : all_roles) {
+            look_at_recommendation(role, lines);
+            look_at_target(role, lines);
+        }
+    }
     return lines;
+}
+
+void News::look_at_advisory_mode(std::vector<NewsLine>& lines) {
+    if (advisory_ == service_.planner().config().advisory) return;
+    advisory_ = !advisory_;
+    logged_recommendation_ = {};
+    lines.push_back(
+        {false, advisory_ ? "advisory mode is on: recommendations are logged, and no decisions are published"
+                          : "advisory mode is off: decisions are published"});
+}
+
+void News::look_at_recommendation(Role role, std::vector<NewsLine>& lines) {
+    const DiagnosticsReport& report = *service_.diagnostics();
+    const std::optional<RoleWhy>& why = report.why.role[role];
+    if (!advisory_ || !why) return;
+    const Replicas count = why->expected.value_or(why->ready);
+    const auto target = report.recommended[role] == count ? std::nullopt : report.recommended[role];
+    // With the classic policy, a tick of the method that does not scale withdraws nothing.
+    const bool decides =
+        service_.planner().config().enable_load_scaling ? report.ran_load : report.ran_throughput;
+    if (!target && !decides && !why->stages) return;
+    if (std::exchange(logged_recommendation_[role], target) == target) return;
+    const bool by_load = why->load_reason && *why->load_reason != Reason::disabled;
+    const Reason reason = by_load ? *why->load_reason : why->throughput_reason.value_or(Reason::no_change);
+    const std::string action =
+        target ? fmt::format("scale {} {} -> {}", to_string(role), count.count(), target->count())
+               : fmt::format("keep {} at {}", to_string(role), count.count());
+    lines.push_back({false, fmt::format("advisory: would {} ({})", action, to_string(reason))});
+}
+
+// Once for each value of the target, because an estimate near it can cross it at every tick.
+void News::look_at_target(Role phase, std::vector<NewsLine>& lines) {
+    const PlannerConfig& config = service_.planner().config();
+    const Millis target = phase == Role::prefill ? config.ttft : config.itl;
+    const std::optional<std::string> sentence = unreachable_target(service_, phase);
+    if (sentence && std::exchange(logged_unreachable_[phase], target) != target)
+        lines.push_back({true, *sentence});
 }
 
 // A bus without publishers is not connected either, and nothing is wrong with it.

@@ -32,6 +32,9 @@ private:
     void look_at_interval(std::vector<NewsLine>&);
     void look_at_models(Role, std::vector<NewsLine>&);
     void look_at_silent(Role, std::vector<NewsLine>&);
+    void look_at_advisory_mode(std::vector<NewsLine>&);
+    void look_at_recommendation(Role, std::vector<NewsLine>&);
+    void look_at_target(Role, std::vector<NewsLine>&);
 
     const Service& service_;
     const port::BusCounts& bus_;
@@ -53,6 +56,10 @@ private:
     };
     PerRole<Silence> silence_;
     std::uint64_t load_ticks_ = 0;
+    TimePoint tick_at_{};
+    bool advisory_ = false;
+    PerRole<std::optional<Replicas>> logged_recommendation_;  // empty: no change is recommended
+    PerRole<std::optional<Millis>> logged_unreachable_;       // the target
 };
 
 }  // namespace dynaplan::runtime

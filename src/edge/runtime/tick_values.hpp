@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/config.hpp"
 #include "core/effect.hpp"
 #include "core/reasons.hpp"
 #include "core/role.hpp"
@@ -33,6 +34,8 @@ struct TickValues {
     std::optional<Reason> load_reason;  // of the last tick of the kind
     std::optional<Reason> throughput_reason;
     std::optional<Seconds> shrink_after;
+    // When the scale-down window ends, while a role waits for it. An estimate from the ticks' reasons.
+    PerRole<std::optional<TimePoint>> scale_down_at;
 
     // Load and throughput ticks by role and reason, since the start of the process.
     using Counts = std::array<std::uint64_t, reason_count>;
@@ -44,6 +47,8 @@ struct TickValues {
     std::optional<double> gpu_hours;
 
     void take(const DiagnosticsReport&, Mode, const PerRole<std::optional<Gpus>>& gpus, TimePoint at);
+    // Call after take(). `inventory` tells whether the role's ready count comes from an inventory.
+    void track_scale_down(Role, const DiagnosticsReport&, const PlannerConfig&, bool inventory, TimePoint at);
     // A decision that was published, or what advisory mode would have decided.
     void decided(const PerRole<std::optional<Replicas>>& replicas);
 
@@ -52,6 +57,8 @@ private:
 
     double gpus_ready_ = 0.0;  // since the last tick
     std::optional<TimePoint> counted_to_;
+    PerRole<std::optional<Replicas>> standing_;       // at the last tick
+    PerRole<std::optional<TimePoint>> window_start_;  // empty after a scale-down, when it is not known
 };
 
 }  // namespace dynaplan::runtime

@@ -43,13 +43,27 @@ ordered_json value_of(const std::string& text) {
     return value.is_discarded() ? ordered_json(text) : value;
 }
 
-std::string shown(const ordered_json& answer, bool explain) {
+std::string explanation_text(const ordered_json& answer) {
     std::string out;
-    if (explain) {
-        const ordered_json roles = answer.value("roles", ordered_json::object());
-        for (const auto& [role, about] : roles.items()) out += role + ": " + about.value("text", "") + "\n";
-        return out;
+    const auto append = [&out](const ordered_json& object, const char* key, const std::string& prefix) {
+        for (const std::string& line : object.value(key, std::vector<std::string>{}))
+            out += prefix + line + "\n";
+    };
+    const ordered_json roles = answer.value("roles", ordered_json::object());
+    for (const auto& [role, about] : roles.items()) {
+        // An older planner sends only `text`.
+        out += role + ": " + about.value("conclusion", about.value("text", "")) + "\n";
+        append(about, "findings", "  ");
+        append(about, "lines", "  ");
     }
+    append(answer, "warnings", "warning: ");
+    if (answer.value("advisory", false))
+        out += "Advisory mode is on: no decisions are published. Set advisory to false to scale.\n";
+    return out;
+}
+
+std::string settings_text(const ordered_json& answer) {
+    std::string out;
     for (const auto& [name, value] : answer.items()) {
         const Field* field = find_field(name);
         const bool as_word = field != nullptr && !field->zero_word.empty() && value == 0;
@@ -89,6 +103,7 @@ int run(const Options& options) {
         request.method = "PATCH";
         request.body = changes.dump();
     }
+    const std::string url = place->url + request.target;
     int code = failed;
     client->request(std::move(request), [&](const Result<net::HttpResponse>& answer) {
         loop.stop();
@@ -100,11 +115,12 @@ int run(const Options& options) {
         if (answer->status != 200 || !body.is_object()) {
             const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
                                         ? body["error"].get<std::string>()
-                                        : "the planner returned HTTP " + std::to_string(answer->status);
+                                        : url + " returned HTTP " + std::to_string(answer->status) +
+                                              "; check that --url is the planner's http.listen address";
             code = refuse(failed, why + (answer->status == 401 ? "; use --token-file" : ""));
             return;
         }
-        const std::string text = shown(body, options.explain);
+        const std::string text = options.explain ? explanation_text(body) : settings_text(body);
         std::fwrite(text.data(), 1, text.size(), stdout);
         code = done;
     });
@@ -123,7 +139,7 @@ void add_control_command(CLI::App& app, int& exit_code) {
         ->excludes("CHANGE");
     control->footer(
         "Without arguments, prints the settings that can change at run time. Changes are journaled.\n"
-        "A planner that restarts without saved state uses the configuration file's values.\n"
+        "A restart or SIGHUP reverts them. To keep a change, also put it in the configuration file.\n"
         "Exit codes: 0 done, 1 rejected or unreachable, 2 invalid usage.\n"
         "Examples:\n"
         "  dynaplan control                          current settings\n"

@@ -7,7 +7,6 @@
 #include "net/http/http_status.hpp"
 #include "runtime/api/api_input.hpp"
 #include "runtime/decision_json.hpp"
-#include "wire/step/explanation.hpp"
 
 namespace dynaplan::runtime {
 
@@ -72,7 +71,7 @@ Api::Api(Parts parts)
     : parts_{std::move(parts)},
       control_{parts_.service, parts_.changed},
       scale_api_{parts_.scale_requests, parts_.dynamo_namespace},
-      feed_{parts_.service} {
+      feed_{parts_.service, parts_.around} {
     using net::HttpRequest;
     using net::Reply;
     using net::RouteParameters;
@@ -226,9 +225,7 @@ void Api::explain(net::Reply reply) {
                                          "no tick has run yet; retry in a few seconds"));
         return;
     }
-    std::string body;
-    wire::append_explanation_json(body, service.diagnostics_at(), *service.diagnostics());
-    reply.answer(json(net::http_status::ok, std::move(body)));
+    reply.answer(json(net::http_status::ok, explanation_json(service, parts_.around)));
 }
 
 void Api::list_decisions(net::Reply reply) {

@@ -222,14 +222,25 @@ Result<PlannerConfig> Control::preview(const std::vector<NamedValue>& set) const
 }
 
 std::optional<std::string> Control::change(std::vector<NamedValue> set) {
-    const ordered_json before = changeable(service_.planner().config());
+    const PlannerConfig before = service_.planner().config();
     if (const auto taken = service_.reconfigure(std::move(set)); !taken) return taken.error().message;
     next_revision();
-    const ordered_json after = changeable(service_.planner().config());
-    for (const auto& [name, value] : after.items()) {
-        if (told_ && value != before[name]) told_(name + ": " + before[name].dump() + " -> " + value.dump());
+    for (const std::string& line : describe_changes(before, service_.planner().config())) {
+        if (told_) told_(line);
     }
     return std::nullopt;
+}
+
+std::vector<std::string> describe_changes(const PlannerConfig& before, const PlannerConfig& after) {
+    std::vector<std::string> lines;
+    for (const Field& field : planner_fields()) {
+        if (field.get(before) == field.get(after)) continue;
+        const auto shown = [&field](const PlannerConfig& config) {
+            return field.secret ? "<secret>" : json_of(field.get(config)).dump();
+        };
+        lines.push_back(field.path() + ": " + shown(before) + " -> " + shown(after));
+    }
+    return lines;
 }
 
 }  // namespace dynaplan::runtime

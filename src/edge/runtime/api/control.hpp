@@ -1,6 +1,6 @@
 // What operators change while the planner runs, over HTTP: targets, minimums, budget, advisory mode, and
 // roles that are to be left alone. Each change becomes a config event, so that it stands in the journal and
-// replays; all fields of a call are taken, or none. A restart goes on with what the last checkpoint held.
+// replays; all fields of a call are taken, or none. A restart or SIGHUP reverts the changes.
 //
 //     GET   /v1/config          {"ttft": 500, "itl": 50, "max_gpu_budget": 8, "advisory": false, ...}
 //     PATCH /v1/config          {"ttft": 400}              -> the same object, as it is then
@@ -52,6 +52,10 @@ private:
     std::int64_t revision_ = 0;
     bool budget_shared_ = false;
 };
+
+// One line for each field that differs: "ttft: 500 -> 400". The values of secrets are left out.
+[[nodiscard]] std::vector<std::string> describe_changes(const PlannerConfig& before,
+                                                        const PlannerConfig& after);
 
 // /v1/min-endpoints for the budget that several deployments share. A negative bound is off.
 struct GpuBudgets {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/decision_json.hpp"
+#include "runtime/findings.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/step/explanation.hpp"
@@ -47,17 +48,28 @@ void write_targets(wire::JsonWriter& w, const Service& service) {
     w.member_or_null("scale_down_window_s", wire::count_of(found.shrink_after));
 }
 
-void write_warnings(wire::JsonWriter& w, const Service& service) {
-    const auto warn = [&w](const std::string& subject, const std::string& problem) {
-        if (!problem.empty()) w.value(std::string_view{subject + ": " + problem});
-    };
-    w.key("warnings").begin_array();
-    if (const auto& last = service.traffic().last) {
-        if (last->answer.traffic.is_unknown()) warn("Traffic metrics unavailable", last->answer.reason);
-        for (const std::string& remark : last->answer.remarks) warn("Traffic metrics", remark);
-    }
-    if (service.store_reason) warn("Decision store", service.store_reason());
+void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<std::string>& texts) {
+    w.key(key).begin_array();
+    for (const std::string& text : texts) w.value(std::string_view{text});
     w.end_array();
+}
+
+// The members of a role that /v1/events and /v1/explain share.
+void write_role_status(wire::JsonWriter& w, const Service& service, Role role) {
+    const auto& report = service.diagnostics();
+    if (!report) return;
+    const std::optional<TimePoint>& end = service.found().scale_down_at[role];
+    wire::ExplanationContext context{service.planner().config().advisory, service.found().shrink_after, {}};
+    // The window is overdue only if a tick after its end still waited.
+    if (end && *end < service.diagnostics_at()) {
+        context.scale_down_in = *end - service.diagnostics_at();
+    } else if (end) {
+        context.scale_down_in = std::max(*end - service.now(), Seconds{1.0});
+        w.member("scale_down_at", seconds_of(*end));
+    }
+    w.member("conclusion", wire::conclusion_of(role, *report, context));
+    write_texts(w, "findings", findings_of(service, role));
+    write_texts(w, "lines", wire::stage_lines(role, *report, context));
 }
 
 }  // namespace
@@ -67,7 +79,7 @@ bool StateFeed::add(net::Reply& reply) {
     net::HttpResponse head;
     head.content_type = "text/event-stream";
     head.headers.push_back({"Cache-Control", "no-store"});
-    head.body = std::string{greeting} + message(summary_json(service_));
+    head.body = std::string{greeting} + message(summary_json(service_, around_));
     listeners_.push_back(reply.stream(std::move(head)));
     if (listeners_.size() == 1) sent_at_ = service_.now();
     return true;
@@ -98,11 +110,24 @@ std::optional<TimePoint> StateFeed::next_beat() const {
 void StateFeed::send() {
     sent_ = seen();
     sent_at_ = service_.now();
-    const std::string text = message(summary_json(service_));
+    const std::string text = message(summary_json(service_, around_));
     std::erase_if(listeners_, [&text](net::Stream& listener) { return !listener.send(text); });
 }
 
-std::string summary_json(const Service& service) {
+std::string explanation_json(const Service& service, const Surroundings& around) {
+    std::string out;
+    wire::append_explanation_json(out, service.diagnostics_at(), *service.diagnostics(),
+                                  [&](wire::JsonWriter& w, std::optional<Role> role) {
+                                      if (role) return write_role_status(w, service, *role);
+                                      w.member("advisory", service.planner().config().advisory);
+                                      w.member_or_null("scale_down_window_s",
+                                                       wire::count_of(service.found().shrink_after));
+                                      write_texts(w, "warnings", warnings_of(service, around));
+                                  });
+    return out;
+}
+
+std::string summary_json(const Service& service, const Surroundings& around) {
     const plan::Planner& planner = service.planner();
     const PlannerConfig& config = planner.config();
     const auto& report = service.diagnostics();
@@ -113,7 +138,7 @@ std::string summary_json(const Service& service) {
     w.member("tick_every_s", config.load_adjustment_interval.count());
     w.member("mode", to_string(config.mode)).member("advisory", config.advisory);
     write_targets(w, service);
-    write_warnings(w, service);
+    write_texts(w, "warnings", warnings_of(service, around));
     w.member("leader", service.leading()).key("missing").begin_array();
     for (const Missing m : service.missing()) w.value(to_string(m));
     w.end_array().key("holds");
@@ -130,6 +155,7 @@ std::string summary_json(const Service& service) {
         w.member("desired", fleet.desired().value_or(std::max(fleet.ready(), ready)).count());
         w.member_or_null("gpus_per_replica", wire::count_of(planner.policy().capabilities()[role].num_gpu));
         w.member_or_null("reason", last_tick_reason(service, role));
+        write_role_status(w, service, role);
         w.member("text", report ? wire::explanation_of(role, *report) : std::string{}).end_object();
     }
     w.end_object().key("decision");

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "net/http/reply.hpp"
+#include "runtime/api/state_json.hpp"
 #include "runtime/service.hpp"
 
 namespace dynaplan::runtime {
@@ -26,7 +27,7 @@ public:
     static constexpr std::size_t listeners_most = 64;
     static constexpr Seconds pulse{10.0};
 
-    explicit StateFeed(const Service& service) : service_{service} {}
+    StateFeed(const Service& service, const Surroundings& around) : service_{service}, around_{around} {}
 
     // False, and the reply is still there, when too many listen.
     bool add(net::Reply& reply);
@@ -49,12 +50,15 @@ private:
     void send();
 
     const Service& service_;
+    const Surroundings& around_;
     std::vector<net::Stream> listeners_;
     Seen sent_;
     TimePoint sent_at_{};
 };
 
 // The data of a message.
-[[nodiscard]] std::string summary_json(const Service&);
+[[nodiscard]] std::string summary_json(const Service&, const Surroundings&);
+// The body of /v1/explain. A tick must have run.
+[[nodiscard]] std::string explanation_json(const Service&, const Surroundings&);
 
 }  // namespace dynaplan::runtime

@@ -54,11 +54,15 @@ void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick) {
     if (grew) regrets_.push_back(tick.now);
 }
 
-Seconds StabilizeStage::window(const RoleTick& tick, const PlannerConfig& config) const {
+Seconds scale_down_window(const PlannerConfig& config, Seconds startup, std::size_t regrets) {
     if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
-    const double base = std::max(tuning::window_least_s, tuning::window_startups * tick.startup.count());
+    const double base = std::max(tuning::window_least_s, tuning::window_startups * startup.count());
     return Seconds{std::min(tuning::window_most_s,
-                            base * std::pow(tuning::regret_factor, static_cast<double>(regrets_.size())))};
+                            base * std::pow(tuning::regret_factor, static_cast<double>(regrets)))};
+}
+
+Seconds StabilizeStage::window(const RoleTick& tick, const PlannerConfig& config) const {
+    return scale_down_window(config, tick.startup, regrets_.size());
 }
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,

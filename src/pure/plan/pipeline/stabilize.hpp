@@ -20,6 +20,9 @@ struct TooFew {
     }
 };
 
+// The scale-down window for a startup time, after `regrets` recent scale-downs were reversed.
+[[nodiscard]] Seconds scale_down_window(const PlannerConfig&, Seconds startup, std::size_t regrets);
+
 class StabilizeStage {
 public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,

@@ -1,5 +1,6 @@
 #include "wire/step/explanation.hpp"
 
+#include <algorithm>
 #include <cmath>
 
 #include "core/plural.hpp"
@@ -123,7 +124,7 @@ std::string resource_of(Bottleneck bottleneck) {
 // A clause that completes "because". Empty for reasons that need no explanation.
 std::string_view cause_of(Reason reason) {
     switch (reason) {
-        case Reason::no_fpm_data: return "no FPMs are being received";
+        case Reason::no_fpm_data: return "no engine metrics are being received";
         case Reason::insufficient_data:
         case Reason::model_not_ready: return "too few passes have been measured";
         case Reason::scaling_in_progress: return "an earlier change is in progress";
@@ -134,7 +135,7 @@ std::string_view cause_of(Reason reason) {
         case Reason::budget_capped: return "the GPU budget is exhausted";
         case Reason::sla_unreachable: return "more replicas cannot meet the target";
         case Reason::worker_count_mismatch:
-        case Reason::engines_missing: return "some engines are not sending FPMs";
+        case Reason::engines_missing: return "some engines report no metrics";
         case Reason::scale_from_zero: return "requests are arriving and no replica is running";
         case Reason::standby: return "this planner is not the leader";
         case Reason::store_unavailable: return "the decision store is unavailable";
@@ -150,6 +151,10 @@ std::string_view cause_of(Reason reason) {
         case Reason::power_budget_clamped: return "the power budget is exhausted";
         case Reason::power_budget_scale_up_suppressed: return "a scale-up could exceed the power budget";
         case Reason::power_rebalance_staged: return "the other role must scale down first";
+        case Reason::traffic_unknown: return "the traffic source is failing";
+        case Reason::fleet_not_ready: return "the fleet refused the change";
+        case Reason::decision_refused: return "another planner wrote to the decision store";
+        case Reason::scale_down_capped_by_throughput: return "the traffic forecast requires this count";
         default: return {};
     }
 }
@@ -175,37 +180,87 @@ std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) 
     return out + ".";
 }
 
-std::string stage_sentence(const std::string& name, const StageResult& stage, const StageResult* input) {
-    std::string out = " " + name + ": " + replicas(stage.replicas);
-    out += stage.replicas == Replicas{1} ? " replica" : " replicas";
-    const bool passed_on =
-        input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
-    if (passed_on || stage.reason == Reason::no_change) return out + ".";
-    if (const std::string_view cause = cause_of(stage.reason); !cause.empty())
-        out.append(", because ").append(cause);
-    return out + " (" + std::string{to_string(stage.reason)} + ").";
+// ", because CAUSE (reason)."
+std::string because(Reason reason, std::string_view other_cause = {}) {
+    std::string out;
+    if (const std::string_view cause = cause_of(reason); !cause.empty())
+        out.append(", because ").append(cause).append(other_cause);
+    return out + " (" + std::string{to_string(reason)} + ").";
 }
 
-std::string engine_sentence(const std::optional<EngineKey>& engine, const char* finding) {
-    if (!engine) return "";
-    return " Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) + ") " + finding;
+std::string stage_sentence(const std::string& name, const StageResult& stage, const StageResult* input) {
+    const std::string out = " " + name + ": " + pluralized(stage.replicas.count(), "replica");
+    const bool passed_on =
+        input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
+    return out + (passed_on || stage.reason == Reason::no_change ? "." : because(stage.reason));
+}
+
+std::string estimate_sentence(Role role, const RoleWhy& y) {
+    if (!y.estimate_max || !y.target) return "";
+    return std::string{role == Role::prefill ? " TTFT" : " ITL"} + " is estimated at " +
+           brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
 }
 
 std::string stages_part(Role role, const RoleWhy& y, const Stages& s) {
-    std::string out;
-    if (y.estimate_max && y.target) {
-        out = std::string{role == Role::prefill ? " TTFT" : " ITL"} + " is estimated at " +
-              brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
+    std::string out = estimate_sentence(role, y) + demand_sentence(y, s.demand) +
+                      capacity_sentence(y, s.capacity) + stage_sentence("Recommend", s.recommend, nullptr) +
+                      stage_sentence("Stabilize", s.stabilize, &s.recommend) +
+                      stage_sentence("Hold", s.hold, &s.stabilize) +
+                      stage_sentence("Limit", s.limit, &s.hold);
+    for (const std::string& finding : engine_findings(s)) out += " " + finding;
+    return out;
+}
+
+std::string effect_of(Reason hold, bool scaling) {
+    switch (hold) {
+        case Reason::engines_missing:
+        case Reason::engines_stuck:
+        case Reason::traffic_unknown: return "Scale-down is blocked";
+        case Reason::budget_capped:
+        case Reason::growth_ineffective:
+        case Reason::sla_unreachable:
+        case Reason::power_budget_clamped:
+        case Reason::power_budget_scale_up_suppressed: return "Scale-up is limited";
+        case Reason::decision_pending: return scaling ? "Further scaling is on hold" : "Scaling is on hold";
+        default: return "Scaling is on hold";
     }
-    return out + demand_sentence(y, s.demand) + capacity_sentence(y, s.capacity) +
-           stage_sentence("Recommend", s.recommend, nullptr) +
-           stage_sentence("Stabilize", s.stabilize, &s.recommend) +
-           stage_sentence("Hold", s.hold, &s.stabilize) + stage_sentence("Limit", s.limit, &s.hold) +
-           engine_sentence(s.hot_engine, "is overloaded while most others are not.") +
-           engine_sentence(s.slow_engine, "is much slower than the others.");
+}
+
+std::string hold_sentence(const Hold& hold, bool scaling) {
+    // The wait after a start or reconnect has the same reason, but always a deadline.
+    const bool may_be_new = hold.reason == Reason::engines_missing && hold.deadline;
+    return effect_of(hold.reason, scaling) +
+           because(hold.reason, may_be_new ? " or have only just connected" : "");
+}
+
+std::string unchanged_sentence(const RoleWhy& y, Replicas count, const ExplanationContext& context) {
+    const bool by_load = y.load_reason && *y.load_reason != Reason::disabled;
+    Reason reason =
+        y.held.value_or(by_load ? *y.load_reason : y.throughput_reason.value_or(Reason::no_change));
+    // At the minimum, the end of the window changes nothing.
+    if (y.minimum == count && y.load_desired && *y.load_desired < count) reason = Reason::minimum_applied;
+    const std::string out = "Keeping " + pluralized(count.count(), "replica");
+    if (reason == Reason::no_change) return out + ": no change is needed.";
+    if (reason != Reason::scale_down_stabilizing || !context.scale_down_in) return out + because(reason);
+    if (*context.scale_down_in < Seconds{0.0})
+        return out + because(reason) + " The wait is longer than the window after a recent scale-up.";
+    return out + because(reason) + " If the load stays low, the earliest scale-down is in about " +
+           brief(std::ceil(context.scale_down_in->count())) + " s.";
 }
 
 }  // namespace
+
+std::vector<std::string> engine_findings(const Stages& s) {
+    std::vector<std::string> findings;
+    const auto add = [&](const std::optional<EngineKey>& engine, const char* finding) {
+        if (engine)
+            findings.push_back("Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) +
+                               ") " + finding);
+    };
+    add(s.hot_engine, "is overloaded while most others are not.");
+    add(s.slow_engine, "is much slower than the others.");
+    return findings;
+}
 
 std::string explanation_of(Role role, const DiagnosticsReport& report) {
     const std::optional<RoleWhy>& y = report.why.role[role];
@@ -215,7 +270,51 @@ std::string explanation_of(Role role, const DiagnosticsReport& report) {
            holds_part(role, report);
 }
 
-void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport& report) {
+std::string conclusion_of(Role role, const DiagnosticsReport& report, const ExplanationContext& context) {
+    const std::optional<RoleWhy>& y = report.why.role[role];
+    if (!y) return "";
+    const Replicas count = y->expected.value_or(y->ready);
+    std::string out;
+    if (const auto& target = report.recommended[role]; target && *target != count) {
+        out = (context.advisory ? "Would scale from " : "Scaling from ") + replicas(count) + " to " +
+              pluralized(target->count(), "replica") + ".";
+    }
+    const bool scaling = !out.empty();
+    for (const Hold& hold : report.holds) {
+        if (hold.role == role) out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling);
+    }
+    return out.empty() ? unchanged_sentence(*y, count, context) : out;
+}
+
+std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report,
+                                     const ExplanationContext& context) {
+    const std::optional<RoleWhy>& y = report.why.role[role];
+    if (!y) return {};
+    std::vector<std::string> lines{counts(*y)};
+    const auto add = [&lines](const std::string& sentences) {
+        if (!sentences.empty()) lines.push_back(sentences.substr(1));  // without the separating space
+    };
+    if (!y->stages) {
+        for (const std::string& part : {load_part(role, *y), throughput_part(*y), bounds_part(*y)}) add(part);
+        return lines;
+    }
+    const Stages& s = *y->stages;
+    lines.back() += estimate_sentence(role, *y);
+    add(demand_sentence(*y, s.demand));
+    add(capacity_sentence(*y, s.capacity));
+    // The later stages do not show a hold if the stabilize stage has already kept the count.
+    add(stage_sentence("Recommend", s.recommend, nullptr) +
+        (s.recommend.replicas != s.hold.replicas ? holds_part(role, report) : ""));
+    add(stage_sentence("Stabilize", s.stabilize, &s.recommend));
+    if (context.scale_down_window)
+        lines.back() += " The scale-down window is " + brief(context.scale_down_window->count()) + " s.";
+    add(stage_sentence("Hold", s.hold, &s.stabilize));
+    add(stage_sentence("Limit", s.limit, &s.hold));
+    return lines;
+}
+
+void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport& report,
+                             const ExtraMembers& extra) {
     JsonWriter w{out};
     w.begin_object().member("t", seconds_of(at)).key("roles").begin_object();
     for (const Role role : all_roles) {
@@ -223,9 +322,12 @@ void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsRe
         std::string why;
         append_role_why_json(why, *report.why.role[role]);
         w.key(to_string(role)).begin_object().member("text", explanation_of(role, report));
+        if (extra) extra(w, role);
         w.key("why").raw(why).end_object();
     }
-    w.end_object().key("holds");
+    w.end_object();
+    if (extra) extra(w, std::nullopt);
+    w.key("holds");
     std::string holds;
     append_holds_json(holds, report.holds);
     w.raw(holds).end_object();

@@ -3,19 +3,42 @@
 // planner and a journal explain themselves in the same words. Nothing can fail.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/effect.hpp"
 #include "core/units.hpp"
 
 namespace dynaplan::wire {
 
+class JsonWriter;
+
 // Some sentences: "3 ready. Load scaling: no_change; ITL is estimated at 28.1 to 35.2 ms: more when every
 // engine is above 50 ms, fewer when every engine is below 40 ms."
 [[nodiscard]] std::string explanation_of(Role, const DiagnosticsReport&);
 
+// What a running planner knows in addition to the report.
+struct ExplanationContext {
+    bool advisory = false;
+    std::optional<Seconds> scale_down_window;
+    std::optional<Seconds> scale_down_in;  // until the window ends; negative if it is overdue
+};
+
+// The result of the tick or the holds that prevent one: "Keeping 3 replicas, because ... (reason)."
+[[nodiscard]] std::string conclusion_of(Role, const DiagnosticsReport&, const ExplanationContext&);
+// The replica counts, then one line for each stage.
+[[nodiscard]] std::vector<std::string> stage_lines(Role, const DiagnosticsReport&, const ExplanationContext&);
+// A sentence for a hot and for a slow engine, if there is one.
+[[nodiscard]] std::vector<std::string> engine_findings(const Stages&);
+
+// Writes further members of a role, or of the whole explanation if no role is given.
+using ExtraMembers = std::function<void(JsonWriter&, std::optional<Role>)>;
+
 // {"t": ..., "roles": {"decode": {"text": ..., "why": {...}}}, "holds": [...]}. `at` is the time of the
 // report.
-void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport&);
+void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport&,
+                             const ExtraMembers& = {});
 
 }  // namespace dynaplan::wire

@@ -1,0 +1,61 @@
+#include "runtime/findings.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "wire/step/explanation.hpp"
+
+namespace dynaplan::runtime {
+
+std::optional<std::string> unreachable_target(const Service& service, Role phase) {
+    const auto& report = service.diagnostics();
+    if (!report) return std::nullopt;
+    const bool ttft = phase == Role::prefill;
+    const std::optional<Millis>& best = ttft ? report->best_reachable_ttft : report->best_reachable_itl;
+    const Millis target = ttft ? service.planner().config().ttft : service.planner().config().itl;
+    if (!best) return std::nullopt;
+    return fmt::format(
+        "Even an idle replica misses the {} target of {:g} ms: it takes {:.1f} ms (sla_unreachable). "
+        "Raise {}, or use a faster engine.",
+        ttft ? "TTFT" : "ITL", target.count(), best->count(), ttft ? "ttft" : "itl");
+}
+
+std::vector<std::string> findings_of(const Service& service, Role role) {
+    const auto& report = service.diagnostics();
+    if (!report || !report->why.role[role]) return {};
+    const auto& stages = report->why.role[role]->stages;
+    std::vector<std::string> findings = stages ? wire::engine_findings(*stages) : std::vector<std::string>{};
+    for (const Role phase : all_roles) {
+        if (phase != role && service.planner().config().mode != Mode::agg) continue;
+        if (const auto sentence = unreachable_target(service, phase)) findings.push_back(*sentence);
+    }
+    return findings;
+}
+
+std::vector<std::string> warnings_of(const Service& service, const Surroundings& around) {
+    std::vector<std::string> warnings;
+    const auto warn = [&warnings](const std::string& subject, const std::string& problem) {
+        if (!problem.empty()) warnings.push_back(subject + ": " + problem);
+    };
+    if (around.discovery) {
+        constexpr std::size_t max_remarks = 5;
+        const DiscoveryView view = around.discovery();
+        const std::string subject = view.backend == "scrape" ? "Scrape" : "Discovery";
+        warn(subject, view.reason);
+        constexpr std::string_view log_prefix = "discovery: ";
+        for (std::size_t i = 0; i < std::min(view.remarks.size(), max_remarks); ++i)
+            warn(subject,
+                 view.remarks[i].substr(view.remarks[i].starts_with(log_prefix) ? log_prefix.size() : 0));
+        if (view.remarks.size() > max_remarks)
+            warn(subject, fmt::format("{} more in /v1/state", view.remarks.size() - max_remarks));
+    }
+    if (const auto& last = service.traffic().last) {
+        if (last->answer.traffic.is_unknown()) warn("Traffic metrics unavailable", last->answer.reason);
+        for (const std::string& remark : last->answer.remarks) warn("Traffic metrics", remark);
+    }
+    if (service.store_reason) warn("Decision store", service.store_reason());
+    return warnings;
+}
+
+}  // namespace dynaplan::runtime
