@@ -14,10 +14,11 @@ import tempfile
 import threading
 import unittest
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live")]
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live", "support")]
 
 import case_runner  # noqa: E402
 from browser import NAMES, Browser, find_browser  # noqa: E402
+from fake_vllm import FakeVllm  # noqa: E402
 from processes import Engines, Planner, until  # noqa: E402
 
 DYNAPLAN, LOAD, PICTURES = *sys.argv[1:3], pathlib.Path(sys.argv[3])
@@ -61,6 +62,41 @@ class Dashboard(unittest.TestCase):
         engines = self.enter(Engines(LOAD, "--engines", "4", "--rate", "100"))
         planner = self.enter(Planner(DYNAPLAN, self.path, engines.endpoints(), *SETTINGS, *settings))
         return engines, planner
+
+    def scraped_fleet(self, engines: list[FakeVllm], *settings: str) -> Browser:
+        for engine in engines:
+            self.addCleanup(engine.close)
+        targets = json.dumps([engine.url for engine in engines])
+        planner = self.enter(Planner(DYNAPLAN, self.path, [], *SETTINGS, "mode=agg", f"scrape.targets={targets}", *settings))
+        browser = self.enter(Browser())
+        browser.visit(f"http://{planner.url}/")
+        return browser
+
+    def test_failing_scrapes_are_shown_and_the_replicas_are_not_green(self) -> None:
+        engine = FakeVllm(fault=404)
+        browser = self.scraped_fleet([engine])
+        browser.until(NOW, lambda text: f":{engine.port} " in text and "HTTP status 404" in text)
+        browser.until(TILES, lambda tiles: tiles["Replicas"] == ["1 / 1", "warn"])
+        self.assertEqual(browser.complaints, [])
+
+    def test_an_aggregated_fleet_has_no_roles_and_shows_an_unreachable_target(self) -> None:
+        browser = self.scraped_fleet([FakeVllm(3)], "itl=5", "scrape.interval_s=0.1")
+        browser.until(f"{BLOCKING}.includes('misses the ITL target of 5 ms')")
+        browser.until(f"{STATE} === 'live'")
+        browser.draw_all()
+        self.assertNotRegex(browser.text("body"), "Orange is prefill|: replicas|replicas, mean|from FPMs")
+        self.assertNotIn("prefill", browser.ask("JSON.stringify(document.querySelector('#conclusions .chart').data)"))
+        self.assertEqual(browser.complaints, [])
+
+    def test_a_decision_is_shown_as_published_before_the_next_tick(self) -> None:
+        browser = self.scraped_fleet([FakeVllm(1)], "min_endpoint=2", "load_adjustment_interval=5")
+        browser.until(f"{NOW}.includes('Decision #0') && document.getElementById('recent').innerText.includes('→')")
+        self.assertIn("#0 pending", browser.text("#recent"))
+
+    def test_a_hot_engine_is_named(self) -> None:
+        engines = [FakeVllm(rate, seed=seed) for seed, rate in enumerate((1, 1, 1, 40))]
+        browser = self.scraped_fleet(engines, "itl=30", "scrape.interval_s=0.1", "advisory=true")
+        browser.until(BLOCKING, lambda text: f":{engines[-1].port} (rank 0) is overloaded" in text)
 
     def test_a_decision_appears_while_one_looks_and_its_end_too(self) -> None:
         engines, planner = self.fleet()

@@ -239,10 +239,12 @@ void Collector::take_reasons(const DiagnosticsReport& report, TimePoint at) {
     const auto conclusions = [&](Speaker speaker, const std::optional<Reason>& all,
                                  const PerRole<std::optional<Reason>>& of) {
         spans_.begin(speaker, at);
+        // Mode agg reports a reason for prefill too, but has only one pool.
+        const bool by_role = settings_.mode != Mode::agg && (of.prefill || of.decode);
         for (const Role role : all_roles) {
-            if (of[role]) spans_.says(role, *of[role]);
+            if (by_role && of[role]) spans_.says(role, *of[role]);
         }
-        if (!of.prefill && !of.decode && all) spans_.says(std::nullopt, *all);
+        if (!by_role && all) spans_.says(std::nullopt, *all);
         spans_.end();
     };
     if (report.ran_load) conclusions(Speaker::load, d.load_decision_reason, d.load_decision_reason_of);

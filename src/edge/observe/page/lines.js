@@ -16,8 +16,8 @@ class Run {
   roles() { return {agg: ['decode'], prefill: ['prefill'], decode: ['decode']}[this.data.run.mode] || ROLES; }
   // An aggregated engine has the role decode.
   roleName(role) { return roleLabel(this.data.run.mode, role); }
-  // It has two sides all the same: prompts, which TTFT is about, and answers.
-  sideName(role) { return this.data.run.mode === 'agg' ? `${role} side` : role; }
+  // `text` after the role's name, which mode agg leaves out.
+  withRole(role, text, separator = ' ') { return this.data.run.mode === 'agg' ? text : role + separator + text; }
   // See sideBySide().
   lane(role) { return role && this.roles().length > 1 ? 0.5 - ROLES.indexOf(role) : 0; }
   line(name, role = '') { return this.lines.get(`${name}.${role}`); }
@@ -76,14 +76,14 @@ function engineTraces(run, name, percent = false) {
       traces.push({
         type: 'scatter', mode: 'lines', x: run.x(engine), y: scaled(engine, engine.kv_capacity || group.kv_capacity), name: label, showlegend: false,
         line: {color: look.faint(role, group.lines.length > 12 ? 0.22 : 0.45), width: 1},
-        hovertemplate: `${run.roleName(role)} ${label}<br>%{x}<br>${value}<extra></extra>`,
+        hovertemplate: `${run.withRole(role, label)}<br>%{x}<br>${value}<extra></extra>`,
       });
     }
     const line = run.line(name, role);
     // The mean is recorded in tokens, and has no percentage if the engines differ in capacity.
     const capacities = new Set(group.lines.map((engine) => engine.kv_capacity || group.kv_capacity));
     if (!line || (percent && capacities.size > 1)) continue;
-    const mean = `${run.roleName(role)}, mean of ${counted(group.engines, 'engine')}`;
+    const mean = run.withRole(role, `mean of ${counted(group.engines, 'engine')}`, ', ');
     traces.push(...run.trace(name, {role, label: mean, color: role, width: 1.5, y: scaled(line, [...capacities][0]), hovertemplate: `${mean}<br>%{x}<br>${value}<extra></extra>`}));
   }
   return traces;
@@ -96,7 +96,7 @@ function decisionTraces(run) {
     if (!decisions.length) return [];
     const done = (decision) => decision.decision_id !== undefined && !['failed', 'timed_out'].includes(decision.outcome);
     return [{
-      type: 'scatter', mode: 'markers', name: `${run.roleName(role)} decision`, showlegend: false, cliponaxis: false, lane: run.lane(role),
+      type: 'scatter', mode: 'markers', name: run.withRole(role, 'decision'), showlegend: false, cliponaxis: false, lane: run.lane(role),
       x: decisions.map((decision) => run.time.x(decision.t)), y: decisions.map((decision) => decision[role].target),
       marker: {
         symbol: decisions.map((decision) => (grows(decision, role) > 0 ? 'triangle-up' : 'triangle-down') + (done(decision) ? '' : '-open')),
@@ -122,7 +122,7 @@ function spanTraces(run, speakers) {
     const part = row.warm_up || ['no_change', 'disabled'].includes(row.reason) ? 0.35 : 0.9;
     const fill = look.faint(row.role || 'fleet', part);
     const told = row.spans.map((span) => {
-      const lines = [`<b>${plain(row.reason)}</b>   ${row.role ? run.sideName(row.role) : 'fleet'}`, plain(describe(row).text),
+      const lines = [`<b>${plain(row.reason)}</b>   ${row.role && run.roles().length > 1 ? row.role : 'fleet'}`, plain(describe(row).text),
                      `${run.time.text(span.from)} to ${run.time.text(span.to)}, ${duration((span.to - span.from) / 1000)}`];
       if (span.joined > 1) lines.push(`${span.joined} periods merged`);
       if (span.deadline !== undefined) lines.push(`deadline ${run.time.text(span.deadline)}`);

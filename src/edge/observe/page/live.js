@@ -77,7 +77,17 @@ class Live {
     this.show();
   }
 
+  // The data end at the last tick, before its decision was published. The state already has that decision.
+  addPublication({decisions}) {
+    const [last, newest] = [decisions.at(-1), this.state?.decision];
+    if (!last || !newest || last.advised || last.refused || last.decision_id !== undefined) return;
+    if (decisions.some((decision) => decision.decision_id === newest.decision_id)) return;
+    last.decision_id = newest.decision_id;
+    if (newest.state !== 'published') last.outcome = newest.state;
+  }
+
   take(data) {
+    this.addPublication(data);
     this.data = data;
     writeRecentDecisions(new Run(data));
     if (this.paused) return;

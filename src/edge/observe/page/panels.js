@@ -9,11 +9,11 @@ const panels = [
     unknown: 'No replica counts were recorded.',
     traces: (run) => [
       ...run.roles().flatMap((role) => {
-        const name = run.roleName(role);
+        const name = (text) => run.withRole(role, text);
         return [
-          ...run.trace('ready', {role, label: `${name} ready`, color: role, width: 2, steps: true, hovertemplate: `${name} ready: %{y}<br>%{x}<extra></extra>`}),
-          ...run.trace('target', {role, label: `${name} desired`, color: role, dash: 'dot', steps: true, hovertemplate: `${name} desired: %{y}<br>%{x}<extra></extra>`}),
-          ...run.trace('expected', {role, label: `${name} expected`, color: role, dash: 'dash', width: 1, steps: true, visible: 'legendonly', legendrank: 1100, hovertemplate: `${name} expected: %{y}<br>%{x}<extra></extra>`}),
+          ...run.trace('ready', {role, label: name('ready'), color: role, width: 2, steps: true, hovertemplate: `${name('ready')}: %{y}<br>%{x}<extra></extra>`}),
+          ...run.trace('target', {role, label: name('desired'), color: role, dash: 'dot', steps: true, hovertemplate: `${name('desired')}: %{y}<br>%{x}<extra></extra>`}),
+          ...run.trace('expected', {role, label: name('expected'), color: role, dash: 'dash', width: 1, steps: true, visible: 'legendonly', legendrank: 1100, hovertemplate: `${name('expected')}: %{y}<br>%{x}<extra></extra>`}),
           ...lowerBound(run, role),
         ];
       }),
@@ -38,10 +38,10 @@ const panels = [
   {
     id: 'traffic', title: (run) => run.line('observed_rps') ? 'Request rate' : 'Request rate (estimated)', unit: 'requests/s',
     about: 'Arriving requests. Observed rates and forecasts require traffic metrics.',
-    unknown: 'No traffic metrics were received, and the policy has no estimate from FPMs.',
+    unknown: 'No traffic metrics were received, and the policy has no estimate from engine metrics.',
     traces: (run) => [
       ...bandTrace(run, 'forecast_rps_low', 'forecast_rps_high', {label: '80% prediction interval', color: 'forecast'}),
-      ...arrivals(run, {label: 'estimated from FPMs', color: 'good', width: 1.2}),
+      ...arrivals(run, {label: 'estimated from engine metrics', color: 'good', width: 1.2}),
       ...run.trace('observed_rps', {label: 'observed', color: 'fleet', width: 2}),
       ...run.trace('forecast_rps', {label: forecastName(run), color: 'forecast', dash: 'dash'}),
     ],
@@ -58,13 +58,13 @@ const panels = [
   {
     id: 'waiting', title: 'Queued prompt tokens', unit: 'tokens', hover: 'closest',
     about: (run) => engineAbout(run, 'prompt_tokens', 'One line per engine.'),
-    unknown: 'No sampled FPM had queued prompts.',
+    unknown: 'No sample had queued prompts.',
     traces: (run) => engineTraces(run, 'prompt_tokens'),
   },
   {
     id: 'kv', title: 'KV cache usage', unit: (run) => kvCapacityKnown(run) ? '% of capacity' : 'tokens', hover: 'closest',
     about: (run) => engineAbout(run, 'kv_tokens', 'One line per engine. Includes queued decode requests, so it can exceed the capacity.'),
-    unknown: 'No sampled FPM had decode requests.',
+    unknown: 'No sample had decode requests.',
     traces: (run) => engineTraces(run, 'kv_tokens', kvCapacityKnown(run)),
   },
   {
@@ -73,7 +73,7 @@ const panels = [
     unknown: 'Too few samples, or the classic policy ran without throughput scaling.',
     needs: 'capacity_rps',
     traces: (run) => [
-      ...run.roles().flatMap((role) => run.trace('capacity_rps', {role, label: run.roleName(role), color: role, width: 1.6, steps: true})),
+      ...run.roles().flatMap((role) => run.trace('capacity_rps', {role, label: run.withRole(role, 'capacity'), color: role, width: 1.6, steps: true})),
       ...(run.line('observed_rps') ? run.trace('observed_rps', {label: 'observed request rate', color: 'fleet', dash: 'dot'})
                                    : arrivals(run, {label: 'estimated request rate', color: 'fleet', dash: 'dot'})),
     ],
@@ -99,7 +99,7 @@ const panels = [
     id: 'corrections', title: 'Correction factors',
     about: 'Ratio of observed latency to the latency in the profile.',
     unknown: 'Requires a profile and traffic metrics.',
-    traces: (run) => run.roles().flatMap((role) => run.trace('correction', {role, label: run.roleName(role), color: role, steps: true})),
+    traces: (run) => run.roles().flatMap((role) => run.trace('correction', {role, label: run.withRole(role, 'correction'), color: role, steps: true})),
   },
   {
     id: 'audit', title: 'Observed / estimated latency',
@@ -118,7 +118,7 @@ const panels = [
   },
   {
     id: 'holds', title: 'Holds', wide: true, rows: ['guard'], hover: 'closest',
-    about: 'Periods in which scaling was restricted. Orange is prefill, blue is decode.',
+    about: (run) => 'Periods in which scaling was restricted.' + (run.roles().length > 1 ? ' Orange is prefill, blue is decode.' : ''),
     unknown: 'No holds.',
     traces: (run) => spanTraces(run, ['guard']),
   },
@@ -129,7 +129,7 @@ const panels = [
     traces: (run) => spanTraces(run, ['load', 'throughput']),
   },
   ...ROLES.map((role) => ({
-    id: `model-${role}`, title: (run) => `Forward pass time: ${run.roleName(role)}`, timeless: true, hover: 'closest', unit: 'ms',
+    id: `model-${role}`, title: (run) => 'Forward pass time' + (run.data.run.mode === 'agg' ? '' : `: ${role}`), timeless: true, hover: 'closest', unit: 'ms',
     hidden: (run) => !run.roles().includes(role),
     about: (run) => modelAbout(run, role),
     unknown: 'No samples, or the journal was written by an incompatible version.',
@@ -149,7 +149,7 @@ function latencyTitle(run, name) {
 function lowerBound(run, role) {
   const line = run.line('lower_bound', role);
   if (!line || Math.max(...line.v) <= 1) return [];
-  const name = `${run.roleName(role)} lower bound`;
+  const name = run.withRole(role, 'lower bound');
   return run.trace('lower_bound', {role, label: name, color: role, dash: 'dashdot', width: 1, steps: true, visible: 'legendonly', legendrank: 1200, hovertemplate: `${name}: %{y}<br>%{x}<extra></extra>`});
 }
 

@@ -15,7 +15,7 @@ function statusNotes(state, now) {
   if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
   const {decision} = state;
   if (decision?.state === 'published') {
-    const counts = ROLES.filter((role) => decision[role] !== null).map((role) => `${roleLabel(state.mode, role)} ${decision[role]}`);
+    const counts = ROLES.filter((role) => decision[role] !== null).map((role) => state.mode === 'agg' ? counted(decision[role], 'replica') : `${role} ${decision[role]}`);
     const age = Math.max(0, Math.round(now - Date.parse(decision.published_at) / 1000));
     const published = Number.isNaN(age) ? '' : ` Published ${duration(age)} ago.`;
     notes.push([`Decision #${decision.decision_id} is awaiting acknowledgement: ${counts.join(', ')}.${published}`, 'none']);
@@ -27,8 +27,10 @@ function replicaTile(state, role) {
   const {ready} = state.roles[role];
   const pending = state.decision?.state === 'published' ? state.decision[role] : null;
   const desired = pending ?? state.roles[role].desired;
-  const level = ready === desired ? (ready ? 'good' : 'none') : (ready ? 'warn' : 'bad');
-  return tile(state.mode === 'agg' ? 'Replicas' : `${capitalized(role)} replicas`, `${ready} / ${desired}`, 'ready / desired', level);
+  const unverified = ready > 0 && state.missing.some((name) => name === 'bus' || name === 'engines');
+  const level = ready === desired && !unverified ? (ready ? 'good' : 'none') : (ready ? 'warn' : 'bad');
+  return tile(state.mode === 'agg' ? 'Replicas' : `${capitalized(role)} replicas`, `${ready} / ${desired}`,
+              unverified ? 'assumed ready / desired: metrics are missing' : 'ready / desired', level);
 }
 
 function latencyTile(name, estimate, target) {
@@ -67,9 +69,9 @@ function isWarmUp(hold, state, run) {
 // The holds of a role, and the last tick's reason if it adds something.
 function conditionsOf(role, state, run) {
   const holds = state.holds.filter((hold) => hold.role === role).map((hold) => ({...hold, warm_up: isWarmUp(hold, state, run)}));
-  const {reason} = state.roles[role];
+  const {reason, scale_down_at: earliest} = state.roles[role];
   const blocks = describe({reason}).ends && !holds.some((hold) => hold.reason === reason);
-  return reason && (blocks || !holds.length) ? [...holds, {reason}] : holds;
+  return reason && (blocks || !holds.length) ? [...holds, {reason, earliest}] : holds;
 }
 
 function endOf(condition, state, now) {
@@ -78,12 +80,15 @@ function endOf(condition, state, now) {
   const clock = (seconds) => `${timeZone.text(1000 * seconds).slice(11)} ${timeZone.name()}`;
   const start = `${condition.since ? `Since ${clock(condition.since)}. ` : ''}Ends when ${ends}`;
   if (condition.reason === 'scale_down_stabilizing' && state.scale_down_window_s) {
-    return `${start} (${duration(state.scale_down_window_s)}; longer after a recent scale-up).`;
+    const earliest = condition.earliest && !state.holds.length ? ` Not before about ${clock(condition.earliest)}.` : '';
+    return `${start} (${duration(state.scale_down_window_s)}; longer after a recent scale-up).${earliest}`;
   }
   if (!condition.deadline) return `${start}.`;
   const left = duration(Math.max(0, Math.ceil(condition.deadline - now)));
   return expires ? `${start}, at the latest in ${left} (${clock(condition.deadline)}).` : `${start}. Next check in ${left}.`;
 }
+
+const rolePrefix = (state, role) => state.mode === 'agg' ? '' : `${capitalized(role)}: `;
 
 function scalingStatus(state, run, now) {
   // Roles in the same condition share one entry.
@@ -101,6 +106,9 @@ function scalingStatus(state, run, now) {
     return element('div', [element('strong', [subject, ...reasonLabel(condition)]), element('p', end)],
                    {class: 'note', 'data-level': fault ? 'bad' : ends ? 'none' : 'good'});
   });
+  for (const [role, {findings = []}] of Object.entries(state.roles)) {
+    notes.push(...findings.map((text) => element('p', rolePrefix(state, role) + text, {class: 'note', 'data-level': 'bad'})));
+  }
   return [element('h2', 'Scaling status'), ...(notes.length ? notes : [element('p', 'No hold.')])];
 }
 
@@ -108,8 +116,9 @@ function writeStatus(state, run, now) {
   fill('alerts', statusNotes(state, now));
   fill('figures', statusTiles(state));
   fill('blocking', scalingStatus(state, run, now));
-  const explained = Object.entries(state.roles).filter(([, {text}]) => text);
-  fill('explanation', explained.map(([role, {text}]) => element('p', `${capitalized(roleLabel(state.mode, role))}: ${text}`)));
+  const explained = Object.entries(state.roles).filter(([, {conclusion}]) => conclusion);
+  fill('explanation', explained.map(([role, {conclusion, lines}]) =>
+    element('p', [element('strong', rolePrefix(state, role) + conclusion), ...lines.map((line) => element('div', line))])));
   document.getElementById('details').hidden = !explained.length;
   document.getElementById('overview').hidden = false;
 }

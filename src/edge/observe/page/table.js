@@ -70,7 +70,7 @@ function writeDecisions(run) {
   if (!decisions.length) return fill('decisions', []);
   const rows = decisions.map((decision) => {
     const because = why(decision).filter(([role]) => run.roles().includes(role) && change(decision, role));
-    return [...decisionCells(run, decision, decision.reason), because.map(([role, lines]) => element('div', `${run.roleName(role)}: ${lines.join('; ')}`))];
+    return [...decisionCells(run, decision, decision.reason), because.map(([role, lines]) => element('div', run.withRole(role, lines.join('; '), ': ')))];
   });
   const frame = dataTable('All decisions', [...decisionColumns(run), {name: 'Explanation', kind: 'prose'}], rows);
   const omitted = totals.decisions_not_kept ? ` ${counted(totals.decisions_not_kept, 'earlier decision')} omitted.` : '';
