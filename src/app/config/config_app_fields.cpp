@@ -309,7 +309,8 @@ std::vector<AppField> service_rows() {
         row<&C::warmup, &WarmupConfig::decimal>("warmup", "decimal", {},
                                                 "Decimal mark: point or comma. Default: detected."),
         row<&C::warmup, &WarmupConfig::date_order>(
-            "warmup", "date_order", {}, "Order of dates such as 04/05/2026: dmy or mdy. Default: detected."),
+            "warmup", "date_order", {},
+            "Order of dates such as 04/05/2026: dmy, mdy or ymd. Default: detected."),
         row<&C::warmup, &WarmupConfig::header_line>("warmup", "header_line", {.minimum = 0},
                                                     "Line of the header; 0 for none. Default: detected."),
         row<&C::warmup, &WarmupConfig::row_seconds>(

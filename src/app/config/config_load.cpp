@@ -285,6 +285,10 @@ private:
             const std::string warning = unit_warning(field, s->value, s->origin.kind == Kind::flag);
             if (!warning.empty()) say(field.path(), warning);
         }
+        const Setting* ttft = find("ttft");
+        if (p.itl > p.ttft && ttft != nullptr && unit_warning(*ttft->row.planner, ttft->value).empty() &&
+            (p.mode == Mode::agg || p.mode == Mode::disagg))
+            say("itl", "is higher than ttft; check that the two are not swapped");
         if (p.easy()) {
             const std::string unused =
                 "has no effect with optimization_target " + std::string{to_string(p.optimization_target)};

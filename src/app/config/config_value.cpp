@@ -50,8 +50,6 @@ std::string unit_warning(const FieldInfo& field, const FieldValue& value, bool f
     const double plausible_ms = field.name == "itl" && !from_flag ? 1.0 : 10.0;
     if ((field.name == "ttft" || field.name == "itl") && *number < plausible_ms)
         return "the unit is milliseconds; this looks like seconds";
-    if (field.name == "itl" && *number >= 500.0)
-        return "this is long for the time between two tokens; check that ttft and itl are not swapped";
     const double plausible_s = field.name.ends_with("_interval") ? 999.0 : 3600.0;
     if (field.unit == "s" && *number > plausible_s && std::fmod(*number, 1000.0) == 0.0)
         return "the unit is seconds; this looks like milliseconds";

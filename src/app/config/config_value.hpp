@@ -11,7 +11,7 @@ namespace dynaplan::app {
 // separate because the results of coerce() are journaled and must replay unchanged.
 Result<FieldValue> parse_setting(const FieldInfo&, const FieldValue&);
 
-// A warning if the value looks like it has the wrong unit or belongs to another field, otherwise empty.
+// A warning if the value looks like it has the wrong unit, otherwise empty.
 // Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
 std::string unit_warning(const FieldInfo&, const FieldValue&, bool from_flag = false);
 
