@@ -6,9 +6,9 @@ wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_dec
   'trace/trace_lines.cpp', 'trace/trace_text_source.cpp', 'base/utf8.cpp')
 # Traces of requests, as others publish and record them.
 wire_request_src = files('base/date_time.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
-  'trace/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
+  'base/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
   'trace/request_doubts.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
-  'trace/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
+  'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
   'trace/history_scope.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',

@@ -7,7 +7,7 @@
 
 #include "app/input/files.hpp"
 #include "app/input/trace_files.hpp"
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
 
 namespace dynaplan::app {

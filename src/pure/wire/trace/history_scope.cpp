@@ -5,8 +5,8 @@
 #include <cmath>
 #include <optional>
 
+#include "wire/base/cell_text.hpp"
 #include "wire/base/json_nearest.hpp"
-#include "wire/trace/cell_text.hpp"
 
 namespace dynaplan::wire {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <map>
 
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 #include "wire/trace/request_values.hpp"
 #include "wire/trace/sample_spacing.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "wire/base/cell_text.hpp"
 #include "wire/base/dom_parser.hpp"
-#include "wire/trace/cell_text.hpp"
 
 namespace dynaplan::wire {
 

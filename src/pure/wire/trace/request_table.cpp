@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 
 namespace dynaplan::wire {
 

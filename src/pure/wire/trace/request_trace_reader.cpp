@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 #include "wire/trace/request_json.hpp"
 #include "wire/trace/request_table.hpp"
 #include "wire/trace/request_values.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 #include "wire/trace/sample_spacing.hpp"
 
 namespace dynaplan::wire {

@@ -6,7 +6,7 @@
 #include <numeric>
 #include <optional>
 
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 
 namespace dynaplan::wire {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "wire/trace/text_normalizer.hpp"
+#include "wire/base/text_normalizer.hpp"
 #include "wire/trace/trace_damage.hpp"
 #include "wire/trace/trace_text_source.hpp"
 

@@ -5,8 +5,8 @@
 #include <ctime>
 #include <random>
 
+#include "wire/base/cell_text.hpp"
 #include "wire/base/gzip.hpp"
-#include "wire/trace/cell_text.hpp"
 #include "wire/trace/fpm_trace.hpp"
 #include "wire/trace/request_trace_reader.hpp"
 

@@ -1,4 +1,4 @@
-#include "wire/trace/cell_text.hpp"
+#include "wire/base/cell_text.hpp"
 
 #include <algorithm>
 #include <array>

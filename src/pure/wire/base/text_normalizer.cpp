@@ -1,4 +1,4 @@
-#include "wire/trace/text_normalizer.hpp"
+#include "wire/base/text_normalizer.hpp"
 
 #include <utility>
 
