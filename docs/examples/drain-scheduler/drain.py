@@ -7,7 +7,7 @@ import sys
 import time
 import urllib.request
 
-PLANNER_URL = os.environ.get("PLANNER_URL")
+PLANNER_URL = os.environ.get("PLANNER_URL", "")
 TIMEOUT_S = float(os.environ.get("DRAIN_TIMEOUT_S", "300"))
 # Time for the router to apply a cordon, and for the engine's next report to reach the planner.
 SETTLE_S = float(os.environ.get("DRAIN_SETTLE_S", "5"))

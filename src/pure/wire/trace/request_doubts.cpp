@@ -101,8 +101,8 @@ RequestValues::Inferred RequestValues::check_time_column(const Sample& sample) {
         } else {
             continue;
         }
-        auto doubt =
-            problem(sample.front(), time_column, what + "time=" + name + ", or time=" + own + " to keep it");
+        what.append("time=").append(name).append(", or time=").append(own).append(" to keep it");
+        auto doubt = problem(sample.front(), time_column, what);
         if (certain) return doubt;
         info_.warnings.push_back(doubt.value().message);
         break;
