@@ -118,6 +118,14 @@ class Run:
             engines.calm()
             time.sleep(self.random.uniform(0.0, 0.1))
 
+    def await_decisions(self, engines: Engines, count: int) -> None:
+        def enough() -> bool:
+            if len(self.record.state) < count:
+                self.traffic(engines, 0.1)
+                self.read()
+            return len(self.record.state) >= count
+        until(f"the breaches have caused {count} decisions", enough)
+
     def read(self) -> None:
         self.store.read(self.record)
         for planner in self.planners.values():
@@ -256,6 +264,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
                     this.kill(engines, buses)
                 else:
                     this.freeze(engines, this.freeze_s(i))
+                this.await_decisions(engines, i + 1)
                 this.check_growth()
             for thread in (*schedulers, watch):
                 thread.stop()
@@ -282,8 +291,6 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
     print("| store | kills | freezes | decisions | take-over p50 s | largest s | segments replayed |")
     print(f"| {arguments.store} | {arguments.kills} | {arguments.freezes} | {len(this.record.state)} "
           f"| {quantile(took, 0.5):.2f} | {max(took):.2f} | {segments} |")
-    if len(this.record.state) < len(rounds):
-        raise Fault(f"only {len(this.record.state)} decisions in {len(rounds)} rounds: the breaches do not reach the planners")
     bound = (store.lease_s if store.lease_s is not None else LOCK_RETRY_S) + 1.0
     late = [s for s in took if s >= bound]
     if late:
