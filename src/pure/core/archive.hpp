@@ -3,6 +3,10 @@
 // Little-endian, no padding; the version stands in front (plan/planner). A reader that runs out of bytes, or
 // meets a count that the rest cannot hold, fails for good and leaves zeros: ask ok() at the end, then use the
 // result or not at all.
+//
+// In Layout::prefixed, every field and every class has a length prefix, so a list can change without a new
+// reader. To add a field, append `a.added(field)`. To remove one, put `Dropped<Type>{}` in its place. The
+// same list then still reads Layout::positional, in which earlier releases wrote their checkpoints.
 #pragma once
 
 #include <array>
@@ -23,16 +27,63 @@ namespace dynaplan {
 template <class T>
 concept Plain = std::is_arithmetic_v<T> || std::is_enum_v<T> || std::is_same_v<T, __int128>;
 
+enum class Layout : std::uint8_t { positional, prefixed };
+
+// Keeps the place of a field that is no longer stored.
+template <class T>
+struct Dropped {};
+
 template <class Self>
 class ArchiveBase {
 public:
+    explicit ArchiveBase(Layout layout) : prefixed_{layout == Layout::prefixed} {}
+
     template <class... Ts>
-    void operator()(Ts&... members) {
-        (one(members), ...);
+    void operator()(Ts&&... members) {
+        (field(members), ...);
+    }
+    // Fields that Layout::positional does not have. A reader keeps the value of a field that is not stored.
+    template <class... Ts>
+    void added(Ts&... members) {
+        if (prefixed_) (field(members), ...);
+    }
+    // Runs `fields` on one list of fields. A reader skips those that are left over.
+    template <class Fields>
+    void record(const Fields& fields) {
+        const auto mark = prefixed_ ? self().enter() : decltype(self().enter()){};
+        fields();
+        if (prefixed_) self().leave(mark);
     }
 
 private:
     Self& self() { return static_cast<Self&>(*this); }
+
+    bool prefixed_;
+
+    template <class T>
+    void field(T& v) {
+        if constexpr (Self::reading) {
+            if (prefixed_ && self().at_end()) return;
+        }
+        record([&] {
+            if constexpr (Self::reading) {
+                if (prefixed_ && self().at_end()) return;
+            }
+            one(v);
+            if constexpr (Self::reading) {
+                if (prefixed_ && !self().at_end()) self().fail();  // it was written as another type
+            }
+        });
+    }
+    template <class T>
+    void field(Dropped<T>&) {
+        T ignored{};
+        if (!prefixed_) return one(ignored);
+        if constexpr (Self::reading) {
+            if (self().at_end()) return;
+        }
+        record([] {});
+    }
 
     template <Plain T>
     void one(T& v) {
@@ -91,7 +142,9 @@ private:
     void one(std::monostate&) {}
     template <class T>
     requires requires(T& t, Self& a) { t.archive(a); }
-    void one(T& v) { v.archive(self()); }
+    void one(T& v) {
+        record([&] { v.archive(self()); });
+    }
     template <class List>
     void list(List& v) {
         auto n = static_cast<std::uint64_t>(v.size());
@@ -118,7 +171,8 @@ class StateWriter : public ArchiveBase<StateWriter> {
 public:
     static constexpr bool reading = false;
     // With the size of the last time, say, megabytes need not be moved while they grow.
-    explicit StateWriter(std::size_t expected_bytes = 0) : bytes_(expected_bytes, '\0') {}
+    explicit StateWriter(std::size_t expected_bytes = 0, Layout layout = Layout::positional)
+        : ArchiveBase{layout}, bytes_(expected_bytes, '\0') {}
     [[nodiscard]] std::string take() {
         bytes_.resize(std::exchange(used_, 0));
         return std::move(bytes_);
@@ -138,6 +192,9 @@ public:
     }
 
 private:
+    friend ArchiveBase;
+    std::size_t enter();
+    void leave(std::size_t begin);
     char* room(std::size_t count) {
         if (bytes_.size() - used_ < count) bytes_.resize(2 * bytes_.size() + count);
         char* const place = bytes_.data() + used_;
@@ -152,7 +209,8 @@ private:
 class StateReader : public ArchiveBase<StateReader> {
 public:
     static constexpr bool reading = true;
-    explicit StateReader(std::string_view bytes) : rest_{bytes} {}
+    explicit StateReader(std::string_view bytes, Layout layout = Layout::positional)
+        : ArchiveBase{layout}, rest_{bytes} {}
     [[nodiscard]] bool ok() const { return ok_; }
     [[nodiscard]] bool at_end() const { return ok_ && rest_.empty(); }
     void fail() { ok_ = false; }
@@ -196,6 +254,11 @@ public:
     }
 
 private:
+    friend ArchiveBase;
+    // Narrows the reader to the next prefixed value, and returns the bytes after it.
+    std::string_view enter();
+    void leave(std::string_view after) { rest_ = after; }
+
     std::string_view rest_;
     bool ok_ = true;
 };

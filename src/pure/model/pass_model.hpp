@@ -111,7 +111,10 @@ public:
     void archive(Archive& a) {
         std::uint64_t count = engines_.size();
         a(typical_, untrusted_, count);
-        if constexpr (Archive::reading) engines_.clear();
+        if constexpr (Archive::reading) {
+            engines_.clear();
+            if (!a.holds(count)) return;
+        }
         for (std::size_t i = 0; i < count; ++i) {
             bool present = !Archive::reading && engines_[i];
             a(present);
