@@ -72,6 +72,8 @@ struct RoleWhy {
     std::optional<Replicas> needed;
     Replicas unavailable{};        // desired replicas that are lost or overdue
     std::optional<Stages> stages;  // pipeline policy only
+    // The member of `capabilities` without which the classic policy cannot judge the role; a static text.
+    std::string_view missing_capability{};
 };
 struct Why {
     PerRole<std::optional<RoleWhy>> role;
@@ -114,7 +116,8 @@ struct DiagnosticsReport {
     // Throughput ticks only: what the frontends measured over what was estimated in the same window.
     std::optional<double> ttft_over_estimate;
     std::optional<double> itl_over_estimate;
-    Why why;  // also of a tick that changes nothing
+    std::optional<MeasuredOutcomes> measured;  // pipeline policy, while a source reports
+    Why why;                                   // also of a tick that changes nothing
     std::vector<Hold> holds;
     bool ran_load = false;
     bool ran_throughput = false;

@@ -12,6 +12,7 @@
 
 #include "core/capabilities.hpp"
 #include "core/engine.hpp"
+#include "core/evidence.hpp"
 #include "core/field_value.hpp"
 #include "core/fpm.hpp"
 #include "core/pass_totals.hpp"
@@ -109,10 +110,10 @@ struct ForecastWarmed {
     std::vector<Traffic> windows;  // empty: a cold start
 };
 
-using EventBody =
-    std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
-                 DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored, ConfigChanged,
-                 BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged, ForecastWarmed>;
+using EventBody = std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
+                               DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored,
+                               ConfigChanged, BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged,
+                               ForecastWarmed, LatencyObserved, UnservedObserved>;
 struct Event {
     TimePoint at{};
     EventBody body;

@@ -39,7 +39,7 @@ enum class ArimaSearch : std::uint8_t { upstream, strict };
 enum class LastClamp : std::uint8_t { reference, always };
 enum class BudgetClamp : std::uint8_t { reference, shrink_only };
 enum class InfeasibleBudget : std::uint8_t { zero, refuse };
-enum class ScaleToZero : std::uint8_t { never, with_minimum_zero };
+enum class ScaleToZero : std::uint8_t { never, with_minimum_zero, always };
 enum class EqualDecision : std::uint8_t { reference, suppress };
 enum class EstimateFloor : std::uint8_t { reference, fit_range };
 

@@ -48,6 +48,8 @@ constexpr std::array<std::string_view, reason_count> names{
     "power_budget_clamped",
     "power_budget_scale_up_suppressed",
     "power_rebalance_staged",
+    "unserved_demand",
+    "wake_unavailable",
 };
 }  // namespace
 

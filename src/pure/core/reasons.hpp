@@ -53,8 +53,10 @@ enum class Reason : std::uint8_t {
     power_budget_clamped,
     power_budget_scale_up_suppressed,
     power_rebalance_staged,
+    unserved_demand,
+    wake_unavailable,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::power_rebalance_staged) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::wake_unavailable) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

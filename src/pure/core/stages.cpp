@@ -6,7 +6,7 @@ namespace dynaplan {
 
 std::string_view to_string(DemandBasis basis) {
     constexpr auto names = std::to_array<std::string_view>(
-        {"unknown", "idle", "measured", "saturation", "recurrence", "predictor", "traffic"});
+        {"unknown", "idle", "measured", "saturation", "recurrence", "predictor", "traffic", "unserved"});
     return names[static_cast<std::size_t>(basis)];
 }
 
@@ -14,6 +14,11 @@ std::string_view to_string(Bottleneck bottleneck) {
     constexpr auto names =
         std::to_array<std::string_view>({"compute", "itl", "ttft", "sequences", "kv_cache"});
     return names[static_cast<std::size_t>(bottleneck)];
+}
+
+std::string_view to_string(AttainmentSource source) {
+    constexpr auto names = std::to_array<std::string_view>({"estimated", "measured", "unknown"});
+    return names[static_cast<std::size_t>(source)];
 }
 
 }  // namespace dynaplan

@@ -13,11 +13,24 @@
 namespace dynaplan {
 
 // The input that set the demand forecast.
-enum class DemandBasis : std::uint8_t { unknown, idle, measured, saturation, recurrence, predictor, traffic };
+enum class DemandBasis : std::uint8_t {
+    unknown,
+    idle,
+    measured,
+    saturation,
+    recurrence,
+    predictor,
+    traffic,
+    unserved
+};
 // The resource that an engine runs out of first.
 enum class Bottleneck : std::uint8_t { compute, itl, ttft, sequences, kv_cache };
 std::string_view to_string(DemandBasis);
 std::string_view to_string(Bottleneck);
+// Where a stated attainment comes from. `unknown`: the engines look capped, and nothing shows what is in
+// front of them.
+enum class AttainmentSource : std::uint8_t { estimated, measured, unknown };
+std::string_view to_string(AttainmentSource);
 
 // Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
 struct DemandResult {
@@ -25,13 +38,17 @@ struct DemandResult {
     std::optional<double> load;      // arriving now
     std::optional<double> forecast;  // the peak within the horizon, with a margin for forecast error
     Seconds horizon{0.0};
-    bool traffic_disagrees = false;  // the last traffic reading contradicts the engines and is not used
+    bool traffic_disagrees = false;   // the last traffic reading contradicts the engines and is not used
+    std::optional<double> waiting{};  // requests in front of the engines; empty without a source
+    std::optional<double> rejected_rps{};
 };
 
 struct CapacityResult {
     Bottleneck bottleneck = Bottleneck::compute;
     std::optional<double> utilization;  // 0..1, planned load of each replica; the rest is headroom
-    std::optional<double> attainment;   // 0..1, recent SLO attainment as estimated from FPMs
+    std::optional<double> attainment;   // 0..1, recent SLO attainment for the targets of this role
+    AttainmentSource attainment_source = AttainmentSource::estimated;
+    std::optional<double> estimated_attainment{};  // from FPMs, also while `attainment` is measured
 };
 
 struct StageResult {

@@ -147,6 +147,7 @@ struct TickResult {
     PerRole<std::optional<std::size_t>> slow_engine;
     std::vector<Hold> holds;  // in addition to those of the guard
     std::optional<Seconds> scale_down_window;
+    std::optional<MeasuredOutcomes> measured;
     ScheduledTick next_tick;
     Diagnostics diagnostics;
     Why why;

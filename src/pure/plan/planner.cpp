@@ -176,6 +176,14 @@ void Planner::take(const TrafficObserved& e) {
     }
 }
 
+void Planner::take(const LatencyObserved& e) { policy_->observe_latency(e, now_); }
+
+void Planner::take(const UnservedObserved& e) {
+    if (!policy_->observe_unserved(e, now_) || config().policy.trigger != Trigger::event) return;
+    agenda_.pull_load(now_);
+    announce_wake(now_);
+}
+
 void Planner::take(const TickDue&) { run_due(now_, true); }
 
 void Planner::take(const DecisionOutcome& e) { guard_.outcome(e, now_); }

@@ -128,6 +128,8 @@ private:
     void take(const DiscoveryChanged&);
     void take(const SeriesStudied&);
     void take(const ForecastWarmed&);
+    void take(const LatencyObserved&);
+    void take(const UnservedObserved&);
 
     void note_breach(Role, const EngineObservation&);
     void forget(Role, EngineIndex);

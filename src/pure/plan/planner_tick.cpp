@@ -182,6 +182,7 @@ void Planner::report(const TickResult& result, const Agenda::Due& due, Diagnosti
     diagnostics.predicted_num_req_high = result.predicted_num_req_high;
     diagnostics.ttft_over_estimate = result.ttft_over_estimate;
     diagnostics.itl_over_estimate = result.itl_over_estimate;
+    diagnostics.measured = result.measured;
     diagnostics.why = result.why;
     diagnostics.engines_silent = result.engines_silent;
     diagnostics.engines_stuck = result.engines_stuck;

@@ -68,6 +68,9 @@ public:
     virtual void forget(Role, EngineIndex) = 0;
     // Takes a traffic reading that no throughput tick asked for.
     virtual void observe_traffic(const Reading<Traffic>&, Seconds window) = 0;
+    // Take what a frontend or gateway has measured. The second returns true if a tick should run now.
+    virtual void observe_latency(const LatencyObserved&, TimePoint) {}
+    virtual bool observe_unserved(const UnservedObserved&, TimePoint) { return false; }
     // Signals a gap in the events, such as a restart.
     virtual void resume() = 0;
 

@@ -161,6 +161,16 @@ void Digest::body(const EventBody& b) {
                        for (const Traffic& window : x.windows) put(window.num_req);
                    },
                    [&](const DiscoveryChanged& x) { put(x.complete); },
+                   [&](const LatencyObserved& x) {
+                       for (const auto* histogram : {&x.ttft, &x.itl})
+                           put(*histogram ? (*histogram)->sum_ms : 0.0);
+                       put(x.pending);
+                   },
+                   [&](const UnservedObserved& x) {
+                       for (const Role role : all_roles) put(x.waiting[role]);
+                       put(x.rejected);
+                       put(x.unrouted);
+                   },
                    [](const TickDue&) {},
                },
                b);

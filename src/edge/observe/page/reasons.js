@@ -12,6 +12,8 @@ const REASONS = {
   minimum_applied: {text: 'Minimum replica count'},
   latency_breach: {text: 'Latency above target'},
   backlog: {text: 'Requests are queuing'},
+  unserved_demand: {text: 'The frontend queues or rejects requests'},
+  wake_unavailable: {text: 'Keeping 1 replica, because nothing could wake the role from zero'},
   gpu_budget_reconcile: {text: 'Resized to fit the GPU budget'},
   disabled: {text: 'This scaling method is disabled'},
   step_capped: {text: 'Limited by the scaling rate', ends: 'the next step is allowed'},

@@ -38,7 +38,7 @@ DYNAPLAN_NAMES(ArimaSearch, "upstream", "strict");
 DYNAPLAN_NAMES(LastClamp, "reference", "always");
 DYNAPLAN_NAMES(BudgetClamp, "reference", "shrink_only");
 DYNAPLAN_NAMES(InfeasibleBudget, "zero", "refuse");
-DYNAPLAN_NAMES(ScaleToZero, "never", "with_minimum_zero");
+DYNAPLAN_NAMES(ScaleToZero, "never", "with_minimum_zero", "always");
 DYNAPLAN_NAMES(EqualDecision, "reference", "suppress");
 DYNAPLAN_NAMES(EstimateFloor, "reference", "fit_range");
 #undef DYNAPLAN_NAMES
@@ -191,7 +191,10 @@ std::vector<Field> clamp_rules() {
         rule<&P::infeasible_budget>("infeasible_budget",
                                     "Action when the minimum replicas exceed the GPU budget: scale to zero "
                                     "as Dynamo does, or refuse to start."),
-        rule<&P::scale_to_zero>("scale_to_zero", "Whether an idle fleet with a minimum of 0 scales to zero."),
+        rule<&P::scale_to_zero>(
+            "scale_to_zero",
+            "Whether an idle fleet with a minimum of 0 scales to zero. with_minimum_zero requires a "
+            "source that can wake it; always is for a fleet that something else wakes."),
         rule<&P::equal_decision>(
             "equal_decision",
             "Whether a decision that changes nothing is emitted (reference) or suppressed."),

@@ -103,6 +103,7 @@ std::string source_of(DemandBasis basis) {
         case DemandBasis::recurrence: return "a recurring pattern";
         case DemandBasis::predictor: return "the load predictor";
         case DemandBasis::traffic: return "traffic metrics";
+        case DemandBasis::unserved: return "requests that the frontend queues or rejects";
         case DemandBasis::idle: return "idle engines";
         case DemandBasis::unknown: return "incomplete data";
         case DemandBasis::measured: break;
@@ -142,6 +143,10 @@ std::string_view cause_of(Reason reason) {
         case Reason::paused: return "the role is paused";
         case Reason::latency_breach: return "engines miss a latency target";
         case Reason::backlog: return "requests are queued";
+        case Reason::unserved_demand: return "the frontend queues or rejects requests";
+        case Reason::wake_unavailable:
+            return "no source would count a request at zero replicas; if something else wakes the fleet, set "
+                   "policy.scale_to_zero to always";
         case Reason::growth_ineffective: return "the last scale-up did not help";
         case Reason::scale_down_stabilizing: return "the scale-down stabilization window has not elapsed";
         case Reason::scale_down_disabled: return "scale-down is disabled";

@@ -29,10 +29,13 @@ void write_stages(JsonWriter& w, const Stages& s) {
     w.key("demand").begin_object().member("basis", to_string(s.demand.basis));
     w.member_if("load", s.demand.load).member_if("forecast", s.demand.forecast);
     w.member("horizon_s", s.demand.horizon.count());
-    w.member("traffic_disagrees", s.demand.traffic_disagrees).end_object();
+    w.member("traffic_disagrees", s.demand.traffic_disagrees);
+    w.member_if("waiting", s.demand.waiting).member_if("rejected_rps", s.demand.rejected_rps).end_object();
     w.key("capacity").begin_object().member("bottleneck", to_string(s.capacity.bottleneck));
     w.member_if("utilization", s.capacity.utilization);
-    w.member_if("attainment", s.capacity.attainment).end_object();
+    w.member_if("attainment", s.capacity.attainment);
+    w.member("attainment_source", to_string(s.capacity.attainment_source));
+    w.member_if("estimated_attainment", s.capacity.estimated_attainment).end_object();
     write_stage(w, "recommend", s.recommend);
     write_stage(w, "stabilize", s.stabilize);
     write_stage(w, "hold", s.hold);
@@ -63,6 +66,7 @@ void write_role_why(JsonWriter& w, const RoleWhy& y) {
     }
     w.member_if("held", name_of(y.held)).member_if("needed", count_of(y.needed));
     if (y.unavailable > Replicas{0}) w.member("unavailable", y.unavailable.count());
+    if (!y.missing_capability.empty()) w.member("missing_capability", y.missing_capability);
     if (y.stages) write_stages(w, *y.stages);
     w.end_object();
 }
@@ -116,6 +120,14 @@ void write_holds(JsonWriter& w, const std::vector<Hold>& holds) {
     w.end_array();
 }
 
+void write_measured(JsonWriter& w, const MeasuredOutcomes& m) {
+    w.begin_object().member("window_s", m.window.count()).member("requests", m.requests);
+    w.member_if("ttft_ms", count_of(m.ttft)).member_if("itl_ms", count_of(m.itl));
+    w.member_if("attainment", m.attainment).member_if("attainment_min", m.attainment_min);
+    w.member_if("attainment_max", m.attainment_max).member_if("waiting", m.waiting);
+    w.member_if("rejected_rps", m.rejected_rps).end_object();
+}
+
 void write_body(JsonWriter& w, const DiagnosticsReport& e, const ProposalFate&) {
     const Diagnostics& d = e.diagnostics;
     w.member("effect", "diagnostics");
@@ -145,6 +157,7 @@ void write_body(JsonWriter& w, const DiagnosticsReport& e, const ProposalFate&) 
         .member_if("predicted_num_req_high", e.predicted_num_req_high);
     w.member_if("ttft_over_estimate", e.ttft_over_estimate)
         .member_if("itl_over_estimate", e.itl_over_estimate);
+    if (e.measured) write_measured(w.key("measured"), *e.measured);
     w.key("why");
     write_why(w, e.why);
     w.key("holds");
@@ -196,6 +209,11 @@ void append_why_json(std::string& out, const Why& why) {
 void append_role_why_json(std::string& out, const RoleWhy& why) {
     JsonWriter w{out};
     write_role_why(w, why);
+}
+
+void append_measured_json(std::string& out, const MeasuredOutcomes& measured) {
+    JsonWriter w{out};
+    write_measured(w, measured);
 }
 
 void append_holds_json(std::string& out, const std::vector<Hold>& holds) {

@@ -108,10 +108,25 @@ void read_demand(Members& m, Why& out) {
         RoleWhy& why = out.role[role].emplace();
         why.demand_rps = rps;
         DemandResult& demand = why.stages.emplace().demand;
-        for (int i = 0; i <= static_cast<int>(DemandBasis::traffic); ++i) {
+        for (int i = 0; i <= static_cast<int>(DemandBasis::unserved); ++i) {
             if (to_string(static_cast<DemandBasis>(i)) == basis) demand.basis = static_cast<DemandBasis>(i);
         }
     }
+}
+
+std::optional<MeasuredOutcomes> read_measured(Members& report) {
+    const auto members = report.get<object>("measured");
+    if (!members) return std::nullopt;
+    Members m{*members};
+    return MeasuredOutcomes{m.seconds("window_s").value_or(Seconds{0.0}),
+                            m.get<double>("requests").value_or(0.0),
+                            m.millis("ttft_ms"),
+                            m.millis("itl_ms"),
+                            m.get<double>("attainment"),
+                            m.get<double>("attainment_min"),
+                            m.get<double>("attainment_max"),
+                            m.get<double>("waiting"),
+                            m.get<double>("rejected_rps")};
 }
 
 DiagnosticsReport read_diagnostics(Members& m) {
@@ -145,6 +160,7 @@ DiagnosticsReport read_diagnostics(Members& m) {
     e.predicted_num_req_high = m.get<double>("predicted_num_req_high");
     e.ttft_over_estimate = m.get<double>("ttft_over_estimate");
     e.itl_over_estimate = m.get<double>("itl_over_estimate");
+    e.measured = read_measured(m);
     read_demand(m, e.why);
     read_holds(m, e.holds);
     e.ran_load = m.get<bool>("ran_load").value_or(false);

@@ -116,24 +116,54 @@ void read_body(Fields& f, InventoryRead& out) {
     out.watts = f.count(7);
 }
 
-// The counts are one more than the bounds where the last bucket has none.
+// Reads the first two fields of a histogram. The counts are one more than the bounds where the last bucket
+// has none.
+void read_counts(Fields& b, std::vector<double>& bounds, std::vector<double>& counts) {
+    b.require(0);
+    b.require(1);
+    bounds = b.amounts(0).value_or(std::vector<double>{});
+    counts = b.amounts(1).value_or(std::vector<double>{});
+    if (std::ranges::adjacent_find(bounds, std::greater_equal{}) != bounds.end())
+        b.fail_at(0, "bounds must be strictly increasing");
+    if (counts.size() == bounds.size() + 1) bounds.push_back(std::numeric_limits<double>::infinity());
+    if (counts.size() != bounds.size())
+        b.fail_at(1, "must have one count per bound, plus an optional overflow count");
+}
+
 constexpr std::array<std::string_view, 2> bucket_names{"up_to", "requests"};
 void read_buckets(Fields& f, std::size_t i, std::string_view place, LengthBuckets& out) {
     const auto object = f.object(i);
     if (!object) return;
     Fields b{place, bucket_names};
     b.take(*object);
-    b.require(0);
-    b.require(1);
-    out.up_to = b.amounts(0).value_or(std::vector<double>{});
-    out.requests = b.amounts(1).value_or(std::vector<double>{});
-    if (std::ranges::adjacent_find(out.up_to, std::greater_equal{}) != out.up_to.end())
-        b.fail_at(0, "bounds must be strictly increasing");
-    if (out.requests.size() == out.up_to.size() + 1)
-        out.up_to.push_back(std::numeric_limits<double>::infinity());
-    if (out.requests.size() != out.up_to.size())
-        b.fail_at(1, "must have one count per bound, plus an optional overflow count");
+    read_counts(b, out.up_to, out.requests);
     if (!b.ok()) f = std::move(b);
+}
+
+constexpr std::array<std::string_view, 3> histogram_names{"up_to_ms", "counts", "sum_ms"};
+std::optional<LatencyHistogram> histogram_at(Fields& f, std::size_t i, std::string_view place) {
+    const auto object = f.object(i);
+    if (!object) return std::nullopt;
+    Fields b{place, histogram_names};
+    b.take(*object);
+    LatencyHistogram out;
+    read_counts(b, out.up_to_ms, out.counts);
+    b.require(2);
+    out.sum_ms = b.amount(2).value_or(0.0);
+    if (!b.ok()) f = std::move(b);
+    return out;
+}
+
+void read_body(Fields& f, LatencyObserved& out) {
+    f.require(2);
+    out = {Seconds{f.amount(2).value_or(0.0)}, histogram_at(f, 3, "latency.ttft"),
+           histogram_at(f, 4, "latency.itl"), f.amount(5)};
+}
+
+void read_body(Fields& f, UnservedObserved& out) {
+    f.require(2);
+    out = {
+        Seconds{f.amount(2).value_or(0.0)}, {f.amount(3), f.amount(4)}, f.amount(5), f.amount(6), f.flag(7)};
 }
 
 // Known needs a count and both lengths; a count of 0 without lengths is a readable zero, hence idle.
@@ -296,7 +326,7 @@ constexpr EventForm form(std::string_view name, Names... fields) {
             }};
 }
 
-constexpr std::array<EventForm, 16> forms{
+constexpr std::array<EventForm, 18> forms{
     form<FpmArrived>("fpm", "role", "fpm", "totals"),
     form<EngineJoined>("engine_joined", "role", "worker_id", "dp_rank", "capabilities"),
     form<EngineLeft>("engine_left", "role", "worker_id", "dp_rank", "all_ranks"),
@@ -315,6 +345,9 @@ constexpr std::array<EventForm, 16> forms{
     form<SeriesStudied>("studied", "series"),
     form<DiscoveryChanged>("discovery", "complete"),
     form<ForecastWarmed>("forecast_warmed", "num_req", "isl", "osl"),
+    form<LatencyObserved>("latency", "window_s", "ttft", "itl", "pending"),
+    form<UnservedObserved>("unserved", "window_s", "waiting_prefill", "waiting_decode", "rejected",
+                           "unrouted", "can_wake"),
 };
 
 Result<const EventForm*> form_of(simdjson::dom::object object) {

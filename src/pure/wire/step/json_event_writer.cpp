@@ -41,15 +41,41 @@ void write_body(JsonWriter& w, const InventoryRead& e) {
 }
 
 // A last bucket without a bound has its count alone.
+void write_finite(JsonWriter& w, std::string_view name, const std::vector<double>& values) {
+    w.key(name).begin_array();
+    for (const double value : values) {
+        if (std::isfinite(value)) w.value(value);
+    }
+    w.end_array();
+}
+
 void write_buckets(JsonWriter& w, std::string_view name, const LengthBuckets& buckets) {
     if (buckets.up_to.empty()) return;
-    w.key(name).begin_object().key("up_to").begin_array();
-    for (const double bound : buckets.up_to) {
-        if (std::isfinite(bound)) w.value(bound);
-    }
-    w.end_array().key("requests").begin_array();
-    for (const double count : buckets.requests) w.value(count);
-    w.end_array().end_object();
+    w.key(name).begin_object();
+    write_finite(w, "up_to", buckets.up_to);
+    write_finite(w, "requests", buckets.requests);
+    w.end_object();
+}
+
+void write_histogram(JsonWriter& w, std::string_view name, const std::optional<LatencyHistogram>& histogram) {
+    if (!histogram) return;
+    w.key(name).begin_object();
+    write_finite(w, "up_to_ms", histogram->up_to_ms);
+    write_finite(w, "counts", histogram->counts);
+    w.member("sum_ms", histogram->sum_ms).end_object();
+}
+
+void write_body(JsonWriter& w, const LatencyObserved& e) {
+    w.member("event", "latency").member("window_s", e.window.count());
+    write_histogram(w, "ttft", e.ttft);
+    write_histogram(w, "itl", e.itl);
+    w.member_if("pending", e.pending);
+}
+
+void write_body(JsonWriter& w, const UnservedObserved& e) {
+    w.member("event", "unserved").member("window_s", e.window.count());
+    w.member_if("waiting_prefill", e.waiting.prefill).member_if("waiting_decode", e.waiting.decode);
+    w.member_if("rejected", e.rejected).member_if("unrouted", e.unrouted).member_if("can_wake", e.can_wake);
 }
 
 void write_body(JsonWriter& w, const TrafficObserved& e) {

@@ -79,6 +79,11 @@ inline std::vector<Event> sample_events() {
         InventoryRead{Role::decode, Replicas{1}, Replicas{4}, false, Gpus{4}, 2800},
         SeriesStudied{Series::num_req},
         SeriesStudied{Series::osl},
+        LatencyObserved{Seconds{2.0}},
+        LatencyObserved{Seconds{2.0}, LatencyHistogram{{470.0, 1000.0, HUGE_VAL}, {3.0, 1.0, 0.0}, 1850.5},
+                        LatencyHistogram{{50.0}, {200.0}, 4100.0}, 7.0},
+        UnservedObserved{},
+        UnservedObserved{Seconds{2.0}, {84.0, 0.0}, 3.0, 1.0, false},
     };
     for (const auto k :
          {OutcomeKind::acknowledged, OutcomeKind::failed, OutcomeKind::timed_out, OutcomeKind::superseded}) {
