@@ -17,9 +17,10 @@ import unittest
 from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / part) for part in ("lint", "program", "live")]
+sys.path[:0] = [str(HERE.parent / part) for part in ("lint", "program", "live", "support")]
 
 import case_runner  # noqa: E402
+from fake_vllm import FakeVllm  # noqa: E402
 from live_programs import BOUND_S, Planner, Program, until  # noqa: E402
 from live_servers import Etcd, need  # noqa: E402
 
@@ -54,6 +55,29 @@ JOURNALS = {
 }
 # In these recordings a regular tick delayed the reaction to a breach. Replay reacts at once, so the rest of that segment differs.
 UNVERIFIED = {"dynaplan-decode/journal": 53, "budget/journal/chat": 28, "budget/journal/code": 28}
+
+
+class Learned(NamedTuple):
+    """What the writer of a folder with compressed segments reported when it stopped."""
+    reports: int
+    effects: int
+    decisions: int
+    samples: dict[str, int]
+    startup_s: dict[str, float]
+
+
+PACKED = {
+    "v10-pipeline-2/classic-disagg": Learned(1468, 154, 5, {"prefill": 64, "decode": 64}, {"prefill": 4.99, "decode": 4.99}),
+    "v10-pipeline-2/fpm-agg": Learned(1214, 100, 4, {"decode": 359}, {"decode": 5.0}),
+    "v10-pipeline-2/fpm-decode": Learned(1220, 112, 3, {"decode": 208}, {"decode": 5.0}),
+    "v10-pipeline-2/fpm-disagg": Learned(956, 157, 4, {"prefill": 171, "decode": 190}, {"prefill": 5.0, "decode": 5.0}),
+    "v10-pipeline-2/fpm-prefill": Learned(428, 148, 3, {"prefill": 167}, {"prefill": 5.0}),
+    "v10-pipeline-2/scraped-agg": Learned(210, 151, 3, {"decode": 166}, {"decode": 4.99}),
+    "v10-pipeline-2/scraped-disagg": Learned(302, 105, 3, {"prefill": 134, "decode": 162}, {"prefill": 5.0, "decode": 5.0}),
+}
+PACKED_SHA256 = {
+    "v10-pipeline-2": "1a00b398677be5ec8d75f569bc17ea4a17df9a2f1bc15b84999bfa52a7b57c97",
+}
 DECISION_FIELDS = ("decision_id", "prefill", "decode", "reason", "state")
 
 
@@ -94,6 +118,12 @@ class WithCopy(unittest.TestCase):
 
     def segments(self, journal: str) -> list[pathlib.Path]:
         return sorted((self.copy / journal).glob("*.journal"))
+
+    def unpack(self, name: str) -> list[pathlib.Path]:
+        for path in shutil.copytree(HERE / name, self.copy / name).glob("journal/*.xz"):
+            path.with_suffix("").write_bytes(lzma.decompress(path.read_bytes()))
+            path.unlink()
+        return self.segments(f"{name}/journal")
 
     def replay(self, *words) -> dict:
         result = json.loads(self.dynaplan("replay", *words, "--json"))
@@ -171,6 +201,41 @@ class Offline(WithCopy):
                 self.assertGreater(result["rows"][0]["requests"], 0)
 
 
+class Packed(WithCopy):
+    def test_the_files_are_unchanged(self) -> None:
+        for folder, digest in PACKED_SHA256.items():
+            files = sorted(path for path in (HERE / folder).rglob("*") if path.is_file())
+            self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), digest)
+        self.assertEqual({f"{folder}/{path.name}" for folder in PACKED_SHA256 for path in (HERE / folder).iterdir()}, set(PACKED))
+
+    def test_replay_verifies_the_same_revision_and_compares_another(self) -> None:
+        for name, learned in PACKED.items():
+            with self.subTest(name):
+                result = json.loads(self.dynaplan("replay", *self.unpack(name), "--json"))
+                summary, warnings = result["summary"], " ".join(result["warnings"])
+                self.assertEqual((result["problems"], result["differences"], summary["refused"]), ([], [], 0))
+                self.assertEqual((summary["fpm"]["taken"], summary["published"]), (learned.reports, learned.decisions))
+                self.assertNotRegex(warnings, "empty|ignored")
+                if "written by policy pipeline" in warnings:
+                    self.assertIsInstance(result["changed_decisions"], list)
+                else:
+                    self.assertEqual((summary["effects_verified"], warnings), (learned.effects, ""))
+
+    def test_the_last_checkpoint_has_the_load_history(self) -> None:
+        """Without a history, the pipeline states no load before its third tick."""
+        for name in (name for name in PACKED if "classic" not in name):
+            with self.subTest(name):
+                last = self.unpack(name)[-1]
+                ticks = last.read_bytes().partition(b'"effect":"diagnostics"')[2]
+                recorded = re.findall(rb'"demand":\{"basis":"\w+","load":([0-9.]+)', ticks)
+                first_tick = self.replay(last)["first_t"] + 1
+                roles = json.loads(self.dynaplan("replay", last, "--explain", str(first_tick), "--json"))["explained"]["roles"]
+                self.assertEqual(set(roles), set(PACKED[name].samples))
+                for role, load in zip(roles.values(), map(float, recorded[:len(roles)]), strict=True):
+                    # Another revision may measure the last interval differently.
+                    self.assertAlmostEqual(role["why"]["stages"]["demand"]["load"], load, delta=0.3 * load)
+
+
 class Serve(WithCopy):
     def serve(self, name: str, **settings) -> Restarted:
         """Starts paused and without engines, so all that the planner knows comes from the stored data."""
@@ -183,6 +248,10 @@ class Serve(WithCopy):
         for deployment in config.get("deployments", [config]):
             for endpoint in deployment.get("bus", {}).get("endpoints", []):
                 endpoint["url"] = f"ipc://{self.scratch}/{endpoint['role']}"
+        for target in config.get("scrape", {}).get("targets", []):
+            engine = FakeVllm(fault="loading")
+            self.addCleanup(engine.close)
+            target["url"] = engine.url
         if "traffic" in config:
             frontend = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Frontend)
             threading.Thread(target=frontend.serve_forever, args=(0.05,), daemon=True).start()
@@ -218,11 +287,11 @@ class Serve(WithCopy):
         self.assertEqual(last["remove_workers"]["decode"], ["127.0.0.1:46055", "127.0.0.1:43799"])
 
     def stored_decisions(self, folder: str) -> list[dict]:
-        lines = (HERE / "v9" / folder / "decisions").read_text().splitlines()[1:]
+        lines = (HERE / (folder if folder.rpartition("/")[0] in PACKED else f"v9/{folder}") / "decisions").read_text().splitlines()[1:]
         transactions = [json.loads(line.split(" ", 2)[2]) for line in lines]
         return list({record["decision_id"]: record for one in transactions for record in one.get("put", [])}.values())
 
-    def assert_restored(self, planner: Restarted, recorded: Recorded, stored: list[dict]) -> None:
+    def assert_restored(self, planner: Restarted, recorded: Recorded | Learned, stored: list[dict]) -> None:
         until(lambda: "leader" not in str(planner.call("GET", "/readyz")[1]) and planner.decisions(), "the store is read")
         newest = stored[-1]
         self.assertEqual(newest["state"], "published")
@@ -237,7 +306,12 @@ class Serve(WithCopy):
         def by_role(name: str) -> dict[str, float]:
             return {role: round(float(value), 2) for role, value in re.findall(name + r'\{.*role="(\w+)".*\} (\S+)', metrics)}
 
-        self.assertEqual(set(by_role("dynaplan_model_samples").values()), {recorded.samples}, planner.err.text)
+        samples = by_role("dynaplan_model_samples")
+        if isinstance(recorded, Learned):
+            for role, count in recorded.samples.items():  # another revision may keep other passes of the last segment
+                self.assertAlmostEqual(samples[role], count, delta=0.1 * count, msg=planner.err.text)
+        else:
+            self.assertEqual(set(samples.values()), {recorded.samples}, planner.err.text)
         self.assertEqual(set(by_role("dynaplan_model_ready").values()), {1})
         self.assertEqual(by_role("dynaplan_startup_seconds"), recorded.startup_s)
 
@@ -261,9 +335,26 @@ class Serve(WithCopy):
                 self.assertEqual(planner.stop(), 0)
                 self.replay(*self.segments(f"{name}/journal"))  # old and new segments together
 
+    def test_a_restart_keeps_every_section_of_a_packed_journal(self) -> None:
+        for name, learned in PACKED.items():
+            with self.subTest(name):
+                last = self.unpack(name)[-1]
+                planner = self.serve(name)
+                if "traffic" in json.loads((HERE / name / "planner.json").read_text()):
+                    self.assert_forecast_has_a_history(planner)
+                stored = self.stored_decisions(f"{name}/decisions")
+                self.assert_restored(planner, learned, stored)
+                self.assert_ids_continue(planner, stored[-1])
+                self.assertEqual(planner.stop(), 0)
+                self.assertIn(f"resuming from {last}", planner.err.text)
+                self.assertNotRegex(planner.err.text, "starts empty|empty state|refitted|rebuilt|not kept: (?!nothing)")
+                self.replay(*self.segments(f"{name}/journal"))  # old and new segments together
+
     def test_a_restart_keeps_the_forecast_history(self) -> None:
+        self.assert_forecast_has_a_history(self.serve("dynaplan-disagg"))
+
+    def assert_forecast_has_a_history(self, planner: Restarted) -> None:
         # A prediction interval needs past errors, so a new predictor has none for its first forecast.
-        planner = self.serve("dynaplan-disagg")
         pattern = r'dynaplan_forecast_requests_per_second\{bound="(\w+)"\} (\S+)'
         forecast = dict(until(lambda: re.findall(pattern, planner.call("GET", "/metrics")[1]), "a forecast"))
         self.assertLess(float(forecast["low"]), float(forecast["high"]))
