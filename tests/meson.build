@@ -47,11 +47,11 @@ make_recording = executable('make_recording', 'tools/make_recording.cpp', includ
 make_journal = executable('make_journal', 'tools/make_journal.cpp', include_directories: include_directories('.'),
   dependencies: [sim_dep, wire_dep, plan_dep, cli_dep])
 # Likewise: build/tests/sizing_table, which makes the tables of docs/benchmarks/decision-quality.md.
-executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp', include_directories: include_directories('.'),
-  dependencies: [model_dep])
+sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp',
+  include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)
 # Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
-executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp', include_directories: include_directories('.'),
-  dependencies: [app_dep, cli_dep, fmt_dep])
+decision_table = executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp',
+  include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep], build_by_default: false)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
 foreach name : ['serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
@@ -69,17 +69,16 @@ subdir('sim')
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
-bench_units = custom_target(command: unify, output: units.format('bench').split(),
+bench_units = custom_target(command: unify, build_by_default: true, output: units.format('bench').split(),
   input: files('bench/fleet.cpp', 'bench/forecast_rows.cpp', 'bench/main.cpp', 'bench/measure.cpp', 'bench/model_rows.cpp',
     'bench/planner_rows.cpp', 'bench/profile_rows.cpp', 'bench/samples.cpp', 'bench/scenario_rows.cpp', 'bench/search_rows.cpp',
     'bench/stream_rows.cpp', 'bench/tick_rows.cpp', 'bench/wire_rows.cpp'))
-bench = executable('bench', bench_units,
+bench = executable('bench', bench_units, build_by_default: false,
   include_directories: include_directories('.'), link_with: check_vectors_lib,
   dependencies: check_vectors_deps + [decision_dep, profile_dep, cli_dep, fmt_dep],
   cpp_args: ['-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / 'vectors'),
     '-DDYNAPLAN_COMPILER="@0@ @1@"'.format(cxx.get_id(), cxx.version()),
     '-DDYNAPLAN_FLAGS="-O@0@, sanitizers @1@"'.format(get_option('optimization'), get_option('b_sanitize'))])
-test('bench', bench, args: ['--quick'], suite: 'reference', timeout: 300)
 foreach name : ['report_program_test', 'simulate_program_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 120, depends: [dynaplan, make_journal],
     args: [files('program/' + name + '.py'), dynaplan, make_journal, meson.project_source_root()])
@@ -93,9 +92,13 @@ subdir('install')
 subdir('lint')
 subdir('data')
 # Likewise: build/tests/bus_bench.
-bus_bench_units = custom_target(command: unify, output: units.format('bus_bench').split(),
+bus_bench_units = custom_target(command: unify, build_by_default: true, output: units.format('bus_bench').split(),
   input: files('bench/bus_bench.cpp', 'bench/bus_nats_rates.cpp', 'bench/bus_rates.cpp', 'bench/bus_zmq_rates.cpp',
     'bench/fleet.cpp', 'bench/samples.cpp', 'support/server_process.cpp'))
-bus_bench = executable('bus_bench', bus_bench_units,
+bus_bench = executable('bus_bench', bus_bench_units, build_by_default: false,
   include_directories: include_directories('.'), dependencies: [bus_dep, plan_dep, fmt_dep, doctest_dep])
-test('bus_bench', bus_bench, args: ['--quick'], suite: 'reference', timeout: 120)
+# Only tools/test --long builds these. A test names them by path, because Meson builds the dependencies of all tests by default.
+foreach program : [bench, bus_bench]
+  test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
+endforeach
+alias_target('benchmarks', bench, bus_bench, decision_table, sizing_table)

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Lists the tests of src/pure or of src/edge in a configured build folder: one line each, test name, tab, ninja targets: its
+"""Lists the unit tests of src/edge in a configured build folder: one line each, test name, tab, ninja targets: its
 own, and the programs that it starts.
 
-usage: layer_tests.py BUILD pure|edge
+usage: layer_tests.py BUILD
 
-These are the unit tests of the layers in that folder, without the suite long, and for src/pure the fuzz corpus;
-tools/test builds only them in a sanitizer's build, so that it costs one compilation of what they use and nothing of
-the rest.
+The suite long is left out. tools/test builds only these tests with ThreadSanitizer, so that it costs one compilation
+of what they use and nothing of the rest.
 """
 
 import json
@@ -15,7 +14,7 @@ import subprocess
 import sys
 
 
-def layer_tests(tests: list[dict], build: pathlib.Path, layers: set[str], fuzz: bool) -> list[tuple[str, str]]:
+def layer_tests(tests: list[dict], build: pathlib.Path, layers: set[str]) -> list[tuple[str, str]]:
     """Picks (test name, ninja target) out of what `meson introspect --tests` says."""
     chosen = []
     for test in tests:
@@ -24,8 +23,7 @@ def layer_tests(tests: list[dict], build: pathlib.Path, layers: set[str], fuzz: 
             target = pathlib.Path(test["cmd"][0]).relative_to(build)
         except ValueError:
             continue  # a script, not one of our binaries
-        of_a_layer = "unit" in suites and target.parent.name in layers
-        if "long" not in suites and (of_a_layer or (fuzz and "fuzz" in suites)):
+        if "unit" in suites and "long" not in suites and target.parent.name in layers:
             chosen.append((test["name"], target.as_posix()))
     return chosen
 
@@ -36,13 +34,12 @@ def introspect(build: pathlib.Path, what: str) -> list[dict]:
 
 def main() -> int:
     build = pathlib.Path(sys.argv[1]).resolve()
-    side = sys.argv[2]
     root = pathlib.Path(__file__).resolve().parent.parent
-    layers = {path.name for path in (root / "src" / side).iterdir() if path.is_dir()}
+    layers = {path.name for path in (root / "src" / "edge").iterdir() if path.is_dir()}
     tests, targets = (introspect(build, what) for what in ("--tests", "--targets"))
     files = {target["id"]: [pathlib.Path(path).relative_to(build).as_posix() for path in target["filename"]] for target in targets}
     depends = {test["name"]: [path for one in test.get("depends", []) for path in files.get(one, [])] for test in tests}
-    for name, target in layer_tests(tests, build, layers, fuzz=side == "pure"):
+    for name, target in layer_tests(tests, build, layers):
         print(f"{name}\t{' '.join(dict.fromkeys([target, *depends[name]]))}")
     return 0
 

@@ -1,6 +1,6 @@
-"""clang-format and clang-tidy over our sources: prints "file:line: what" for each breach.
+"""clang-format over our sources: prints "file:line: what" for each breach.
 
-usage: clang_checks.py format|tidy SOURCE_FOLDER BUILD_FOLDER
+usage: clang_checks.py SOURCE_FOLDER
 
 Layouts differ between versions of clang-format, so only version 14 (Debian 12's) judges; elsewhere the check is
 skipped (exit code 77), which under CI=true is a failure.
@@ -13,8 +13,6 @@ import re
 import shutil
 import subprocess
 import sys
-
-import lint_units
 
 VERSION = 14
 SKIPPED = 77
@@ -37,8 +35,7 @@ def findings(batch: list[pathlib.Path], root: pathlib.Path, output: str) -> dict
     found = dict(reversed(FINDING.findall(output)))  # of several on one line the first stays
     by_file: dict[str, list[str]] = {}
     for place, text in reversed(found.items()):
-        # clang-tidy names files from the build folder, clang-format from the root of the file system.
-        place = place.removeprefix(f"{root}/").removeprefix("../")
+        place = place.removeprefix(f"{root}/")
         by_file.setdefault(place.partition(":")[0], []).append(f"{place}: {text}")
     name = os.path.relpath(batch[0], root)
     return by_file or {name: [f"{name}: {output.strip() or 'the tool failed without a word'}"]}
@@ -61,20 +58,16 @@ def run_over(batches: list[list], command: list[str], root: pathlib.Path, shown:
     return 1 if failed or not batches else 0
 
 
-def main(kind: str, root: pathlib.Path, build: pathlib.Path) -> int:
-    program = f"clang-{kind}"
+def main(root: pathlib.Path) -> int:
+    program = "clang-format"
     if not shutil.which(program):
         return skip(f"{program} is not installed: run ./tools/setup")
     version = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
     if not re.search(rf"version {VERSION}\.", version):
         return skip(f"{program} {VERSION} judges, this is {version.strip().splitlines()[:1]}")
-    if kind == "format":
-        files = sources(root, ("src", "tests"), (".cpp", ".hpp"))
-        return run_over([files[at:at + 30] for at in range(0, len(files), 30)], [program, "--dry-run", "-Werror"], root, shown=1)
-    # clang reads the commands written for another compiler: it may not know its warnings.
-    command = [program, "--quiet", f"--config-file={root / '.clang-tidy'}", "--extra-arg=-Wno-unknown-warning-option"]
-    return run_over(lint_units.arguments_for(sources(root, ("src/pure",), (".cpp",)), build, "pure"), command, root, shown=20)
+    files = sources(root, ("src", "tests"), (".cpp", ".hpp"))
+    return run_over([files[at:at + 30] for at in range(0, len(files), 30)], [program, "--dry-run", "-Werror"], root, shown=1)
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1], pathlib.Path(sys.argv[2]).resolve(), pathlib.Path(sys.argv[3]).resolve()))
+    sys.exit(main(pathlib.Path(sys.argv[1]).resolve()))

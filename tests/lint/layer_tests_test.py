@@ -1,4 +1,4 @@
-"""tools/layer_tests.py picks the tests of some layers and the fuzz corpus, by folder and suite."""
+"""tools/layer_tests.py picks the tests of some layers, by folder and suite."""
 
 import pathlib
 import sys
@@ -17,18 +17,13 @@ def test(name: str, program: str, *suites: str) -> dict:
 
 
 class LayerTestsTest(unittest.TestCase):
-    def pick(self, *tests: dict, fuzz: bool = True) -> list[tuple[str, str]]:
-        return layer_tests(list(tests), BUILD, {"core", "wire"}, fuzz)
+    def pick(self, *tests: dict) -> list[tuple[str, str]]:
+        return layer_tests(list(tests), BUILD, {"core", "wire"})
 
     def test_unit_tests_of_the_layers_are_picked(self):
         self.assertEqual(self.pick(test("core", "/b/tests/unit/core/core_test", "unit"),
                                    test("wire", "/b/tests/unit/wire/wire_test", "unit")),
                          [("core", "tests/unit/core/core_test"), ("wire", "tests/unit/wire/wire_test")])
-
-    def test_the_fuzz_corpus_is_picked_where_it_is_wanted(self):
-        corpus = test("decode", "/b/tests/fuzz/decode_corpus", "fuzz")
-        self.assertEqual(self.pick(corpus), [("decode", "tests/fuzz/decode_corpus")])
-        self.assertEqual(self.pick(corpus, fuzz=False), [])
 
     def test_tests_that_take_minutes_are_left(self):
         self.assertEqual(self.pick(test("rounds", "/b/tests/fuzz/fuzz_test", "fuzz", "long"),

@@ -5,10 +5,8 @@ test('tidy', python, args: [source_root / 'tools' / 'tidy.py', source_root], sui
 foreach name : ['tidy_test', 'summarise_tests_test', 'layer_tests_test', 'unity_test']
   test(name, python, args: [files(name + '.py')], suite: 'lint')
 endforeach
-test('clang_format', python, args: [files('clang_checks.py'), 'format', source_root, meson.project_build_root()], suite: 'lint')
-test('clang_tidy', python, args: [files('clang_checks.py'), 'tidy', source_root, meson.project_build_root()], suite: 'lint',
-  timeout: 600, priority: 100)
-# Stricter checks for the files that exempt_files.txt does not list.
+test('clang_format', python, args: [files('clang_checks.py'), source_root], suite: 'lint')
+# Checks for the files that exempt_files.txt does not list. clang-tidy also applies a few to all of src/pure.
 foreach tool : ['clang-tidy', 'flake8', 'mypy', 'shellcheck', 'eslint']
   test('new files ' + tool, python, args: [files('new_files.py'), '--tool', tool, '--build', meson.project_build_root()],
     suite: 'lint', timeout: 1800, priority: 100)

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy, flake8, mypy, shellcheck and ESLint on the files that exempt_files.txt does not list."""
+"""Runs clang-tidy, flake8, mypy, shellcheck and ESLint on the files that exempt_files.txt does not list.
+
+The same pass of clang-tidy applies a few checks to all of src/pure."""
 
 import argparse
 import collections
@@ -27,7 +29,10 @@ LANGUAGE_OF_SUFFIX = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "she
 # States that the static analyzer explores per function. With the default of 225,000, each doctest case takes seconds.
 ANALYZER_NODES = 25_000
 ANALYZER_NODES_IN_TESTS = 2_000
-DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: warning: (.*)$", re.MULTILINE)
+# These apply to all files of src/pure, exempt or not.
+PURE_CHECKS = ("bugprone-use-after-move", "bugprone-dangling-handle", "bugprone-unused-return-value", "bugprone-narrowing-conversions",
+               "modernize-use-override")
+DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: warning: (.* \[(\S+)\])$", re.MULTILINE)
 
 
 def language(path: pathlib.Path) -> str | None:
@@ -65,6 +70,7 @@ def select_new(present: set[str], exempt: set[str]) -> set[str]:
 class Linters:
     root: pathlib.Path
     build: pathlib.Path
+    new: set[str]
 
     def program(self, tool: str) -> str | None:
         return shutil.which(str(self.build / "eslint/node_modules/.bin/eslint") if tool == "eslint" else tool)
@@ -82,8 +88,8 @@ class Linters:
                               env={**os.environ, "NODE_PATH": str(self.build / "eslint/node_modules")})
 
     def files_for(self, tool: str, paths: set[str]) -> list[str]:
-        return sorted(path for path in paths if language(self.root / path) == LANGUAGE_OF_TOOL[tool]
-                      and not (tool == "mypy" and path.startswith("tests/")))
+        return sorted(path for path in paths if (path in self.new or tool == "clang-tidy" and path.startswith("src/pure/"))
+                      and language(self.root / path) == LANGUAGE_OF_TOOL[tool] and not (tool == "mypy" and path.startswith("tests/")))
 
     def check(self, tool: str, files: list[str]) -> list[str]:
         if not files:
@@ -103,57 +109,62 @@ class Linters:
         return [result.stdout.strip() or f"{tool} exited with {result.returncode}" for result in results if result.returncode]
 
     def check_cpp(self, files: list[str]) -> list[str]:
-        # A header is checked through a checked .cpp file that includes it, and otherwise on its own.
-        paths = [self.root / file for file in files]
-        included = {header.path for path in paths if path.suffix == ".cpp" for header in unity.read(path).visible}
-        units = lint_units.arguments_for([path for path in paths if path.suffix == ".cpp" or path not in included], self.build, "new")
+        # A header is checked through a checked .cpp file that includes it. Otherwise, a new header is checked on its own.
+        new = {self.root / file for file in files if file in self.new}
+        sources = {self.root / file for file in files if file.endswith(".cpp")}
+        included = {header.path for path in sources & new for header in unity.read(path).visible}
+        units = lint_units.units_of(sources | (new - included), new, self.build)
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             results = list(pool.map(self.clang_tidy, units))
         findings = set()
         for unit, result in zip(units, results):
             if result.returncode:
-                findings.add(f"{unit[0]}: clang-tidy failed:\n{result.stdout.strip()}")
+                findings.add(f"{unit.arguments[0]}: clang-tidy failed:\n{result.stdout.strip()}")
                 continue
-            for name, line, message in DIAGNOSTIC.findall(result.stdout):
+            for name, line, message, check in DIAGNOSTIC.findall(result.stdout):
                 path = os.path.relpath((self.build / name).resolve(), self.root)
-                if path in files:
+                as_pure = check in PURE_CHECKS and self.is_in("src/pure", unit)
+                if path in files and (as_pure or path in self.new and not check.startswith("modernize-")):
                     findings.add(f"{path}:{line}: {message}")
         return sorted(findings)
 
-    def clang_tidy(self, unit: list[str]) -> subprocess.CompletedProcess:
-        is_test = unit[0].startswith((f"{self.root}/tests/", f"{self.build}/tests/"))
-        nodes = ANALYZER_NODES_IN_TESTS if is_test else ANALYZER_NODES
+    def is_in(self, folder: str, unit: lint_units.Unit) -> bool:
+        return unit.arguments[0].startswith((f"{self.root}/{folder}/", f"{self.build}/{folder}/"))
+
+    def clang_tidy(self, unit: lint_units.Unit) -> subprocess.CompletedProcess:
+        nodes = ANALYZER_NODES_IN_TESTS if self.is_in("tests", unit) else ANALYZER_NODES
+        checks = PURE_CHECKS if unit.has_new_files else ("-*", *PURE_CHECKS)
         # Compiler warnings are left to the build. A header borrows the flags of a nearby file, which may lack a root.
         flags = ["-w", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}",
                  *(f"-I{self.root / folder}" for folder in ("src/pure", "src/edge", "src", "tests"))]
-        return self.run("clang-tidy", "--quiet", f"--config-file={HERE / 'clang-tidy.yaml'}",
-                        "--header-filter=.*", *(f"--extra-arg={flag}" for flag in flags), *unit)
+        return self.run("clang-tidy", "--quiet", f"--config-file={HERE / 'clang-tidy.yaml'}", f"--checks={','.join(checks)}",
+                        "--header-filter=.*", *(f"--extra-arg={flag}" for flag in flags), *unit.arguments)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("files", nargs="*", type=pathlib.Path, help="check only the new files among these files and folders")
+    parser.add_argument("files", nargs="*", type=pathlib.Path, help="check only these files and folders")
     parser.add_argument("--tool", choices=LANGUAGE_OF_TOOL, help="run only this tool")
     parser.add_argument("--root", type=pathlib.Path, default=ROOT, help="the source tree")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a folder that tools/setup configured")
     options = parser.parse_args()
     root = options.root.resolve()
-    linters = Linters(root, options.build.resolve())
     for file in options.files:
         if not file.exists() or not file.resolve().is_relative_to(root):
             parser.error(f"{file} is not in {root}")
     present = {path for path in tidy.repository_files(root) if (root / path).exists()}
-    new = select_new(present, read_exempt((HERE / "exempt_files.txt").read_text()))
+    linters = Linters(root, options.build.resolve(), select_new(present, read_exempt((HERE / "exempt_files.txt").read_text())))
     if options.files:
-        new = {path for path in new if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
+        present = {path for path in present if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
+    os.nice(10)  # Tests that run beside this one wait for servers, and should get the processor first.
     codes = set()
     for tool in [options.tool] if options.tool else LANGUAGE_OF_TOOL:
-        files = linters.files_for(tool, new)
+        files = linters.files_for(tool, present)
         if files and (reason := linters.unavailable(tool)):
             codes.add(clang_checks.skip(reason))
             continue
         findings = linters.check(tool, files)
-        print(*findings, f"{tool}: {len(files)} new files, {'FAILED' if findings else 'no findings'}", sep="\n")
+        print(*findings, f"{tool}: {len(files)} files, {'FAILED' if findings else 'no findings'}", sep="\n")
         codes.add(1 if findings else 0)
     return 1 if 1 in codes else max(codes)
 

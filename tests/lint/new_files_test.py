@@ -68,6 +68,15 @@ class PlantedFaults(unittest.TestCase):
         self.expect("clang-tidy", {"src/pure/core/moved/units.hpp": INTEGER_DIVISION,
                                    "src/planted.cpp": '#include "core/moved/units.hpp"\n'})
 
+    def test_an_exempt_pure_file_gets_only_the_checks_of_src_pure(self):
+        exempt = "src/pure/plan/planner.cpp"
+        no_override = "struct A { virtual int f(); };\nstruct B : A { int f(); };\n"
+        beside_a_new_file = {"src/pure/plan/planted.cpp": "",
+                             "build/src/pure/unit-1.cpp": f'#include "../../../{exempt}"\n#include "../../../src/pure/plan/planted.cpp"\n'}
+        for others in ({}, beside_a_new_file):
+            self.expect("clang-tidy", {exempt: no_override, **others}, f"{exempt}:2:", "modernize-use-override")
+            self.expect("clang-tidy", {exempt: INTEGER_DIVISION, **others})
+
     def test_a_file_that_does_not_compile_fails(self):
         self.expect("clang-tidy", {"src/planted.cpp": '#include "absent.hpp"\n'}, "clang-tidy failed")
 

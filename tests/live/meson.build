@@ -29,23 +29,14 @@ test('two_planners long', live_python, args: [files('two_planners.py')] + live_a
   depends: [dynaplan, live_load], suite: 'long', timeout: 900, is_parallel: false)
 # Neighbours and sanitizers would be measured along with it, and make it lose what it is to keep.
 if get_option('b_sanitize') == 'none'
-  test('reaction', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '30'], depends: [dynaplan, live_load],
-    suite: 'live', timeout: 120, is_parallel: false)
-  test('reaction etcd', live_python, args: [files('reaction.py')] + live_args + ['--store', 'etcd', '--breaches', '20'],
-    depends: [dynaplan, live_load], suite: 'live', timeout: 120, is_parallel: false)
   test('reaction etcd long', live_python, args: [files('reaction.py')] + live_args + ['--store', 'etcd', '--breaches', '500'],
     depends: [dynaplan, live_load], suite: 'long', timeout: 600, is_parallel: false)
   test('pause', live_python, args: [files('pause.py')] + live_args + ['--rounds', '1'], depends: [dynaplan, live_load],
     suite: 'live', timeout: 180, is_parallel: false)
   backlog_args = [files('backlog.py')] + live_args + [bare_drain.full_path()]
-  test('backlog', live_python, args: backlog_args + ['--rounds', '1', '--reports', '50000'],
-    depends: [dynaplan, live_load, bare_drain], suite: 'live', timeout: 120)
   test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load, bare_drain],
     suite: 'long', timeout: 900, is_parallel: false)
   soak_args = [files('soak.py')] + live_args + [bare_reader.full_path()]
-  test('soak', live_python, args: soak_args, depends: [dynaplan, live_load, bare_reader], suite: 'live', timeout: 120, is_parallel: false)
-  test('many deployments', live_python, args: [files('many_deployments.py')] + live_args + ['--deployments', '10', '--seconds', '25'],
-    depends: [dynaplan, live_load], suite: 'live', timeout: 120, is_parallel: false)
   test('many deployments long', live_python, args: [files('many_deployments.py')] + live_args, depends: [dynaplan, live_load],
     suite: 'long', timeout: 300, is_parallel: false)
   test('scrape load', live_python, args: [files('scrape_load.py'), dynaplan.full_path(), '--seconds', '10'], depends: [dynaplan],
