@@ -1,6 +1,7 @@
 // One event of every type at least, with awkward numbers and texts, for the round trips of JSON and journal.
 #pragma once
 
+#include <cmath>
 #include <cstdint>
 #include <limits>
 #include <optional>
