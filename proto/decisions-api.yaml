@@ -880,6 +880,16 @@ components:
               type: object
               description: Under load_predictor auto, which predictors forecast requests, ISL and OSL, with which shares, and why.
               additionalProperties: {type: string}
+        frontend:
+          type: object
+          description: The source of measured latency, the router's queue and rejections.
+          additionalProperties: false
+          required: [source, state, frontends, reason]
+          properties:
+            source: {type: string, nullable: true, description: Where the frontends are read; null if none is configured or discovered.}
+            state: {type: string, enum: [none, ok, partial, unavailable]}
+            frontends: {type: integer, minimum: 0, description: Frontends that are being read.}
+            reason: {type: string, description: Why a frontend cannot be read.}
         store:
           type: object
           additionalProperties: false

@@ -1,6 +1,7 @@
 // Pages of metrics: what was read survives writing, counts rise with their bounds, what cannot be read is
 // told in one line.
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <string>
 
@@ -8,6 +9,7 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
+#include "wire/metrics/frontend_page.hpp"
 #include "wire/metrics/metrics_text.hpp"
 
 namespace dynaplan::fuzz {
@@ -50,6 +52,25 @@ std::string written(const wire::MetricsPage& page) {
     return out;
 }
 
+// The histogram of a `latency` event needs rising bounds and finite counts that are not negative.
+std::string frontend_problem(const wire::MetricsPage& page) {
+    constexpr std::array rows{
+        wire::FrontendSeries{wire::Meaning::ttft, "f_tokens", wire::FrontendSeries::Type::histogram}};
+    const wire::FrontendTable table{"f_", rows};
+    const auto frontend = wire::frontend_page(page, table);
+    if (!frontend) return one_line_problem(frontend.error().message);
+    const auto ttft = wire::read_frontend(*frontend, table, [](std::string_view) {
+                          return true;
+                      }).histogram(wire::Meaning::ttft);
+    if (!ttft) return "";
+    const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0.0; };
+    const bool valid =
+        ttft->counts.size() == ttft->up_to_ms.size() && is_amount(ttft->sum_ms) &&
+        std::ranges::all_of(ttft->counts, is_amount) &&
+        std::ranges::adjacent_find(ttft->up_to_ms, std::greater_equal{}) == ttft->up_to_ms.end();
+    return valid ? "" : "an invalid latency histogram";
+}
+
 }  // namespace
 
 std::string try_metrics_text(std::string_view bytes) {
@@ -69,7 +90,7 @@ std::string try_metrics_text(std::string_view bytes) {
     };
     if (!std::ranges::equal(page->histograms, again->histograms, same_histogram))
         return "a histogram changes";
-    return "";
+    return frontend_problem(*page);
 }
 
 }  // namespace dynaplan::fuzz

@@ -261,6 +261,7 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
     for (const wire::GraphPool& pool : graph.pools) {
         if (pool.arguments_broken)
             read.remarks.push_back(pool.name + ": failed to parse its arguments: unclosed quote");
+        if (pool.kind == "frontend") facts.frontend_service = wire::object_of_pool(graph.name, pool.name);
     }
     for (const Role role : all_roles) {
         if (wanted.needed[role]) read_pool(c, graph, role, facts, read);

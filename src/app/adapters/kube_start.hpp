@@ -34,6 +34,7 @@ struct DeploymentFacts {
     std::optional<std::string> name_space;         // of Dynamo, by the operator's convention
     std::optional<std::string> worker_name_space;  // where that is another one
     std::vector<std::string> other_generations;    // further worker namespaces, during a rolling update
+    std::optional<std::string> frontend_service;
     // The namespace as the graph's pods spell it. The configured spelling names the decision store.
     std::string runtime_name_space;
     bool runs_in_graph = false;  // the operator started this process as a component of the graph

@@ -74,6 +74,7 @@ public:
         view.reason = source_.reason;
         return view;
     }
+    [[nodiscard]] const discovery::Roster* roster() const override { return roster_.get(); }
 
     void prepare_to_end() override {
         if (nats_) nats_->prepare_to_end();

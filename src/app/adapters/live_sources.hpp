@@ -21,6 +21,9 @@
 namespace zmq {
 class context_t;
 }
+namespace dynaplan::discovery {
+class Roster;
+}
 
 namespace dynaplan::app {
 
@@ -52,6 +55,8 @@ public:
     // "zmq engine": transport and plane, for people.
     [[nodiscard]] virtual std::string bus() const = 0;
     [[nodiscard]] virtual runtime::DiscoveryView discovery() const = 0;
+    // Null unless workers are discovered through etcd, files or Kubernetes.
+    [[nodiscard]] virtual const discovery::Roster* roster() const { return nullptr; }
     // Listens to the workers of these Dynamo namespaces from now on; `names` is not empty. Workers of a
     // namespace that stays are not affected.
     virtual void set_namespaces(const std::vector<std::string>& names) = 0;

@@ -1,5 +1,6 @@
 #include "app/adapters/live_traffic.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -8,9 +9,13 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
+#include "app/adapters/kube_service.hpp"
 #include "app/adapters/source_parts.hpp"
+#include "core/algorithm_choice.hpp"
+#include "discovery/roster.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/url.hpp"
+#include "traffic/frontend_source.hpp"
 #include "traffic/prometheus_source.hpp"
 #include "traffic/reference_queries.hpp"
 #include "traffic/scrape_source.hpp"
@@ -117,17 +122,45 @@ std::unique_ptr<traffic::QueryPlan> queries_of(const AppConfig& c, MetricsOf of,
     settings.range_min = c.planner.throughput_adjustment_interval;
     settings.self_check_windows = c.traffic.self_check_windows;
     settings.engines = engines_of(c);
+    settings.disaggregated = c.planner.mode != Mode::agg;
     return traffic::weighted_queries(std::move(settings));
 }
 
-Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, const LoadedConfig& loaded,
-                                                  const port::Clock& clock) {
+MetricsOf metrics_of(const AppConfig& c) {
+    return c.metrics.throughput_source == TrafficMetrics::frontend ? MetricsOf::frontend : MetricsOf::router;
+}
+
+traffic::SeriesSelector::Wanted series_of(const LoadedConfig& loaded, const discovery::Roster* roster) {
     const AppConfig& c = loaded.config;
-    const auto of =
-        c.metrics.throughput_source == TrafficMetrics::frontend ? MetricsOf::frontend : MetricsOf::router;
-    const traffic::SeriesSelector::Wanted series{c.deployment.dynamo_namespace,
-                                                 loaded.origins.contains("namespace"),
-                                                 c.deployment.model_name.value_or("")};
+    traffic::SeriesSelector::Wanted series{c.deployment.dynamo_namespace,
+                                           loaded.origins.contains("namespace"),
+                                           c.deployment.model_name.value_or("")};
+    if (!uses_pipeline(c.planner)) return series;
+    series.served = [roster, none = std::set<std::string>{}]() -> const std::set<std::string>& {
+        return roster != nullptr ? roster->models() : none;
+    };
+    return series;
+}
+
+traffic::PrometheusOptions prometheus_of(const AppConfig& c) {
+    traffic::PrometheusOptions options;
+    options.endpoint = c.metrics.pulling_endpoint;
+    options.of = metrics_of(c);
+    options.tls = tls_of(c.metrics);
+    options.headers = headers_of(c.traffic);
+    options.token = c.metrics.pulling_token.value_or("");
+    options.token_file = c.metrics.pulling_token_file.value_or("");
+    options.query_parameters = c.metrics.pulling_query_params;
+    options.query_timeout = in_ms(c.traffic.query_timeout);
+    options.random = random_part;
+    options.on_remark = [](const std::string& remark) { spdlog::warn("traffic: {}", remark); };
+    return options;
+}
+
+Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, const AppConfig& c,
+                                                  const traffic::SeriesSelector::Wanted& series,
+                                                  const port::Clock& clock) {
+    const MetricsOf of = metrics_of(c);
     if (!c.traffic.scrape_urls.empty()) {
         traffic::ScrapeOptions options;
         options.urls = c.traffic.scrape_urls;
@@ -139,20 +172,81 @@ Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, c
         options.headers = headers_of(c.traffic);
         options.request_timeout = in_ms(c.traffic.query_timeout);
         options.random = random_part;
+        options.disaggregated = c.planner.mode != Mode::agg;
         return traffic::open_scrape(io, clock, std::move(options));
     }
-    traffic::PrometheusOptions options;
-    options.endpoint = c.metrics.pulling_endpoint;
-    options.of = of;
-    options.tls = tls_of(c.metrics);
-    options.headers = headers_of(c.traffic);
-    options.token = c.metrics.pulling_token.value_or("");
-    options.token_file = c.metrics.pulling_token_file.value_or("");
-    options.query_parameters = c.metrics.pulling_query_params;
-    options.query_timeout = in_ms(c.traffic.query_timeout);
-    options.random = random_part;
-    options.on_remark = [](const std::string& remark) { spdlog::warn("traffic: {}", remark); };
-    return traffic::open_prometheus(io, clock, std::move(options), queries_of(c, of, series));
+    return traffic::open_prometheus(io, clock, prometheus_of(c), queries_of(c, of, series));
+}
+
+using Candidates = std::function<std::vector<std::string>()>;
+
+Result<Candidates> pods_of(boost::asio::io_context& io, const AppConfig& c, const std::string& service) {
+    const auto urls = std::make_shared<std::vector<std::string>>();
+    auto watch = watch_service(io, c, {.service = service}, [urls](const auto& targets) {
+        if (!targets) return spdlog::info("frontend: not discovered: {}", targets.error().message);
+        urls->clear();
+        for (const port::ScrapeTarget& target : *targets) urls->push_back(target.url);
+    });
+    if (!watch) return tl::unexpected{watch.error()};
+    return [urls, watch = std::move(*watch)] { return *urls; };
+}
+
+// Dynamo's frontend does not register itself. In a small deployment, it shares a host with a worker.
+Candidates beside_workers(const discovery::Roster& roster, std::int64_t port) {
+    return [&roster, port] {
+        constexpr std::size_t max_hosts = 8;
+        const std::set<std::string> hosts = roster.hosts();
+        std::vector<std::string> urls;
+        if (hosts.size() > max_hosts) return urls;
+        for (const std::string& host : hosts)
+            urls.push_back("http://" + host + ':' + std::to_string(port) + "/metrics");
+        return urls;
+    };
+}
+
+// Null if no frontend can be known.
+Result<std::unique_ptr<traffic::FrontendSource>> open_frontend(boost::asio::io_context& io,
+                                                               const LoadedConfig& loaded,
+                                                               const TrafficParts& parts) {
+    const AppConfig& c = loaded.config;
+    if (!uses_pipeline(c.planner)) return nullptr;
+    traffic::FrontendSettings settings;
+    settings.series = series_of(loaded, parts.roster);
+    settings.patience = c.traffic.self_check_windows;
+    // A planner that restarts at zero workers might not discover the frontend again.
+    settings.may_wake = reads_traffic(loaded) && metrics_of(c) == MetricsOf::frontend;
+    settings.traffic_is_read = c.planner.enable_throughput_scaling;
+    settings.ttft_target = [&service = parts.service] { return service.planner().config().ttft; };
+    settings.log = [](bool warning, const std::string& text) {
+        spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "frontend: {}", text);
+    };
+    traffic::ScrapeLoopOptions options{.interval = in_ms(c.traffic.scrape_interval),
+                                       .timeout = in_ms(c.traffic.query_timeout),
+                                       .random = random_part};
+    traffic::FrontendTargets targets{c.traffic.scrape_urls};
+    if (!targets.urls.empty()) {
+        options.headers = headers_of(c.traffic);  // discovered addresses get no credentials
+        if (std::ranges::any_of(targets.urls,
+                                [](const std::string& url) { return net::parse_url(url)->tls; })) {
+            auto tls = net::make_tls_context(tls_of(c.metrics));
+            if (!tls) return tl::unexpected{tls.error()};
+            options.tls = std::move(*tls);
+        }
+    } else if (reads_traffic(loaded)) {
+        return traffic::query_frontends(io, prometheus_of(c), options.interval, std::move(settings),
+                                        parts.service);
+    } else if (c.traffic.discover_frontend && parts.frontend_service) {
+        auto pods = pods_of(io, c, *parts.frontend_service);
+        if (!pods) return tl::unexpected{pods.error()};
+        targets.candidates = std::move(*pods);
+    } else if (c.traffic.discover_frontend && parts.roster != nullptr &&
+               c.discovery.backend != DiscoveryBackend::kubernetes) {
+        targets.candidates = beside_workers(*parts.roster, c.traffic.frontend_port);
+    } else {
+        return nullptr;
+    }
+    return traffic::scrape_frontends(io, parts.clock, std::move(targets), std::move(options),
+                                     std::move(settings), parts.service);
 }
 
 }  // namespace
@@ -194,13 +288,22 @@ Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
     return {};
 }
 
-Result<std::unique_ptr<port::TrafficSource>> open_traffic(boost::asio::io_context& io,
-                                                          const LoadedConfig& loaded,
-                                                          const port::Clock& clock) {
-    if (!reads_traffic(loaded)) return std::unique_ptr<port::TrafficSource>{};
-    auto source = open(io, loaded, clock);
-    if (!source) return failure("traffic: " + source.error().message);
-    return std::unique_ptr<port::TrafficSource>{std::make_unique<LoggedTraffic>(std::move(*source))};
+Result<LiveTraffic> open_traffic(boost::asio::io_context& io, const LoadedConfig& loaded,
+                                 const TrafficParts& parts) {
+    LiveTraffic out;
+    if (reads_traffic(loaded)) {
+        auto source = open(io, loaded.config, series_of(loaded, parts.roster), parts.clock);
+        if (!source) return failure("traffic: " + source.error().message);
+        out.source = std::make_unique<LoggedTraffic>(std::move(*source));
+    }
+    auto frontend = open_frontend(io, loaded, parts);
+    if (!frontend) return failure("traffic: " + frontend.error().message);
+    if (!*frontend) return out;
+    out.frontend = [source = std::shared_ptr{std::move(*frontend)}] {
+        traffic::FrontendStatus status = source->status();
+        return runtime::FrontendView{source->description(), status.read, std::move(status.problem)};
+    };
+    return out;
 }
 
 void say_source(const port::TrafficSource* source) {

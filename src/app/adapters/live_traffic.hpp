@@ -4,16 +4,20 @@
 // The loop's thread.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/adapters/live_sources.hpp"
 #include "app/config/config_load.hpp"
 #include "core/result.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
+#include "runtime/api/state_json.hpp"
 
 namespace dynaplan::app {
 
@@ -22,9 +26,19 @@ std::vector<std::string> traffic_problems(const AppConfig&);
 // Loads the CA bundle as open_traffic() would, without connecting.
 Result<void> check_traffic_certificates(const LoadedConfig&);
 
-// Null where the configuration names no source and nothing needs one. The clock must outlive it.
-Result<std::unique_ptr<port::TrafficSource>> open_traffic(boost::asio::io_context&, const LoadedConfig&,
-                                                          const port::Clock&);
+struct TrafficParts {
+    const port::Clock& clock;
+    runtime::Service& service;
+    const discovery::Roster* roster = nullptr;
+    std::optional<std::string> frontend_service;  // of the graph on Kubernetes
+};
+struct LiveTraffic {
+    std::unique_ptr<port::TrafficSource> source;  // null if the configuration names none and needs none
+    // Owns the reader that sends `latency` and `unserved` events to the service. Empty if there is none.
+    std::function<runtime::FrontendView()> frontend;
+};
+// The parts must outlive the result.
+Result<LiveTraffic> open_traffic(boost::asio::io_context&, const LoadedConfig&, const TrafficParts&);
 // One line for the log, of any of them.
 void say_source(const port::TrafficSource*);
 

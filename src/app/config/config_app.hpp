@@ -53,6 +53,9 @@ struct MetricsConfig {
 // How traffic is read, beside Dynamo's own fields.
 struct TrafficConfig {
     std::vector<std::string> scrape_urls;  // not empty: these pages instead of Prometheus
+    Seconds scrape_interval{2.0};
+    bool discover_frontend = true;
+    std::int64_t frontend_port = 8000;
     Seconds query_timeout{1.0};
     std::int64_t self_check_windows = 3;
     bool accept_length = false;

@@ -133,6 +133,17 @@ std::vector<AppField> metric_rows() {
 std::vector<AppField> traffic_rows() {
     using T = TrafficConfig;
     return {
+        row<&C::traffic, &T::scrape_interval>(
+            "traffic", "scrape_interval_s", {.unit = "s", .minimum = 0.05, .maximum = 60},
+            "Time between readings of the frontends' latency, queue and rejections, directly or from "
+            "Prometheus. The classic policy does not read them."),
+        row<&C::traffic, &T::discover_frontend>(
+            "traffic", "discover_frontend", {},
+            "Without a traffic source, look for Dynamo's frontend behind the graph's Service, or on the "
+            "hosts of the discovered workers."),
+        row<&C::traffic, &T::frontend_port>(
+            "traffic", "frontend_port", {.unit = "port", .minimum = 1, .maximum = port_max},
+            "Port on the workers' hosts at which traffic.discover_frontend looks for the frontend."),
         row<&C::traffic, &T::query_timeout>(
             "traffic", "query_timeout_s", {.unit = "s", .minimum = 0, .above_minimum = true, .maximum = 3600},
             "Timeout for one query or scrape. Failures are retried until traffic_wait_s expires."),

@@ -10,7 +10,6 @@
 #include <spdlog/spdlog.h>
 #include <boost/asio/post.hpp>
 
-#include "app/adapters/live_traffic.hpp"
 #include "app/input/warm_up.hpp"
 #include "app/serve/serve_parts.hpp"
 #include "app/version.hpp"
@@ -105,10 +104,13 @@ Result<void> ServedDeployment::open_sources() {
     sources_ = std::move(*sources);
     LoadedConfig as_labelled = loaded_;
     if (facts_) as_labelled.config.deployment.dynamo_namespace = facts_->runtime_name_space;
-    auto traffic = open_traffic(parts_.io, as_labelled, *clock_);
+    auto traffic = open_traffic(
+        parts_.io, as_labelled,
+        {*clock_, *service_, sources_->roster(), facts_ ? facts_->frontend_service : std::nullopt});
     if (!traffic) return tl::unexpected{traffic.error()};
     traffic_ = std::move(*traffic);
-    service_->take_traffic_from(traffic_.get());
+    around_.frontend = [this] { return traffic_.frontend ? traffic_.frontend() : runtime::FrontendView{}; };
+    service_->take_traffic_from(traffic_.source.get());
     return {};
 }
 
@@ -139,7 +141,7 @@ void ServedDeployment::start() {
             *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
     if (!changes_between(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
     arm();
-    say_source(traffic_.get());
+    say_source(traffic_.source.get());
 }
 
 MetricSources ServedDeployment::metric_sources() {
@@ -249,9 +251,9 @@ void ServedDeployment::quiet() {
     stopping_ = true;
     wake_.cancel();
     if (kubernetes_) kubernetes_->stop();
-    sources_.reset();
     service_->take_traffic_from(nullptr);
-    traffic_.reset();
+    traffic_ = {};
+    sources_.reset();
 }
 
 void ServedDeployment::close_journal(std::chrono::steady_clock::time_point until) {

@@ -23,6 +23,7 @@
 #include "app/adapters/live_scale_requests.hpp"
 #include "app/adapters/live_sources.hpp"
 #include "app/adapters/live_store.hpp"
+#include "app/adapters/live_traffic.hpp"
 #include "app/config/config_load.hpp"
 #include "app/serve/serve_clock.hpp"
 #include "app/serve/serve_journal.hpp"
@@ -31,7 +32,6 @@
 #include "app/watch/serve_metrics.hpp"
 #include "net/http/access.hpp"
 #include "port/bus_counts.hpp"
-#include "port/traffic_source.hpp"
 #include "runtime/api/api.hpp"
 #include "runtime/news.hpp"
 #include "runtime/service.hpp"
@@ -124,7 +124,7 @@ private:
     std::optional<runtime::Api> api_;
     runtime::StepTimes scrapes_;
     std::unique_ptr<LiveSources> sources_;
-    std::unique_ptr<port::TrafficSource> traffic_;
+    LiveTraffic traffic_;
     boost::asio::steady_timer wake_;
     std::optional<TimePoint> armed_;
     std::set<Series> studied_;  // now, beside the loop

@@ -19,6 +19,8 @@ using wire::Bucket;
 
 constexpr std::size_t elsewhere_named = 5;    // in one remark
 constexpr std::size_t key_bytes_shown = 200;  // of a key, in a remark
+constexpr std::size_t models_most = 1024;
+constexpr std::string_view worker_load_topic = "kv_metrics";
 
 struct Text {
     std::string_view cause;
@@ -97,12 +99,14 @@ void Roster::put_card(std::string_view key, std::string_view value, const wire::
     counts_.implausible += static_cast<std::uint64_t>(reading->implausible);
     if (cards_.card_count() >= cards_most && !known_.contains(key)) return refuse("too_many_cards", key);
     know(key, Kind::card);
+    if (card.card.model_name && models_.size() < models_most) models_.insert(*card.card.model_name);
     apply(cards_.put(key, std::move(card)));
 }
 
 void Roster::put_channel(std::string_view key, std::string_view value, const wire::DiscoveryKey& parsed) {
     const bool broker = options_.scope.is_broker(parsed.scope);
     const RolesHere here = options_.scope.roles_of_channel(parsed.scope);
+    if (here.any() && parsed.topic == worker_load_topic) return put_host(key, value);
     // Other topics, KV events above all, are of no interest. A broker's topic says nothing.
     if (!broker && (!here.any() || parsed.topic != wire::fpm_topic)) return;
     if (value.size() > value_bytes_most) return refuse("too_large", key);
@@ -118,10 +122,27 @@ void Roster::put_channel(std::string_view key, std::string_view value, const wir
     if (options_.on_channels) options_.on_channels();
 }
 
+void Roster::put_host(std::string_view key, std::string_view value) {
+    if (value.size() > value_bytes_most || hosts_.size() >= cards_most) return;
+    const auto record = wire::parse_discovery_record(value);
+    const auto* channel = record ? std::get_if<wire::ChannelRecord>(&*record) : nullptr;
+    constexpr std::string_view scheme = "tcp://";
+    if (channel == nullptr || !channel->transport.endpoint.starts_with(scheme)) return;
+    const std::string address = channel->transport.endpoint.substr(scheme.size());
+    hosts_.insert_or_assign(std::string{key}, address.substr(0, address.rfind(':')));
+    know(key, Kind::host);
+}
+
+std::set<std::string> Roster::hosts() const {
+    std::set<std::string> out;
+    for (const auto& [key, host] : hosts_) out.insert(host);
+    return out;
+}
+
 void Roster::remove(std::string_view key) {
     const auto place = known_.find(key);
     if (place == known_.end()) return;
-    if (place->second != Kind::elsewhere) ++counts_.removed;
+    if (place->second == Kind::card || place->second == Kind::channel) ++counts_.removed;
     forget(key);
     retry_left_out();
 }
@@ -169,6 +190,7 @@ void Roster::forget(std::string_view key) {
     switch (kind) {
         case Kind::card: apply(cards_.remove(key)); break;
         case Kind::channel: channels_.erase(key); break;
+        case Kind::host: hosts_.erase(place->first); break;
         case Kind::elsewhere: --elsewhere_; break;
     }
     known_.erase(place);

@@ -85,14 +85,19 @@ public:
         return workers_.role_of(worker_id);
     }
     [[nodiscard]] RosterState state() const;
+    // Of every card so far, adapters included, so that they are still known at zero workers.
+    [[nodiscard]] const std::set<std::string>& models() const { return models_; }
+    // Where the workers run that publish their load for Dynamo's routers over ZeroMQ. IPv6 is in brackets.
+    [[nodiscard]] std::set<std::string> hosts() const;
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] const Scope& scope() const { return options_.scope; }
 
 private:
-    enum class Kind : std::uint8_t { card, channel, elsewhere };
+    enum class Kind : std::uint8_t { card, channel, host, elsewhere };
 
     void put_card(std::string_view key, std::string_view value, const wire::DiscoveryKey&);
     void put_channel(std::string_view key, std::string_view value, const wire::DiscoveryKey&);
+    void put_host(std::string_view key, std::string_view value);
     void forget(std::string_view key);
     void know(std::string_view key, Kind);
     void apply(const wire::WorkerChanges&);
@@ -110,6 +115,8 @@ private:
     std::size_t elsewhere_ = 0;                                    // of the latter
     std::set<std::uint64_t> left_out_;                             // workers that were one too many
     std::map<std::string, std::string, std::less<>> last_remark_;  // by cause
+    std::set<std::string> models_;
+    std::map<std::string, std::string, std::less<>> hosts_;  // by key
 };
 
 }  // namespace dynaplan::discovery

@@ -7,7 +7,6 @@
 #include "net/http/http_status.hpp"
 #include "net/http/url.hpp"
 #include "port/posix_disk.hpp"
-#include "traffic/fetch_round.hpp"
 
 namespace dynaplan::traffic {
 
@@ -26,108 +25,38 @@ std::string without_blanks_around(const std::string& text) {
 
 class Prometheus final : public port::TrafficSource {
 public:
-    Prometheus(boost::asio::io_context& io, const port::Clock& clock, PrometheusOptions options,
-               std::unique_ptr<QueryPlan> plan, net::HttpClient client)
-        : io_{io},
-          clock_{clock},
-          options_{std::move(options)},
-          plan_{std::move(plan)},
-          client_{std::move(client)} {
-        for (const auto& [name, value] : options_.query_parameters)
-            parameters_ += "&" + net::percent_encoded(name) + "=" + net::percent_encoded(value);
+    Prometheus(const port::Clock& clock, std::unique_ptr<QueryPlan> plan,
+               std::unique_ptr<PrometheusClient> client)
+        : clock_{clock}, plan_{std::move(plan)}, client_{std::move(client)}, options_{client_->options()} {
         look();
     }
 
     void ask(const port::TrafficQuestion& question, Done done) override {
-        std::vector<FetchRound::Wanted> wanted;
-        std::vector<Asked> asked;
-        for (const Query& query : plan_->queries(question.window)) {
-            wanted.push_back(request_for(query.promql));
-            asked.push_back(query.what);
-        }
         FetchTimes times;
         times.each = options_.query_timeout;
         times.together = std::chrono::floor<std::chrono::milliseconds>(question.within);
         const TimePoint since = clock_.now();
-        round_ = std::make_unique<FetchRound>(
-            io_, std::move(wanted), times,
-            callbacks([this, window = question.window, since, asked = std::move(asked),
-                       done = std::move(done)](std::vector<Fetched> fetched) {
-                std::vector<Answered> answers;
-                for (std::size_t i = 0; i < asked.size(); ++i)
-                    answers.push_back(answered(asked[i], fetched[i]));
-                constexpr double ms_per_second = 1000.0;
-                const double unix_now = static_cast<double>(clock_.wall_ms()) / ms_per_second;
-                const port::TrafficAnswer answer = plan_->read(window, answers, unix_now);
-                counts_.never_matched = plan_->never_matched();
-                counts_.answered_after(clock_.now() - since);
-                round_.reset();
-                done(answer);  // may ask again, or end this source
-            }));
+        round_ = client_->ask(plan_->queries(question.window), times,
+                              [this, window = question.window, since,
+                               done = std::move(done)](const std::vector<Answered>& answers) {
+                                  constexpr double ms_per_second = 1000.0;
+                                  const double unix_now =
+                                      static_cast<double>(clock_.wall_ms()) / ms_per_second;
+                                  const port::TrafficAnswer answer = plan_->read(window, answers, unix_now);
+                                  client_->counts.never_matched = plan_->never_matched();
+                                  client_->counts.answered_after(clock_.now() - since);
+                                  round_.reset();
+                                  done(answer);  // may ask again, or end this source
+                              });
     }
 
     [[nodiscard]] std::string description() const override {
         return "Prometheus at " + options_.endpoint + ", metrics of the " +
                std::string{to_string(options_.of)};
     }
-    [[nodiscard]] const port::TrafficCounts& counts() const override { return counts_; }
+    [[nodiscard]] const port::TrafficCounts& counts() const override { return client_->counts; }
 
 private:
-    [[nodiscard]] FetchRound::Wanted request_for(const std::string& promql) {
-        FetchRound::Wanted wanted;
-        wanted.from = &client_;
-        wanted.request.target = "/api/v1/query?query=" + net::percent_encoded(promql) + parameters_;
-        return wanted;
-    }
-
-    [[nodiscard]] FetchRound::Callbacks callbacks(std::function<void(std::vector<Fetched>)> done) {
-        return {options_.random, [this](net::ClientRequest& request) { return authorize(request); },
-                std::move(done)};
-    }
-
-    Result<void> authorize(net::ClientRequest& request) const {
-        std::string token = options_.token;
-        if (!options_.token_file.empty()) {
-            token.clear();
-            if (const int error = port::read_file(options_.token_file, token_bytes_max, token); error != 0)
-                return failure("token file " + options_.token_file + ": " + port::reason_of(error));
-            token = without_blanks_around(token);
-        }
-        if (!token.empty()) request.headers.push_back({"Authorization", "Bearer " + token});
-        return {};
-    }
-
-    Answered answered(Asked what, const Fetched& fetched) {
-        Answered out;
-        out.what = what;
-        out.trouble = fetched.trouble;
-        if (fetched.outcome == Fetched::Outcome::late) {
-            counts_.request("late");
-            return out;
-        }
-        out.state = Answered::State::failed;
-        if (fetched.outcome == Fetched::Outcome::failed) {
-            counts_.request("unreachable");
-            return out;
-        }
-        auto body = wire::parse_prometheus_answer(fetched.answer.body);
-        if (fetched.answer.status != net::http_status::ok) {
-            counts_.request("refused");
-            // Prometheus explains itself in the body; a proxy in front of it does not.
-            out.trouble = "HTTP status " + std::to_string(fetched.answer.status);
-            if (fetched.answer.content_type.find("json") != std::string::npos && !body)
-                out.trouble += ", " + body.error().message;
-        } else if (!body) {
-            counts_.request("unreadable");
-            out.trouble = body.error().message;
-        } else {
-            counts_.request(body->refusal.empty() ? "answered" : "refused");
-            out.state = Answered::State::read;
-            out.answer = std::move(*body);
-        }
-        return out;
-    }
-
     // Once, when the planner starts: an operator should not have to wait for the first window to learn that
     // there is nothing to read.
     void look() {
@@ -135,38 +64,30 @@ private:
         if (!probe || !options_.on_remark) return;
         FetchTimes times;
         times.each = times.together = probe_time;
-        std::vector<FetchRound::Wanted> wanted;
-        wanted.push_back(request_for(probe->promql));
-        look_ = std::make_unique<FetchRound>(
-            io_, std::move(wanted), times,
-            callbacks([this, warning = probe->warning](const std::vector<Fetched>& fetched) {
-                const Answered found = answered(Asked::labels, fetched.front());
-                look_.reset();
-                if (found.state != Answered::State::read) {
-                    options_.on_remark(options_.endpoint + ": " + found.trouble);
-                } else if (!found.answer.series.empty()) {
-                    options_.on_remark(warning);
-                }
-            }));
+        look_ = client_->ask({{Asked::labels, probe->promql}}, times,
+                             [this, warning = probe->warning](const std::vector<Answered>& answers) {
+                                 const Answered& found = answers.front();
+                                 look_.reset();
+                                 if (found.state != Answered::State::read) {
+                                     options_.on_remark(options_.endpoint + ": " + found.trouble);
+                                 } else if (!found.answer.series.empty()) {
+                                     options_.on_remark(warning);
+                                 }
+                             });
     }
 
-    boost::asio::io_context& io_;
     const port::Clock& clock_;
-    PrometheusOptions options_;
     std::unique_ptr<QueryPlan> plan_;
-    std::string parameters_;  // "&name=value..."
-    net::HttpClient client_;
-    port::TrafficCounts counts_;
+    std::unique_ptr<PrometheusClient> client_;
+    const PrometheusOptions& options_;
     std::unique_ptr<FetchRound> round_;
     std::unique_ptr<FetchRound> look_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<port::TrafficSource>> open_prometheus(boost::asio::io_context& io,
-                                                             const port::Clock& clock,
-                                                             PrometheusOptions options,
-                                                             std::unique_ptr<QueryPlan> plan) {
+Result<std::unique_ptr<PrometheusClient>> PrometheusClient::open(boost::asio::io_context& io,
+                                                                 PrometheusOptions options) {
     net::HttpClientOptions http;
     http.base_url = options.endpoint;
     http.tls = options.tls;
@@ -175,8 +96,88 @@ Result<std::unique_ptr<port::TrafficSource>> open_prometheus(boost::asio::io_con
     http.response_max = answer_bytes_max;
     auto client = net::HttpClient::create(io, std::move(http));
     if (!client) return tl::unexpected{client.error()};
+    return std::make_unique<PrometheusClient>(io, std::move(options), std::move(*client));
+}
+
+PrometheusClient::PrometheusClient(boost::asio::io_context& io, PrometheusOptions options,
+                                   net::HttpClient client)
+    : io_{io}, options_{std::move(options)}, client_{std::move(client)} {
+    for (const auto& [name, value] : options_.query_parameters)
+        parameters_ += "&" + net::percent_encoded(name) + "=" + net::percent_encoded(value);
+}
+
+std::unique_ptr<FetchRound> PrometheusClient::ask(const std::vector<Query>& queries, const FetchTimes& times,
+                                                  std::function<void(const std::vector<Answered>&)> done) {
+    std::vector<FetchRound::Wanted> wanted;
+    wanted.reserve(queries.size());
+    for (const Query& query : queries)
+        wanted.push_back(
+            {&client_,
+             {.target = "/api/v1/query?query=" + net::percent_encoded(query.promql) + parameters_}});
+    const auto take = [this, queries, done = std::move(done)](const std::vector<Fetched>& fetched) {
+        std::vector<Answered> answers;
+        answers.reserve(queries.size());
+        for (std::size_t i = 0; i < queries.size(); ++i)
+            answers.push_back(answered(queries[i].what, fetched[i]));
+        done(answers);
+    };
+    return std::make_unique<FetchRound>(
+        io_, std::move(wanted), times,
+        FetchRound::Callbacks{options_.random,
+                              [this](net::ClientRequest& request) { return authorize(request); }, take});
+}
+
+Result<void> PrometheusClient::authorize(net::ClientRequest& request) const {
+    std::string token = options_.token;
+    if (!options_.token_file.empty()) {
+        token.clear();
+        if (const int error = port::read_file(options_.token_file, token_bytes_max, token); error != 0)
+            return failure("token file " + options_.token_file + ": " + port::reason_of(error));
+        token = without_blanks_around(token);
+    }
+    if (!token.empty()) request.headers.push_back({"Authorization", "Bearer " + token});
+    return {};
+}
+
+Answered PrometheusClient::answered(Asked what, const Fetched& fetched) {
+    Answered out;
+    out.what = what;
+    out.trouble = fetched.trouble;
+    if (fetched.outcome == Fetched::Outcome::late) {
+        counts.request("late");
+        return out;
+    }
+    out.state = Answered::State::failed;
+    if (fetched.outcome == Fetched::Outcome::failed) {
+        counts.request("unreachable");
+        return out;
+    }
+    auto body = wire::parse_prometheus_answer(fetched.answer.body);
+    if (fetched.answer.status != net::http_status::ok) {
+        counts.request("refused");
+        // Prometheus explains itself in the body; a proxy in front of it does not.
+        out.trouble = "HTTP status " + std::to_string(fetched.answer.status);
+        if (fetched.answer.content_type.find("json") != std::string::npos && !body)
+            out.trouble += ", " + body.error().message;
+    } else if (!body) {
+        counts.request("unreadable");
+        out.trouble = body.error().message;
+    } else {
+        counts.request(body->refusal.empty() ? "answered" : "refused");
+        out.state = Answered::State::read;
+        out.answer = std::move(*body);
+    }
+    return out;
+}
+
+Result<std::unique_ptr<port::TrafficSource>> open_prometheus(boost::asio::io_context& io,
+                                                             const port::Clock& clock,
+                                                             PrometheusOptions options,
+                                                             std::unique_ptr<QueryPlan> plan) {
+    auto client = PrometheusClient::open(io, std::move(options));
+    if (!client) return tl::unexpected{client.error()};
     return std::unique_ptr<port::TrafficSource>{
-        std::make_unique<Prometheus>(io, clock, std::move(options), std::move(plan), std::move(*client))};
+        std::make_unique<Prometheus>(clock, std::move(plan), std::move(*client))};
 }
 
 }  // namespace dynaplan::traffic

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 
@@ -17,6 +18,7 @@
 #include "net/http/transport.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
+#include "traffic/fetch_round.hpp"
 #include "traffic/metric_names.hpp"
 #include "traffic/query_plan.hpp"
 
@@ -33,6 +35,29 @@ struct PrometheusOptions {
     std::chrono::milliseconds query_timeout{1000};
     std::function<double()> random;                     // a number in [0, 1)
     std::function<void(const std::string&)> on_remark;  // what the look at the start has found amiss
+};
+
+// Sends instant queries with the configured login, and counts their results.
+class PrometheusClient {
+public:
+    static Result<std::unique_ptr<PrometheusClient>> open(boost::asio::io_context&, PrometheusOptions);
+    PrometheusClient(boost::asio::io_context&, PrometheusOptions, net::HttpClient);
+
+    // `done` may destroy the round. Destroying it earlier cancels the queries.
+    [[nodiscard]] std::unique_ptr<FetchRound> ask(const std::vector<Query>&, const FetchTimes&,
+                                                  std::function<void(const std::vector<Answered>&)> done);
+    [[nodiscard]] const PrometheusOptions& options() const { return options_; }
+
+    port::TrafficCounts counts;
+
+private:
+    Result<void> authorize(net::ClientRequest&) const;
+    Answered answered(Asked, const Fetched&);
+
+    boost::asio::io_context& io_;
+    PrometheusOptions options_;
+    net::HttpClient client_;
+    std::string parameters_;  // "&name=value..."
 };
 
 // Fails for an address or certificates that cannot be used. The clock must outlive the source.

@@ -18,6 +18,8 @@ std::string_view to_string(Asked what) {
         case Asked::isl_buckets: return "ISL histogram";
         case Asked::osl_buckets: return "OSL histogram";
         case Asked::labels: return "labels";
+        case Asked::phases: return "requests by phase";
+        case Asked::outputs: return "outputs";
     }
     return "";
 }

@@ -31,6 +31,8 @@ enum class Asked : std::uint8_t {
     isl_buckets,
     osl_buckets,
     labels,
+    phases,
+    outputs,
 };
 std::string_view to_string(Asked);  // for people
 

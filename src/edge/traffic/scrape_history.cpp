@@ -127,6 +127,7 @@ TrafficAnswer ScrapeHistory::read(TimePoint now, Seconds window) {
             "missing metric " + metric(settings_.of, requests_started) +
             ": counting completed requests instead, which underestimates arrivals during overload");
     }
+    all.phases.warn_if_unlabelled(remarks);
     out.remarks = std::move(remarks);
     return out;
 }
@@ -172,6 +173,9 @@ void ScrapeHistory::add_histograms(const wire::MetricsPage& increase, double sha
     add(metric(settings_.of, ttft_seconds), out.ttft);
     add(metric(settings_.of, itl_seconds), out.itl);
     add(std::string{kv_hit_rate}, out.hit_rate);
+    if (settings_.of != MetricsOf::router || !settings_.disaggregated) return;
+    for (const auto* series : ours(increase.histograms, metric(settings_.of, input_tokens), selector_, false))
+        out.phases.add(series->labels, series->count * share);
 }
 
 TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
@@ -185,8 +189,9 @@ TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
     }
     Traffic traffic;
     traffic.duration = window;
-    traffic.num_req = all.requests;
-    if (std::string problem = lengths_.fill(all.isl.value(), all.osl.value(), traffic); !problem.empty())
+    traffic.num_req = all.phases.requests(all.requests);
+    const auto osl = all.phases.osl(all.osl.value(), all.osl.count);
+    if (std::string problem = lengths_.fill(all.isl.value(), osl, traffic); !problem.empty())
         return TrafficAnswer::unknown(std::move(problem), traffic.num_req);
     const auto in_ms = [](const Mean& seconds) {
         const auto mean = seconds.value();
@@ -196,7 +201,7 @@ TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
     traffic.ttft = in_ms(all.ttft);
     traffic.itl = in_ms(all.itl);
     traffic.isl_buckets = all.isl_spread.value_or(LengthBuckets{});
-    traffic.osl_buckets = all.osl_spread.value_or(LengthBuckets{});
+    traffic.osl_buckets = all.phases.osl_buckets(all.osl_spread.value_or(LengthBuckets{}));
     out.traffic = Reading<Traffic>::known(traffic);
     return out;
 }

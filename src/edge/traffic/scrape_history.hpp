@@ -20,6 +20,7 @@
 #include "port/traffic_source.hpp"
 #include "traffic/length_memory.hpp"
 #include "traffic/metric_names.hpp"
+#include "traffic/router_phases.hpp"
 #include "traffic/self_check.hpp"
 #include "traffic/series_selector.hpp"
 #include "wire/metrics/metrics_text.hpp"
@@ -32,6 +33,7 @@ struct ScrapeSettings {
     // A page without the label of the namespace is ours: its address was given.
     SeriesSelector::Wanted series;
     std::int64_t patience = 3;  // windows: also until the self-check speaks up
+    bool disaggregated = false;
 };
 
 // What to take out of a page.
@@ -74,6 +76,7 @@ private:
         std::vector<wire::MetricLabels> strangers;  // of processes where none was
         Mean isl, osl, ttft, itl, hit_rate;
         std::optional<LengthBuckets> isl_spread, osl_spread;
+        RouterPhases phases;
     };
 
     [[nodiscard]] static const Snapshot* beginning(const Process&, TimePoint now, Seconds window);

@@ -50,7 +50,8 @@ Result<std::unique_ptr<ScrapeLoop>> ScrapeLoop::open(boost::asio::io_context& io
     net::HttpClientOptions http;
     http.base_url = net::Url{parsed->tls, parsed->at, ""}.text();
     http.tls_context = options.tls;
-    http.headers = {{"Accept", "text/plain;version=0.0.4"}};
+    http.headers = options.headers;
+    http.headers.push_back({"Accept", "text/plain;version=0.0.4"});
     http.connect_timeout = options.timeout;
     http.response_max = max_engine_page_bytes;
     auto client = net::HttpClient::create(io, std::move(http));

@@ -36,6 +36,7 @@ struct ScrapeLoopOptions {
     std::shared_ptr<net::TlsContext> tls{};  // created for the first https target
     std::string token{};
     std::function<double()> random{};  // in [0, 1)
+    net::Headers headers{};
 };
 
 class ScrapeLoop {

@@ -28,7 +28,7 @@ public:
           clock_{clock},
           options_{std::move(options)},
           wanted_{wanted_metrics(options_.of)},
-          history_{{options_.of, options_.urls, options_.series, options_.patience}},
+          history_{{options_.of, options_.urls, options_.series, options_.patience, options_.disaggregated}},
           pages_{std::move(pages)} {
         FetchTimes times;
         times.each = times.together = first_reading_time;

@@ -32,6 +32,7 @@ struct ScrapeOptions {
     net::Headers headers;  // sent with every request
     std::chrono::milliseconds request_timeout{1000};
     std::function<double()> random;  // a number in [0, 1)
+    bool disaggregated = false;
 };
 
 // Fails for an address or certificates that cannot be used. The clock must outlive the source.

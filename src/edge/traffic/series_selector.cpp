@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/metrics/frontend_page.hpp"
+
 namespace dynaplan::traffic {
 
 namespace {
@@ -45,7 +47,17 @@ Fit SeriesSelector::fit_namespace(std::string_view label) const {
 }
 
 bool SeriesSelector::fits_model(std::string_view label) const {
-    return wanted_.model.empty() || same_but_for_case(label, wanted_.model);
+    return wanted_.model.empty() ? is_served(label) : same_but_for_case(label, wanted_.model);
+}
+
+bool SeriesSelector::is_served(std::string_view label) const {
+    if (!knows_model()) return !wanted_.served || label != wire::unknown_model;
+    const auto is_label = [label](const std::string& model) { return same_but_for_case(label, model); };
+    return is_label(wanted_.model) || (wanted_.served && std::ranges::any_of(wanted_.served(), is_label));
+}
+
+bool SeriesSelector::knows_model() const {
+    return !wanted_.model.empty() || (wanted_.served && !wanted_.served().empty());
 }
 
 std::vector<std::size_t> SeriesSelector::choose(const std::vector<const wire::MetricLabels*>& series,
@@ -68,11 +80,16 @@ std::string SeriesSelector::matchers(bool by_model, bool generations) const {
     if (generations) names += "([-_][0-9a-f]{" + std::to_string(generation_digits) + "})?";
     names += wanted_.namespace_written ? ")" : ")|";
     std::string out = std::string{namespace_label} + "=~" + promql_quoted(names);
-    if (by_model && !wanted_.model.empty()) {
-        out += "," + std::string{model_label} + "=~" +
-               promql_quoted("(?i:" + promql_expression(wanted_.model) + ")");
+    if (!by_model) return out;
+    if (!knows_model())
+        return wanted_.served
+                   ? out + "," + std::string{model_label} + "!=" + promql_quoted(wire::unknown_model)
+                   : out;
+    std::string models = promql_expression(wanted_.model);
+    if (models.empty()) {
+        for (const std::string& model : wanted_.served()) models += promql_expression(model) + "|";
     }
-    return out;
+    return out + "," + std::string{model_label} + "=~" + promql_quoted("(?i:" + models + ")");
 }
 
 std::string promql_expression(std::string_view text) {

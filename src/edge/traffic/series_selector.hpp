@@ -10,6 +10,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,12 +30,17 @@ public:
     struct Wanted {
         std::string name_space;
         bool namespace_written = true;  // by somebody; else it is a default, and series may do without it
-        std::string model;              // empty: any
+        std::string model;              // empty: those of `served`, or else any
+        // The models that our workers have announced. If this is set, unknown_model is never ours.
+        std::function<const std::set<std::string>&()> served{};
     };
     explicit SeriesSelector(Wanted wanted) : wanted_{std::move(wanted)} {}
 
     [[nodiscard]] Fit fit_namespace(std::string_view label) const;
     [[nodiscard]] bool fits_model(std::string_view label) const;
+    // Also true for the LoRA adapters of our workers.
+    [[nodiscard]] bool is_served(std::string_view label) const;
+    [[nodiscard]] bool knows_model() const;
 
     // The places of the series that are ours: those that fit best. `by_model`: whether the metric has models.
     [[nodiscard]] std::vector<std::size_t> choose(const std::vector<const wire::MetricLabels*>& series,

@@ -8,6 +8,7 @@
 #include "core/result.hpp"
 #include "traffic/length_answer.hpp"
 #include "traffic/length_memory.hpp"
+#include "traffic/router_phases.hpp"
 #include "traffic/self_check.hpp"
 
 namespace dynaplan::traffic {
@@ -59,6 +60,15 @@ LengthBuckets buckets_if_any(Answers answers, Asked what) {
     return buckets_of(answered->answer);
 }
 
+RouterPhases phases_if_any(Answers answers) {
+    RouterPhases phases;
+    if (const Answered* answered = find(answers, Asked::phases)) {
+        for (const wire::PrometheusSeries& series : answered->answer.series)
+            phases.add(series.labels, series.value);
+    }
+    return phases;
+}
+
 using CountByInstance = std::map<std::string, double, std::less<>>;
 
 class WeightedQueries final : public QueryPlan {
@@ -80,6 +90,11 @@ public:
                                {Asked::isl_buckets, buckets_query(name(input_tokens), covered)},
                                {Asked::osl_buckets, buckets_query(name(output_tokens), covered)}};
         if (settings_.engines) out.push_back({Asked::accept_length, accept_length_query(covered)});
+        if (settings_.of == MetricsOf::router && settings_.disaggregated) {
+            const std::string rest = "_count" + matchers(generations_) + "[" + range(covered) + "]))";
+            out.push_back({Asked::phases, "sum by (phase) (increase(" + name(input_tokens) + rest});
+            out.push_back({Asked::outputs, "sum(increase(" + name(output_tokens) + rest});
+        }
         // Every series of the metric, whosever: only as long as none has been ours.
         if (!check_.ever_matched()) {
             out.push_back({Asked::labels, "count by (dynamo_namespace, model) ({__name__=~\"" +
@@ -117,12 +132,18 @@ public:
             out.traffic = Reading<Traffic>::idle();
             return out;
         }
+        if (const Answered* asked = find(answers, Asked::phases);
+            asked != nullptr && !problem_with(*asked).empty())
+            return TrafficAnswer::unknown(problem_with(*asked));
+        const RouterPhases phases = phases_if_any(answers);
+        phases.warn_if_unlabelled(out.remarks);
         Traffic traffic;
         traffic.duration = window;
-        traffic.num_req = total * (window / std::max(window, settings_.range_min));
-        if (std::string problem = read_lengths(answers, traffic); !problem.empty())
+        traffic.num_req = phases.requests(total) * (window / std::max(window, settings_.range_min));
+        if (std::string problem = read_lengths(answers, phases, traffic); !problem.empty())
             return TrafficAnswer::unknown(std::move(problem), traffic.num_req);
         read_rest(answers, traffic);
+        traffic.osl_buckets = phases.osl_buckets(buckets_if_any(answers, Asked::osl_buckets));
         out.traffic = Reading<Traffic>::known(traffic);
         return out;
     }
@@ -211,12 +232,12 @@ private:
     }
 
     // Says what is wrong; empty when both lengths are known.
-    std::string read_lengths(Answers answers, Traffic& traffic) {
+    std::string read_lengths(Answers answers, const RouterPhases& phases, Traffic& traffic) {
         const auto isl = number_of(*find(answers, Asked::isl));
         const auto osl = number_of(*find(answers, Asked::osl));
         if (!isl) return isl.error().message;
         if (!osl) return osl.error().message;
-        return lengths_.fill(*isl, *osl, traffic);
+        return lengths_.fill(*isl, phases.osl(*osl, number_if_any(answers, Asked::outputs)), traffic);
     }
 
     // What no decision needs: it is left out where it cannot be read.
@@ -231,7 +252,6 @@ private:
         traffic.itl = in_ms(Asked::itl);
         traffic.accept_length = number_if_any(answers, Asked::accept_length);
         traffic.isl_buckets = buckets_if_any(answers, Asked::isl_buckets);
-        traffic.osl_buckets = buckets_if_any(answers, Asked::osl_buckets);
     }
 
     WeightedSettings settings_;

@@ -35,6 +35,7 @@ struct WeightedSettings {
     Seconds range_min{0.0};
     std::int64_t self_check_windows = 3;
     std::optional<EngineMetrics> engines;  // none: the accept length is not asked for
+    bool disaggregated = false;
 };
 
 std::unique_ptr<QueryPlan> weighted_queries(WeightedSettings settings);

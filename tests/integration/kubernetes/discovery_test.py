@@ -3,9 +3,11 @@
 import time
 
 from harness.api import WORKERS
-from harness.case import ClusterCase, eras, shipped_rbac, slow
-from harness.graphs import pool
+from harness.case import GRAPH, ClusterCase, eras, shipped_rbac, slow
+from harness.graphs import MODEL, pool
+from harness.proxy import FaultProxy
 from harness.support import until
+from harness.workloads import FakeVllm
 
 OBSERVE = {"advisory": True, "kubernetes.leader_election": False}
 
@@ -23,6 +25,23 @@ class Discovery(ClusterCase):
         self.wait_decode_workers(planner, 2)
         self.api.patch("pods", f"{second}/status", {"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
         self.wait_decode_workers(planner, 1)
+
+    def test_frontend_pods_are_found_behind_their_service(self):
+        service, port = f"{GRAPH}-frontend", self.port()
+        for number in (1, 2):
+            self.closing(FakeVllm(host=f"127.0.0.{number}", port=port)).padding = f'dynamo_frontend_model_ready{{model="{MODEL}"}} 1\n'
+        # Without a selector, the Service has only this slice. The proxy maps its addresses to loopback.
+        self.api.create({"kind": "Service", "metadata": {"name": service}, "spec": {"clusterIP": "None"}})
+        self.api.create({"kind": "EndpointSlice", "metadata": {"name": "pods", "labels": {"kubernetes.io/service-name": service}},
+                         "addressType": "IPv4", "endpoints": [{"addresses": [f"192.0.2.{number}"]} for number in (1, 2)],
+                         "ports": [{"name": "http", "port": port}]})
+        proxy = self.closing(FaultProxy(self.api))
+        proxy.replacements = {b'"192.0.2.': b'"127.0.0.'}
+        self.create_graph()
+        planner = self.planner(OBSERVE, env={"PROMETHEUS_ENDPOINT": None, "KUBECONFIG": self.kubeconfig(None, {"server": proxy.url})})
+        until(lambda: planner.state()["frontend"]["frontends"] == 2, "both frontends are read")
+        self.assertEqual(planner.state()["frontend"]["source"],
+                         f"discovered at http://127.0.0.1:{port}/metrics http://127.0.0.2:{port}/metrics")
 
     def test_container_mode_follows_container_readiness(self):
         rules = [rule for rule in shipped_rbac()["Role"]["rules"] if rule["resources"] != ["endpointslices"]]

@@ -242,3 +242,23 @@ TEST_CASE("page increase: what has gone adds nothing, other buckets are another 
     CHECK(same.histograms[0].count == 5.0);
     CHECK(same.histograms[0].up_to == std::vector<double>{1.0});
 }
+
+TEST_CASE("scrape history: the routers' metrics count a disaggregated request once") {
+    const std::string router = "dynamo_component_router_";
+    ScrapeHistory history{{MetricsOf::router, {"http://a/metrics"}, {"dynamo", false, ""}, 3, true}};
+    for (const double n : {0.0, 20.0}) {
+        const std::string text =
+            router + "requests_started_total " + std::to_string(2 * n) + "\n" +
+            histogram(router + "input_sequence_tokens", R"(m",phase="prefill)", n, 900, 2000) +
+            histogram(router + "input_sequence_tokens", R"(m",phase="decode)", n, 900, 2000) +
+            histogram(router + "output_sequence_tokens", "m", 2 * n, 10.5, 50);
+        history.add(0, at_seconds(9 * n), wire::parse_metrics_text(text, wanted_metrics(MetricsOf::router)));
+    }
+    const port::TrafficAnswer answer = history.read(at_seconds(180), window);
+    REQUIRE(answer.traffic.is_known());
+    CHECK(answer.traffic.value().num_req == 20);
+    CHECK(answer.traffic.value().isl == 900);
+    CHECK(answer.traffic.value().osl == 20);
+    CHECK(answer.traffic.value().osl_buckets.requests == std::vector<double>{20, 0});
+    CHECK(answer.remarks.empty());
+}

@@ -258,3 +258,20 @@ TEST_CASE("weighted queries: the accept length of each engine, where it is wante
     CHECK(p.known(answers).accept_length == 1.8);
     CHECK(!p.known(busy()).accept_length);
 }
+
+TEST_CASE("weighted queries: the routers' metrics count a disaggregated request once") {
+    Plan p{weighted_queries(
+        {.of = MetricsOf::router, .series = {"ns-a", true, ""}, .engines = {}, .disaggregated = true})};
+    CHECK(std::ranges::count(p.plan->queries(window), Asked::phases, &Query::what) == 1);
+    std::vector<Answered> answers = with(busy(), {counts(Asked::started, 40), read(Asked::osl, 10.5)});
+    answers.push_back(
+        read(Asked::phases, {series({{"phase", "prefill"}}, 20), series({{"phase", "decode"}}, 20)}));
+    answers.push_back(read(Asked::outputs, 40));
+    CHECK(p.known(answers).num_req == 20);
+    CHECK(p.known(answers).osl == 20);
+    // Only prefills have finished, so the last length stays.
+    CHECK(p.known(with(answers, {read(Asked::osl, 1), read(Asked::outputs, 20)})).osl == 20);
+    CHECK(p.read(with(answers, {read(Asked::phases, 40)})).remarks.at(0).find("no phase label") !=
+          std::string::npos);
+    CHECK(p.why_unknown(with(answers, {late(Asked::phases)})) == "requests by phase: request timed out");
+}

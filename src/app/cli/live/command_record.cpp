@@ -107,10 +107,10 @@ public:
                                          {follows_transport(loaded_)});
         if (!sources) return tl::unexpected{sources.error()};
         sources_ = std::move(*sources);
-        auto traffic = open_traffic(io_, loaded_, clock_);
+        auto traffic = open_traffic(io_, loaded_, {clock_, service_, sources_->roster(), {}});
         if (!traffic) return tl::unexpected{traffic.error()};
         traffic_ = std::move(*traffic);
-        service_.take_traffic_from(traffic_.get());
+        service_.take_traffic_from(traffic_.source.get());
         return {};
     }
 
@@ -130,7 +130,7 @@ public:
         write_on();
         arm();
         spdlog::info("recording {} into {}; press Ctrl-C to stop", sources_->bus(), options_.out);
-        say_source(traffic_.get());
+        say_source(traffic_.source.get());
         io_.run();
         sources_.reset();
         if (!file_.close()) {
@@ -191,7 +191,7 @@ private:
     runtime::Service service_;
     runtime::News news_{service_, counts_};
     std::unique_ptr<LiveSources> sources_;
-    std::unique_ptr<port::TrafficSource> traffic_;
+    LiveTraffic traffic_;
     boost::asio::signal_set signals_{io_, SIGINT, SIGTERM};
     boost::asio::steady_timer wake_{io_};
     boost::asio::steady_timer write_{io_};

@@ -158,6 +158,15 @@ ordered_json traffic(const Service& service) {
         {"forecast_by", forecast_by(service)}};
 }
 
+ordered_json frontend(const FrontendView& view) {
+    const char* state = view.reason.empty() ? "ok" : "partial";
+    if (view.read == 0) state = view.source.empty() ? "none" : "unavailable";
+    return {{"source", view.source.empty() ? ordered_json(nullptr) : ordered_json(view.source)},
+            {"state", state},
+            {"frontends", view.read},
+            {"reason", view.reason}};
+}
+
 }  // namespace
 
 std::string missing_json(const std::vector<Missing>& missing) {
@@ -188,6 +197,7 @@ std::string state_json(const Service& service, const Surroundings& around, const
                   {"refused", bus.refused},   {"errors", bus.errors}};
     if (around.discovery) out["discovery"] = discovery(service, around.discovery());
     out["traffic"] = traffic(service);
+    out["frontend"] = frontend(around.frontend ? around.frontend() : FrontendView{});
     const std::string store_reason = service.store_reason ? service.store_reason() : "";
     const bool usable = service.coordinator().restored() && store_reason.empty();
     out["store"] = {

@@ -31,6 +31,13 @@ struct FleetView {
     std::string last;              // what became of the last decision; empty before the first
 };
 
+// The source of `latency` and `unserved` events.
+struct FrontendView {
+    std::string source;    // empty: none
+    std::size_t read = 0;  // frontends that deliver pages
+    std::string reason;    // why one does not
+};
+
 // What the state shows and the service does not know.
 struct Surroundings {
     std::string listen;         // the address that is really served
@@ -39,6 +46,7 @@ struct Surroundings {
     bool token_needed = false;  // by calls that change something
     std::function<DiscoveryView()> discovery;
     std::function<FleetView()> fleet;
+    std::function<FrontendView()> frontend{};
 };
 
 [[nodiscard]] std::string state_json(const Service&, const Surroundings&, const port::BusCounts&,

@@ -10,7 +10,6 @@
 
 #include "wire/base/json_nearest.hpp"
 #include "wire/metrics/metric_value.hpp"
-#include "wire/metrics/metrics_line.hpp"
 
 namespace dynaplan::wire {
 
@@ -41,10 +40,17 @@ public:
     std::string line(std::string_view text) {
         const std::string_view name = metric_name_of(text);
         if (name.empty()) return comment(text);
+        return wants(name) ? add(name, parse_metrics_line(text)) : "";
+    }
+
+    bool wants(std::string_view name) {
         if (!prefix_.empty() && name.starts_with(prefix_)) out_.familiar = true;
+        return parts_.contains(name) || std::binary_search(samples_.begin(), samples_.end(), name);
+    }
+
+    // What is wrong with a sample of a wanted metric; empty when nothing is.
+    std::string add(std::string_view name, Result<MetricsLine> sample) {
         const auto wanted = parts_.find(name);
-        if (wanted == parts_.end() && !std::binary_search(samples_.begin(), samples_.end(), name)) return "";
-        auto sample = parse_metrics_line(text);
         if (wanted == parts_.end() && !(sample && std::isfinite(sample->value) && sample->value >= 0.0))
             return "";
         if (!sample) return std::string{name} + ": " + sample.error().message;
@@ -139,6 +145,16 @@ Result<MetricsPage> parse_metrics_text(std::string_view page, const WantedMetric
         if (const std::string problem = reader.line(page.substr(0, end)); !problem.empty())
             return failure("line " + std::to_string(number) + ": " + problem);
         page.remove_prefix(end + 1);
+    }
+    return reader.finish();
+}
+
+Result<MetricsPage> page_of_samples(const std::vector<MetricsLine>& samples, const WantedMetrics& wanted) {
+    PageReader reader{wanted};
+    for (const MetricsLine& sample : samples) {
+        if (!reader.wants(sample.name)) continue;
+        if (std::string problem = reader.add(sample.name, sample); !problem.empty())
+            return failure(std::move(problem));
     }
     return reader.finish();
 }

@@ -13,6 +13,7 @@
 
 #include "core/result.hpp"
 #include "wire/metrics/metric_labels.hpp"
+#include "wire/metrics/metrics_line.hpp"
 
 namespace dynaplan::wire {
 
@@ -48,5 +49,7 @@ struct WantedMetrics {
 
 // Fails with the line and what is wrong there.
 Result<MetricsPage> parse_metrics_text(std::string_view page, const WantedMetrics& wanted);
+// The same for the samples of one target, as Prometheus has stored them.
+Result<MetricsPage> page_of_samples(const std::vector<MetricsLine>& samples, const WantedMetrics& wanted);
 
 }  // namespace dynaplan::wire

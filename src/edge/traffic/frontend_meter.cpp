@@ -1,0 +1,162 @@
+#include "traffic/frontend_meter.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "traffic/page_increase.hpp"
+
+namespace dynaplan::traffic {
+
+using wire::Meaning;
+
+FrontendMeter::FrontendMeter(FrontendSettings settings, port::EventSink& sink)
+    : settings_{std::move(settings)}, selector_{settings_.series}, sink_{sink} {}
+
+void FrontendMeter::expect(const std::string& frontend) {
+    frontends_.try_emplace(frontend);
+    report_wake();
+}
+
+void FrontendMeter::forget(const std::string& frontend) {
+    if (frontends_.erase(frontend) > 0) report_wake();
+}
+
+void FrontendMeter::add(const std::string& frontend, Seconds at, Result<wire::FrontendPage> page) {
+    Frontend& f = frontends_[frontend];
+    if (!page) return fail(frontend, f, page.error().message);
+    f.failures = 0;
+    if (f.totals && at <= f.at) return;
+    if (f.windows_ago == 0) close_window();
+
+    f.model_known = selector_.knows_model() || page->models().size() <= 1;
+    const auto read = [&](const wire::FrontendPage& from) {
+        return wire::read_frontend(from, *settings_.table, [&](std::string_view model) {
+            return f.model_known && selector_.is_served(model);
+        });
+    };
+    f.now = read(*page);
+    check_series(f);
+    if (f.totals) {
+        const wire::FrontendValues increase = read({increase_between(*f.totals, page->totals), {}});
+        for (const auto& [meaning, count] : increase.numbers) increases_.numbers[meaning] += count;
+        for (const auto& [meaning, histogram] : increase.histograms) increases_.add(meaning, histogram);
+        f.windows_ago = 0;
+        window_end_ = std::max(window_end_, at);
+    } else {
+        if (status().read == 0) window_start_ = window_end_ = at;
+        settings_.log(false, "reading " + frontend);
+    }
+    f.totals = std::move(page->totals);
+    f.at = at;
+    f.problem.clear();
+    const auto has_delivered = [](const auto& entry) {
+        return entry.second.windows_ago == 0 || !entry.second.totals || entry.second.failures > 0;
+    };
+    if (std::ranges::all_of(frontends_, has_delivered)) close_window();
+}
+
+// A frontend that is down loses its baseline, because its next increase would span many windows.
+void FrontendMeter::fail(const std::string& name, Frontend& f, const std::string& problem) {
+    if (++f.failures != settings_.patience) return;
+    if (f.windows_ago == 0) close_window();
+    f.totals.reset();
+    f.windows_ago.reset();
+    f.problem = name + ": " + problem;
+    settings_.log(true, f.problem + "; its latency and queue are unknown");
+    report_wake();
+}
+
+void FrontendMeter::check_series(const Frontend& f) {
+    if (!f.model_known)
+        warn_once("it serves several models, so latency, queue and rejections are unknown; set model_name");
+    for (const Meaning meaning : {Meaning::ttft, Meaning::itl, Meaning::pending}) {
+        if (f.now.number(Meaning::finished) > 0.0 && !f.now.number(meaning) && !f.now.histogram(meaning))
+            warn_once("missing metric " + std::string{settings_.table->name_of(meaning)} + "; not measured");
+    }
+    const auto ttft = f.now.histogram(Meaning::ttft);
+    if (!ttft) return;
+    // Dynamo's first bound is 0, and the last is infinite.
+    const std::vector<double>& bounds = ttft->up_to_ms;
+    const double target = settings_.ttft_target().count();
+    if (bounds.size() < 2 || target < *std::ranges::upper_bound(bounds, 0.0) ||
+        target > bounds[bounds.size() - 2]) {
+        warn_once(
+            "the TTFT target is outside the buckets of the TTFT histogram, so the measured attainment is "
+            "imprecise; set DYN_METRICS_TTFT_MIN, DYN_METRICS_TTFT_MAX and DYN_METRICS_TTFT_COUNT on the "
+            "frontend");
+    }
+    for (const auto& [name, other] : frontends_) {
+        const auto theirs = other.now.histograms.find(Meaning::ttft);
+        if (other.totals && theirs != other.now.histograms.end() && theirs->second.up_to_ms != bounds)
+            warn_once("the frontends have different TTFT buckets; only their common bounds are used");
+    }
+}
+
+void FrontendMeter::close_window() {
+    if (std::ranges::none_of(frontends_, [](const auto& entry) { return entry.second.windows_ago == 0; }))
+        return;
+    wire::FrontendValues now;
+    bool model_known = true;
+    for (auto& [name, f] : frontends_) {
+        // Scrapes are not aligned, so a working frontend can miss one window.
+        if (!f.windows_ago || (*f.windows_ago)++ > 1) continue;
+        for (const auto& [meaning, value] : f.now.numbers) now.numbers[meaning] += value;
+        model_known = model_known && f.model_known;
+    }
+    // Samples that arrive late stay for the next window.
+    if (window_end_ <= window_start_) return;
+    const Seconds window = window_end_ - std::exchange(window_start_, window_end_);
+    wire::FrontendValues increases = std::exchange(increases_, {});
+    Event latency{TimePoint{},
+                  LatencyObserved{window, increases.histogram(Meaning::ttft),
+                                  increases.histogram(Meaning::itl), now.number(Meaning::pending)}};
+    // A counter appears with its first request, so an absent one is 0.
+    reported_wake_ = can_wake();
+    Event unserved{
+        TimePoint{},
+        UnservedObserved{window,
+                         {now.number(Meaning::waiting_prefill), now.number(Meaning::waiting_decode)},
+                         model_known ? std::optional{increases.numbers[Meaning::rejected]} : std::nullopt,
+                         increases.numbers[Meaning::no_such_model] + increases.numbers[Meaning::no_worker],
+                         reported_wake_}};
+    sink_.take(latency);
+    sink_.take(unserved);
+}
+
+// Without pages no window closes, so the loss of the wake signal needs an event of its own.
+void FrontendMeter::report_wake() {
+    if (reported_wake_ == false || can_wake()) return;
+    reported_wake_ = false;
+    Event event{TimePoint{}, UnservedObserved{.can_wake = false}};
+    sink_.take(event);
+}
+
+bool FrontendMeter::can_wake() const {
+    return settings_.may_wake && !frontends_.empty() &&
+           std::ranges::all_of(frontends_, [this](const auto& entry) {
+               const Frontend& f = entry.second;
+               if (!f.totals) return false;
+               if (!f.now.number(Meaning::needs_a_model)) return settings_.traffic_is_read;
+               // If we do not know our model, one of the ready ones may be ours.
+               return f.now.number(Meaning::other_ready) >= (f.model_known ? 1.0 : 2.0);
+           });
+}
+
+bool FrontendMeter::is_down(const std::string& frontend) const {
+    return frontends_.contains(frontend) && !frontends_.at(frontend).problem.empty();
+}
+
+FrontendStatus FrontendMeter::status() const {
+    FrontendStatus out;
+    for (const auto& [name, f] : frontends_) {
+        if (f.totals) ++out.read;
+        if (out.problem.empty()) out.problem = f.problem;
+    }
+    return out;
+}
+
+void FrontendMeter::warn_once(const std::string& text) {
+    if (warned_.insert(text).second) settings_.log(true, text);
+}
+
+}  // namespace dynaplan::traffic

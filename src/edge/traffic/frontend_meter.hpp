@@ -1,0 +1,79 @@
+// Turns successive pages of the frontends into `latency` and `unserved` events. It has no I/O or clock.
+//
+// The first page of a frontend is a baseline. A window closes when every working frontend has delivered a
+// page, or when one delivers its second, so a frontend that hangs delays nobody. Each increase belongs to
+// exactly one window.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "port/event_sink.hpp"
+#include "traffic/series_selector.hpp"
+#include "wire/metrics/frontend_page.hpp"
+
+namespace dynaplan::traffic {
+
+struct FrontendSettings {
+    const wire::FrontendTable* table = &wire::dynamo_frontend();
+    SeriesSelector::Wanted series{};
+    std::int64_t patience = 3;    // consecutive failures until a frontend is down
+    bool may_wake = true;         // false: can_wake is always false
+    bool traffic_is_read = true;  // whether a request that is counted under our model wakes the fleet
+    std::function<Millis()> ttft_target{};
+    std::function<void(bool warning, const std::string&)> log{};
+};
+
+struct FrontendStatus {
+    std::size_t read = 0;  // frontends that are not down
+    std::string problem;   // of the first one that is
+};
+
+class FrontendMeter {
+public:
+    FrontendMeter(FrontendSettings, port::EventSink&);
+
+    // Until its first page, an expected frontend keeps can_wake false.
+    void expect(const std::string& frontend);
+    // `at` is the time of the samples, on any clock. A page that is not newer than the last is ignored.
+    void add(const std::string& frontend, Seconds at, Result<wire::FrontendPage>);
+    void forget(const std::string& frontend);
+
+    [[nodiscard]] bool is_down(const std::string& frontend) const;
+    [[nodiscard]] FrontendStatus status() const;
+    [[nodiscard]] const FrontendSettings& settings() const { return settings_; }
+
+private:
+    struct Frontend {
+        std::optional<wire::MetricsPage> totals;  // of the last page; empty while it is down
+        Seconds at{0.0};
+        wire::FrontendValues now;  // read from the last page
+        bool model_known = false;
+        std::optional<std::int64_t> windows_ago;  // of its last increase; 0 is the open window
+        std::int64_t failures = 0;
+        std::string problem;
+    };
+
+    void fail(const std::string& name, Frontend&, const std::string& problem);
+    void check_series(const Frontend&);
+    void close_window();
+    void report_wake();
+    [[nodiscard]] bool can_wake() const;
+    void warn_once(const std::string&);
+
+    FrontendSettings settings_;
+    SeriesSelector selector_;
+    port::EventSink& sink_;
+    std::map<std::string, Frontend> frontends_;
+    wire::FrontendValues increases_;  // of the open window
+    Seconds window_start_{0.0};
+    Seconds window_end_{0.0};
+    std::optional<bool> reported_wake_;
+    std::set<std::string> warned_;
+};
+
+}  // namespace dynaplan::traffic

@@ -1,0 +1,186 @@
+#include "wire/metrics/frontend_page.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+namespace dynaplan::wire {
+
+namespace {
+
+using SeriesType = FrontendSeries::Type;
+using SeriesModel = FrontendSeries::Model;
+
+constexpr std::array<FrontendSeries, 17> dynamo_series{{
+    {Meaning::ttft, "dynamo_frontend_time_to_first_token_seconds", SeriesType::histogram},
+    {Meaning::itl, "dynamo_frontend_inter_token_latency_seconds", SeriesType::histogram},
+    {Meaning::pending, "dynamo_frontend_queued_requests", SeriesType::gauge},
+    {Meaning::waiting_prefill, "dynamo_frontend_router_queue_pending_requests", SeriesType::gauge,
+     SeriesModel::ours, "worker_type", "prefill"},
+    {Meaning::waiting_decode, "dynamo_frontend_router_queue_pending_requests", SeriesType::gauge,
+     SeriesModel::ours, "worker_type", "decode|aggregated|"},
+    {Meaning::rejected, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::ours,
+     "error_type", "overload"},
+    {Meaning::rejected, "dynamo_frontend_model_rejection_total", SeriesType::counter},
+    {Meaning::no_such_model, "dynamo_frontend_requests_started_total", SeriesType::counter, SeriesModel::any,
+     "model", unknown_model},
+    {Meaning::no_such_model, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::any, "model",
+     unknown_model},
+    // While only prefill is at zero, the frontend answers 503 and moves no counter that names the model.
+    {Meaning::no_worker, "dynamo_frontend_failures_total", SeriesType::counter, SeriesModel::ours, "reason",
+     "backend.unavailable"},
+    {Meaning::no_worker, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::ours,
+     "error_type", "unavailable"},
+    {Meaning::finished, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::ours, "status",
+     "success|"},
+    {Meaning::other_ready, "dynamo_frontend_model_ready", SeriesType::gauge, SeriesModel::other},
+    // A gateway that only borrows the names of Dynamo's request counters has none of these.
+    {Meaning::needs_a_model, "dynamo_frontend_disconnected_clients", SeriesType::gauge, SeriesModel::any},
+    {Meaning::needs_a_model, "dynamo_frontend_model_ready", SeriesType::gauge, SeriesModel::any},
+    {Meaning::needs_a_model, "dynamo_frontend_model_context_length", SeriesType::gauge, SeriesModel::any},
+    {Meaning::needs_a_model, "dynamo_frontend_queued_requests", SeriesType::gauge, SeriesModel::any},
+}};
+
+constexpr double no_bound = std::numeric_limits<double>::infinity();
+
+// Below 2^53, so that counts are exact and no sum overflows.
+bool is_plausible_amount(double value) { return value >= 0.0 && value <= 1e15; }
+
+bool is_one_of(std::string_view value, std::string_view values) {
+    for (std::size_t bar = values.find('|'); bar != std::string_view::npos; bar = values.find('|')) {
+        if (values.substr(0, bar) == value) return true;
+        values.remove_prefix(bar + 1);
+    }
+    return values == value;
+}
+
+LatencyHistogram in_milliseconds(const HistogramSeries& series) {
+    std::map<double, double> up_to;
+    // Rounded to nanoseconds, so that 2.2 s is exactly 2,200 ms.
+    for (std::size_t i = 0; i < series.bounds.size(); ++i)
+        up_to[std::round(series.bounds[i] * 1e9) / 1e6] = series.up_to[i];
+    up_to.emplace(no_bound, series.count);
+    LatencyHistogram out{{}, {}, series.sum * 1e3};
+    double below = 0.0;
+    for (const auto& [bound, count] : up_to) {
+        out.up_to_ms.push_back(bound);
+        out.counts.push_back(std::max(count - below, 0.0));
+        below += out.counts.back();
+    }
+    return out;
+}
+
+}  // namespace
+
+const FrontendTable& dynamo_frontend() {
+    static constexpr FrontendTable table{"dynamo_frontend_", dynamo_series};
+    return table;
+}
+
+WantedMetrics FrontendTable::wanted() const {
+    std::map<SeriesType, std::set<std::string>> names;
+    for (const FrontendSeries& row : rows) names[row.type].emplace(row.name);
+    const auto list = [&names](SeriesType type) {
+        return std::vector(names[type].begin(), names[type].end());
+    };
+    return {list(SeriesType::counter), list(SeriesType::histogram), std::string{prefix},
+            list(SeriesType::gauge)};
+}
+
+std::string_view FrontendTable::name_of(Meaning meaning) const {
+    const auto row = std::ranges::find(rows, meaning, &FrontendSeries::meaning);
+    return row == rows.end() ? "" : row->name;
+}
+
+std::set<std::string> FrontendPage::models() const {
+    std::set<std::string> names;
+    const auto collect = [&names](const auto& all) {
+        for (const auto& series : all) names.emplace(label(series.labels, "model"));
+    };
+    collect(totals.counters);
+    collect(totals.histograms);
+    collect(gauges);
+    names.erase("");
+    names.erase(std::string{unknown_model});
+    return names;
+}
+
+Result<FrontendPage> frontend_page(MetricsPage page, const FrontendTable& table) {
+    if (!page.familiar)
+        return failure("not a frontend: no metric named " + std::string{table.prefix} + "...");
+    FrontendPage out;
+    for (CounterSeries& series : page.counters) {
+        if (!is_plausible_amount(series.value)) return failure(series.name + ": value is out of range");
+        const auto row = std::ranges::find(table.rows, series.name, &FrontendSeries::name);
+        const bool gauge = row != table.rows.end() && row->type == SeriesType::gauge;
+        (gauge ? out.gauges : out.totals.counters).push_back(std::move(series));
+    }
+    for (const HistogramSeries& series : page.histograms) {
+        const auto is_bound = [](double bound) { return bound == no_bound || is_plausible_amount(bound); };
+        if (!is_plausible_amount(series.sum) || !is_plausible_amount(series.count) ||
+            !std::ranges::all_of(series.up_to, is_plausible_amount) ||
+            !std::ranges::all_of(series.bounds, is_bound))
+            return failure(series.name + ": value is out of range");
+    }
+    out.totals.histograms = std::move(page.histograms);
+    return out;
+}
+
+std::optional<double> FrontendValues::number(Meaning meaning) const {
+    return numbers.contains(meaning) ? std::optional{numbers.at(meaning)} : std::nullopt;
+}
+
+std::optional<LatencyHistogram> FrontendValues::histogram(Meaning meaning) const {
+    return histograms.contains(meaning) ? std::optional{histograms.at(meaning)} : std::nullopt;
+}
+
+void FrontendValues::add(Meaning meaning, const LatencyHistogram& more) {
+    const auto is_empty = [](const LatencyHistogram& histogram) {
+        return std::ranges::all_of(histogram.counts, [](double count) { return count == 0.0; });
+    };
+    LatencyHistogram& sum = histograms[meaning];
+    if (is_empty(sum)) {
+        sum = more;
+        return;
+    }
+    if (is_empty(more)) return;
+    LatencyHistogram both{{}, {}, sum.sum_ms + more.sum_ms};
+    std::ranges::set_intersection(sum.up_to_ms, more.up_to_ms, std::back_inserter(both.up_to_ms));
+    both.counts.resize(both.up_to_ms.size());
+    for (const LatencyHistogram* part : {&std::as_const(sum), &more}) {
+        std::size_t to = 0;  // both lists end with the infinite bound
+        for (std::size_t i = 0; i < part->counts.size(); ++i) {
+            if (both.up_to_ms[to] < part->up_to_ms[i]) ++to;
+            both.counts[to] += part->counts[i];
+        }
+    }
+    sum = std::move(both);
+}
+
+FrontendValues read_frontend(const FrontendPage& page, const FrontendTable& table,
+                             const std::function<bool(std::string_view)>& is_ours) {
+    FrontendValues out;
+    for (const FrontendSeries& row : table.rows) {
+        if (out.numbers.contains(row.meaning) || out.histograms.contains(row.meaning)) continue;
+        const auto matches = [&](const auto& series) {
+            if (series.name != row.name) return false;
+            if (!row.label.empty() && !is_one_of(label(series.labels, row.label), row.values)) return false;
+            if (row.model == SeriesModel::any) return true;
+            const std::string_view model = label(series.labels, "model");
+            return model != unknown_model &&
+                   (model.empty() || is_ours(model)) == (row.model == SeriesModel::ours);
+        };
+        for (const HistogramSeries& series : page.totals.histograms) {
+            if (matches(series)) out.add(row.meaning, in_milliseconds(series));
+        }
+        for (const CounterSeries& series :
+             row.type == SeriesType::gauge ? page.gauges : page.totals.counters) {
+            if (matches(series)) out.numbers[row.meaning] += series.value;
+        }
+    }
+    return out;
+}
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,80 @@
+// What the metrics page of a frontend says about latency and unserved demand. A table names the series and
+// their meanings, so another gateway needs only another table.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/evidence.hpp"
+#include "core/result.hpp"
+#include "wire/metrics/metrics_text.hpp"
+
+namespace dynaplan::wire {
+
+// Dynamo's frontend counts requests for a model that it does not serve under this name.
+inline constexpr std::string_view unknown_model = "unknown_model";
+
+enum class Meaning : std::uint8_t {
+    ttft,  // histograms, in seconds
+    itl,
+    pending,  // gauges
+    waiting_prefill,
+    waiting_decode,
+    rejected,  // counters
+    no_such_model,
+    no_worker,
+    finished,      // above 0 once the latency series should exist
+    other_ready,   // another model
+    needs_a_model  // present if the frontend counts no request while it has no ready model
+};
+
+struct FrontendSeries {
+    enum class Type : std::uint8_t { counter, gauge, histogram };
+    enum class Model : std::uint8_t { ours, other, any };  // a series without a model is ours
+    Meaning meaning{};
+    std::string_view name;
+    Type type{};
+    Model model = Model::ours;
+    std::string_view label{};   // if set, the label must have one of `values`
+    std::string_view values{};  // separated by |
+};
+
+// Rows with the same meaning are alternatives: only the first that matches a series is read.
+struct FrontendTable {
+    std::string_view prefix;  // of some metric on every page
+    std::span<const FrontendSeries> rows;
+
+    [[nodiscard]] WantedMetrics wanted() const;
+    [[nodiscard]] std::string_view name_of(Meaning) const;
+};
+const FrontendTable& dynamo_frontend();
+
+struct FrontendPage {
+    MetricsPage totals;  // counters and histograms
+    std::vector<CounterSeries> gauges;
+
+    [[nodiscard]] std::set<std::string> models() const;  // without unknown_model
+};
+// Fails for the page of another kind of server, and for values that no frontend reaches.
+Result<FrontendPage> frontend_page(MetricsPage, const FrontendTable&);
+
+// Sums over the matching series. A meaning without a series has no entry.
+struct FrontendValues {
+    std::map<Meaning, double> numbers;
+    std::map<Meaning, LatencyHistogram> histograms;
+
+    [[nodiscard]] std::optional<double> number(Meaning) const;
+    [[nodiscard]] std::optional<LatencyHistogram> histogram(Meaning) const;
+    void add(Meaning, const LatencyHistogram&);  // keeps the bounds that both histograms have
+};
+FrontendValues read_frontend(const FrontendPage&, const FrontendTable&,
+                             const std::function<bool(std::string_view model)>& is_ours);
+
+}  // namespace dynaplan::wire
