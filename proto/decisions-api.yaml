@@ -547,24 +547,59 @@ components:
           type: object
           required: [basis, horizon_s, traffic_disagrees]
           properties:
-            basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic]}
+            basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic, unserved]}
             load: {type: number, description: "Work arriving now, in replicas."}
             forecast: {type: number, description: Peak load expected within the horizon.}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
+            waiting: {type: number, minimum: 0, description: Requests that wait in front of the role. Absent without a source.}
+            rejected_rps: {type: number, minimum: 0, description: Requests per second that the frontend rejects. Absent without a source.}
         capacity:
           type: object
           required: [bottleneck]
           properties:
             bottleneck: {type: string, enum: [compute, itl, ttft, sequences, kv_cache]}
             utilization: {type: number, description: "Planned load of each replica, 0 to 1."}
-            attainment: {type: number, description: "Recent SLO attainment as estimated from FPMs, 0 to 1."}
+            attainment: {type: number, description: "Recent SLO attainment, 0 to 1."}
+            attainment_source: {$ref: '#/components/schemas/AttainmentSource'}
+            estimated_attainment: {type: number, description: "The estimate from FPMs, also while `attainment` is measured."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}
         limit: {$ref: '#/components/schemas/StageResult'}
         hot_engine: {$ref: '#/components/schemas/EngineName'}
         slow_engine: {$ref: '#/components/schemas/EngineName'}
+    AttainmentSource:
+      type: string
+      enum: [measured, estimated, unknown]
+      description: Measured at the frontend, estimated from FPMs, or unknown because the engines look capped by a router that no source shows.
+    Attainment:
+      type: object
+      description: The recent SLO attainment of each role. Empty before the first tick and under the classic policy.
+      additionalProperties:
+        type: object
+        additionalProperties: false
+        required: [source, value, estimated]
+        properties:
+          source: {$ref: '#/components/schemas/AttainmentSource'}
+          value: {type: number, nullable: true, description: "From `source`, 0 to 1. Null if that is unknown, or without requests."}
+          estimated: {type: number, nullable: true, description: "From FPMs, 0 to 1. Null in the same cases."}
+    Measured:
+      type: object
+      nullable: true
+      description: What the requests of the last `window_s` seconds got at the frontend. Null while no source reports. Members that are not measured are absent.
+      additionalProperties: false
+      required: [window_s, requests]
+      properties:
+        window_s: {type: number, minimum: 0}
+        requests: {type: number, minimum: 0, description: "Served, rejected or overdue."}
+        ttft_ms: {type: number, description: The mean.}
+        itl_ms: {type: number, description: The mean.}
+        attainment: {type: number, description: "0 to 1. Rejected and overdue requests count as missed."}
+        attainment_min: {type: number, description: The lowest attainment that the TTFT histogram's buckets allow.}
+        attainment_max: {type: number, description: The highest.}
+        waiting: {type: number, minimum: 0, description: Requests that wait in front of the engines now.}
+        rejected_rps: {type: number, minimum: 0, description: Requests per second that were rejected for lack of capacity.}
     StageResult:
       type: object
       required: [replicas, reason]
@@ -767,6 +802,9 @@ components:
         estimated_itl_ms: {type: number, nullable: true, description: The highest estimate of any engine.}
         target_ttft_ms: {type: number}
         target_itl_ms: {type: number}
+        slo_attainment: {type: number, description: "The target, in percent."}
+        measured: {$ref: '#/components/schemas/Measured'}
+        attainment: {$ref: '#/components/schemas/Attainment'}
         gpu_budget: {type: integer, minimum: 0, nullable: true, description: Null means unlimited.}
         scale_down_window_s: {type: number, nullable: true}
         warnings: {$ref: '#/components/schemas/Warnings'}
@@ -777,8 +815,8 @@ components:
     State:
       type: object
       additionalProperties: false
-      required: [ready, missing, leader, listen, token_needed, inventory, replicas, engines, draining, holds, decision, bus, traffic,
-        store, journal]
+      required: [ready, missing, leader, listen, token_needed, inventory, replicas, measured, attainment, engines, draining, holds,
+        decision, bus, traffic, store, journal]
       properties:
         ready: {type: boolean, description: As readyz.}
         missing:
@@ -803,6 +841,8 @@ components:
           properties:
             prefill: {$ref: '#/components/schemas/RoleReplicas'}
             decode: {$ref: '#/components/schemas/RoleReplicas'}
+        measured: {$ref: '#/components/schemas/Measured'}
+        attainment: {$ref: '#/components/schemas/Attainment'}
         engines:
           type: array
           items: {$ref: '#/components/schemas/Engine'}

@@ -47,9 +47,10 @@ class Report(unittest.TestCase):
                 browser.prefer(look)
                 browser.open(page)
                 drawn = browser.draw_all()
-                self.assertEqual({name for name, state in drawn.items() if state != "yes"}, {"corrections"})
+                empty = {"corrections", "attainment", "unserved", "rejected"}  # classic policy, without a profile
+                self.assertEqual({name for name, state in drawn.items() if state != "yes"}, empty)
                 self.assertGreaterEqual(len(drawn), 15)
-                for name in set(drawn) - {"corrections"}:
+                for name in set(drawn) - empty:
                     marks = browser.ask(f"document.querySelectorAll('#{name} .js-line, #{name} .point').length")
                     self.assertGreater(marks, 0, name)
                 self.assertEqual(browser.ask("document.documentElement.dataset.look"), look)

@@ -61,6 +61,24 @@ class Monitoring(LiveCase):
     def test_prometheus_accepts_the_rules(self) -> None:
         self.promtool("check", "rules", str(RULES))
 
+    def test_rejections_and_misses_fire_on_the_leader_when_they_last(self) -> None:
+        def planner(name: str, leader: int, rejected: str, attainment: str, source: str = "measured") -> list[dict]:
+            values = {"dynaplan_leader{": f"{leader}x12", "dynaplan_rejected_requests_per_second{": rejected,
+                      "dynaplan_measured_attainment_ratio{": attainment, "dynaplan_target_attainment_ratio{": "0.9x12",
+                      f'dynaplan_attainment_source{{source="{source}",': "1x12"}
+            return [{"series": f'{start}instance="{name}"}}', "values": value} for start, value in values.items()]
+
+        series = (planner("rejecting", 1, "2x12", "0.95x12") + planner("late", 1, "0x12", "0.89x12") + planner("on-target", 1, "0x12", "0.9x12")
+                  + planner("short-peak", 1, "0x8 2x3", "1x8 0.5x3") + planner("standby", 0, "2x12", "0.5x12")
+                  + planner("blind", 1, "_x12", "_x12", "unknown"))
+        alerts = {"DynaplanRequestsRejected": "rejecting", "DynaplanSloMissed": "late", "DynaplanAttainmentUnknown": "blind"}
+        firing = {"expr": f'count by (alertname, instance) (ALERTS{{alertstate="firing",alertname=~"{"|".join(alerts)}"}})', "eval_time": "12m",
+                  "exp_samples": [{"labels": f'{{alertname="{alert}",instance="{name}"}}', "value": 1} for alert, name in alerts.items()]}
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
+                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", str(path))
+
     def test_prometheus_accepts_a_scrape(self) -> None:
         planner = self.planner()
         planner.decision(0)

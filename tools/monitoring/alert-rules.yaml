@@ -37,6 +37,27 @@ groups:
         annotations:
           summary: "The planner is not ready."
           description: "`/readyz` lists the failing checks."
+      - alert: DynaplanRequestsRejected
+        expr: "dynaplan_rejected_requests_per_second > 0 and on(instance) dynaplan_leader == 1"
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The frontend rejects {{ $value | humanize }} requests/s for lack of capacity."
+          description: "Run `dynaplan control --explain` to see what limits the scale-up. See docs/guides/troubleshooting.md#requests-are-rejected-or-late."
+      - alert: DynaplanSloMissed
+        expr: "dynaplan_measured_attainment_ratio < dynaplan_target_attainment_ratio and on(instance) dynaplan_leader == 1"
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The measured SLO attainment is {{ $value | humanizePercentage }}, below slo_attainment."
+          description: "Run `dynaplan control --explain`. See docs/guides/troubleshooting.md#requests-are-rejected-or-late."
+      - alert: DynaplanAttainmentUnknown
+        expr: "dynaplan_attainment_source{source=\"unknown\"} == 1 and on(instance) dynaplan_leader == 1"
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The SLO attainment of {{ $labels.role }} is unknown: the engines look capped by a router."
+          description: "Requests may be queued or rejected unseen. Set traffic.scrape_urls to the frontends."
       - alert: DynaplanHeldLong
         expr: "dynaplan_hold{reason!~\"paused|standby|gpu_budget_guard_hold\"} == 1"
         for: 45m

@@ -1,6 +1,7 @@
 runtime_units = custom_target(command: unify, output: units.format('runtime').split(),
   input: files('api/api.cpp', 'api/api_input.cpp', 'api/control.cpp', 'api/control_updates.cpp', 'api/scale_api.cpp',
-    'api/state_feed.cpp', 'api/state_json.cpp', 'decision_json.cpp', 'findings.cpp', 'fleet_driver.cpp', 'news.cpp', 'scale_requests.cpp',
+    'api/outcomes_json.cpp', 'api/state_feed.cpp', 'api/state_json.cpp',
+    'decision_json.cpp', 'findings.cpp', 'fleet_driver.cpp', 'news.cpp', 'scale_requests.cpp',
     'service.cpp', 'shared_budget.cpp', 'tick_values.cpp', 'drain_tracker.cpp', 'removals.cpp'))
 runtime_lib = static_library('runtime', runtime_units,
   include_directories: edge, implicit_include_directories: false,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "wire/step/attainment.hpp"
+
 namespace dynaplan::report {
 
 namespace {
@@ -28,6 +30,18 @@ std::optional<double> number_of(const std::optional<Replicas>& v) {
 std::optional<double> arrival_rate(const std::optional<RoleWhy>& why) {
     if (!why || !why->stages || why->stages->demand.basis == DemandBasis::traffic) return std::nullopt;
     return why->demand_rps;
+}
+
+std::optional<double> percent_of(const std::optional<double>& share) {
+    return share ? std::optional{100.0 * *share} : std::nullopt;
+}
+
+// A request passes through every role, so one role is enough to hide what it got.
+bool is_attainment_unknown(const DiagnosticsReport& report) {
+    return std::ranges::any_of(all_roles, [&report](Role role) {
+        const auto attainment = wire::attainment_of(report, role);
+        return attainment && attainment->source == AttainmentSource::unknown;
+    });
 }
 
 bool starts_resync(const Event& event) {
@@ -150,6 +164,7 @@ void Collector::take(const DiagnosticsReport& report, TimePoint at) {
     line(Measure::gpu_budget)
         .add(at, budget ? std::optional{static_cast<double>(budget->count())} : std::nullopt);
     average_engines(at);
+    take_outcomes(report, at);
     if (report.ran_load) take_load(report, at);
     if (report.ran_throughput) take_forecast(report, at);
     for (const Role role : all_roles) {
@@ -199,7 +214,8 @@ void Collector::take_load(const DiagnosticsReport& report, TimePoint at) {
     const Mode mode = settings_.mode.value_or(Mode::disagg);
     const bool needs_ttft = mode != Mode::decode;
     const bool needs_itl = mode != Mode::prefill;
-    const bool known = (!needs_ttft || (d.estimated_ttft && settings_.ttft)) &&
+    const bool known = !is_attainment_unknown(report) &&
+                       (!needs_ttft || (d.estimated_ttft && settings_.ttft)) &&
                        (!needs_itl || (d.estimated_itl && settings_.itl));
     if (known && last_load_ && at - *last_load_ <= tick_silence_) {
         const bool within = (!needs_ttft || *d.estimated_ttft <= *settings_.ttft) &&
@@ -208,6 +224,36 @@ void Collector::take_load(const DiagnosticsReport& report, TimePoint at) {
         if (within) totals_.within += at - *last_load_;
     }
     last_load_ = at;
+}
+
+void Collector::take_outcomes(const DiagnosticsReport& report, TimePoint at) {
+    const MeasuredOutcomes m = report.measured.value_or(MeasuredOutcomes{});
+    line(Measure::measured_ttft).add(at, number_of(m.ttft));
+    line(Measure::measured_itl).add(at, number_of(m.itl));
+    line(Measure::measured_attainment).add(at, percent_of(m.attainment));
+    const bool has_range = m.attainment_min && m.attainment_max;
+    line(Measure::measured_attainment_min).add(at, has_range ? percent_of(m.attainment_min) : std::nullopt);
+    line(Measure::measured_attainment_max).add(at, has_range ? percent_of(m.attainment_max) : std::nullopt);
+    line(Measure::waiting_requests).add(at, m.waiting);
+    line(Measure::rejected_rps).add(at, m.rejected_rps);
+    const bool unknown = is_attainment_unknown(report);
+    line(Measure::attainment_unknown).add(at, unknown ? std::optional{1.0} : std::nullopt);
+    bool has_target = report.measured.has_value();  // the classic policy has none
+    for (const Role role : all_roles) {
+        const auto own = wire::attainment_of(report, role);
+        has_target |= own.has_value();
+        line(Measure::estimated_attainment, role)
+            .add(at, own && !unknown ? percent_of(own->estimated) : std::nullopt);
+    }
+    line(Measure::target_attainment).add(at, has_target ? settings_.slo_attainment : std::nullopt);
+
+    if (!last_tick_ || at - *last_tick_ > tick_silence_) return;
+    const Seconds passed = at - *last_tick_;
+    if (unknown) totals_.attainment_unknown += passed;
+    if (!m.attainment || m.window <= Seconds{0.0}) return;
+    const double requests = m.requests * std::min(1.0, passed / m.window);
+    totals_.measured_requests += requests;
+    totals_.measured_met += requests * *m.attainment;
 }
 
 void Collector::take_forecast(const DiagnosticsReport& report, TimePoint at) {

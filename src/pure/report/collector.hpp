@@ -30,6 +30,11 @@ struct Totals {
     double gpus_most = 0.0;
     Seconds estimated{0.0};  // time with an estimate for each target of the mode
     Seconds within{0.0};     // of that: both within their targets
+    Seconds attainment_unknown{0.0};
+    // Requests that a frontend measured, and those of them that met the targets. Each tick adds the rate of
+    // its window for the time since the last tick.
+    double measured_requests = 0.0;
+    double measured_met = 0.0;
 };
 
 // How much is kept of a run, however long it is.
@@ -85,6 +90,7 @@ private:
     void take(const TrafficObserved&, TimePoint at);
     void take(const DiagnosticsReport&, TimePoint at);
     void take_load(const DiagnosticsReport&, TimePoint at);
+    void take_outcomes(const DiagnosticsReport&, TimePoint at);
     void take_forecast(const DiagnosticsReport&, TimePoint at);
     void take_reasons(const DiagnosticsReport&, TimePoint at);
     void average_engines(TimePoint at);

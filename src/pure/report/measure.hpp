@@ -22,11 +22,21 @@ enum class Measure : std::uint8_t {
     prompt_tokens,
     kv_tokens,
     estimated_rps,
+    estimated_attainment,
     // of the fleet
     estimated_ttft,
     estimated_itl,
     observed_ttft,
     observed_itl,
+    measured_ttft,
+    measured_itl,
+    measured_attainment,
+    measured_attainment_min,
+    measured_attainment_max,
+    attainment_unknown,
+    target_attainment,
+    waiting_requests,
+    rejected_rps,
     target_ttft,
     target_itl,
     reachable_ttft,
@@ -69,10 +79,20 @@ inline constexpr std::array<MeasureInfo, measure_count> measures{{
     {"prompt_tokens", "tokens", true},                   // waiting, mean of the engines
     {"kv_tokens", "tokens", true},                       // held or waited with, mean of the engines
     {"estimated_rps", "requests/s", true},               // arrivals, from FPMs
+    {"estimated_attainment", "%", true},                 // from FPMs
     {"estimated_ttft", "ms"},                            // the largest over engines
     {"estimated_itl", "ms"},
     {"observed_ttft", "ms", false, Pace::window},  // mean of a window
     {"observed_itl", "ms", false, Pace::window},
+    {"measured_ttft", "ms"},  // recent means at the frontend
+    {"measured_itl", "ms"},
+    {"measured_attainment", "%"},
+    {"measured_attainment_min", "%"},  // the range that the histogram's buckets allow
+    {"measured_attainment_max", "%"},
+    {"attainment_unknown", ""},  // 1 while it is, and no value otherwise
+    {"target_attainment", "%"},
+    {"waiting_requests", "requests"},  // in front of the engines
+    {"rejected_rps", "requests/s"},
     {"target_ttft", "ms"},
     {"target_itl", "ms"},
     {"reachable_ttft", "ms"},  // of an empty engine, where that misses the target

@@ -50,6 +50,7 @@ private:
         w_.member("advisory", s.advisory);
         w_.member_or_null("target_ttft_ms", wire::count_of(s.ttft));
         w_.member_or_null("target_itl_ms", wire::count_of(s.itl));
+        w_.member_or_null("slo_attainment", s.slo_attainment);
         w_.member_or_null("gpu_budget", wire::count_of(s.budget));
         w_.member_or_null("forecast_quantile", s.forecast_quantile);
         w_.member("throughput_interval_s", s.throughput_interval.count());
@@ -74,6 +75,8 @@ private:
         w_.member_or_null("gpu_hours_decode", gpus_known ? std::optional{t.gpu_hours.decode} : std::nullopt);
         w_.member("gpus_unknown_s", t.gpus_unknown.count()).member("gpus_most", t.gpus_most);
         w_.member("estimated_s", t.estimated.count()).member("within_s", t.within.count());
+        w_.member("attainment_unknown_s", t.attainment_unknown.count());
+        w_.member("measured_requests", t.measured_requests).member("measured_met", t.measured_met);
         w_.member("proposed", c_.decisions().proposed()).member("published", c_.decisions().published());
         w_.member("decisions_not_kept", c_.decisions().not_kept());
         w_.member("holds", holds).member("held_s", held.count());

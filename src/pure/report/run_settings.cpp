@@ -46,6 +46,7 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     if (name == "enable_load_scaling") s.load_scaling = v == FieldValue{true};
     if (name == "ttft") s.ttft = millis();
     if (name == "itl") s.itl = millis();
+    if (name == "slo_attainment") s.slo_attainment = number;
     if (name == "max_gpu_budget") s.budget = gpus();
     if (name == "forecast_quantile") s.forecast_quantile = number;
     if (name == "load_adjustment_interval" && number) s.load_interval = Seconds{*number};

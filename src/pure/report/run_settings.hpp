@@ -26,7 +26,8 @@ struct RunSettings {
     bool load_scaling = true;
     std::optional<Millis> ttft;  // targets
     std::optional<Millis> itl;
-    std::optional<Gpus> budget;  // empty: unlimited, or not known
+    std::optional<double> slo_attainment;  // percent
+    std::optional<Gpus> budget;            // empty: unlimited, or not known
     std::optional<double> forecast_quantile;
     Seconds load_interval{5.0};
     Seconds throughput_interval{180.0};

@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 #include "report/run_picture.hpp"
+#include "wire/step/json_effect.hpp"
+#include "wire/step/json_effect_reader.hpp"
 
 namespace dynaplan::report {
 
@@ -32,6 +34,24 @@ void report(Collector& c, double at, const std::string& worker, std::int64_t kv_
     fpm.fpm.worker_id = worker;
     fpm.fpm.pass.scheduled.sum_decode_kv_tokens = kv_tokens;
     c.take(Event{at_seconds(at), fpm});
+}
+
+// A tick as a journal gives it back. The engines see nothing wrong.
+void journaled_tick(Collector& c, double at, AttainmentSource source,
+                    std::optional<MeasuredOutcomes> measured) {
+    DiagnosticsReport r;
+    r.ran_load = true;
+    r.diagnostics.estimated_itl = Millis{40.0};
+    r.measured = measured;
+    CapacityResult& capacity = r.why.role.decode.emplace().stages.emplace().capacity;
+    capacity.attainment_source = source;
+    capacity.attainment = measured ? measured->attainment : 1.0;
+    capacity.estimated_attainment = 1.0;
+    std::string line;
+    wire::append_effect_json(line, Effect{at_seconds(at), r});
+    const auto effect = wire::EffectLineReader{}.read(line);
+    REQUIRE(effect);
+    c.take(*effect, "");
 }
 
 }  // namespace
@@ -116,6 +136,39 @@ TEST_CASE("collector: GPU-hours and time within targets count only what is known
     CHECK(c.curve(Measure::estimated_ttft).empty());
     CHECK(c.curve(Measure::gpu_budget).empty());
     CHECK(c.curve(Measure::ready, Role::decode).lowest() == 2.0);
+}
+
+TEST_CASE("collector: measured outcomes stand beside the estimate, and the total weighs them by requests") {
+    Collector c{settings()};
+    MeasuredOutcomes m{Seconds{10.0}, 20.0, Millis{900.0}, Millis{45.0}, 1.0, 1.0, 1.0, 0.0, 0.0};
+    journaled_tick(c, 0.0, AttainmentSource::measured, m);
+    journaled_tick(c, 5.0, AttainmentSource::measured, m);
+    m = {Seconds{10.0}, 80.0, Millis{900.0}, Millis{45.0}, 0.25, 0.125, 0.5, 84.0, 1.5};
+    journaled_tick(c, 10.0, AttainmentSource::measured, m);
+    const auto now = [&c](Measure measure) { return c.curve(measure, Role::decode).at(c.last()); };
+    CHECK(now(Measure::estimated_attainment) == 100.0);
+    CHECK(now(Measure::measured_attainment) == 25.0);
+    CHECK(now(Measure::measured_attainment_min) == 12.5);
+    CHECK(now(Measure::measured_attainment_max) == 50.0);
+    CHECK(now(Measure::measured_ttft) == 900.0);
+    CHECK(now(Measure::measured_itl) == 45.0);
+    CHECK(now(Measure::waiting_requests) == 84.0);
+    CHECK(now(Measure::rejected_rps) == 1.5);
+    CHECK(c.totals().measured_requests == 50.0);
+    CHECK(c.totals().measured_met == 20.0);
+    journaled_tick(c, 15.0, AttainmentSource::estimated, std::nullopt);
+    CHECK(!now(Measure::measured_attainment));
+    CHECK(!now(Measure::rejected_rps));
+    CHECK(now(Measure::estimated_attainment) == 100.0);
+}
+
+TEST_CASE("collector: an unknown attainment has no line and is no time within the targets") {
+    Collector c{settings()};
+    for (const double at : {0.0, 5.0, 10.0}) journaled_tick(c, at, AttainmentSource::unknown, std::nullopt);
+    CHECK(c.curve(Measure::estimated_attainment, Role::decode).empty());
+    CHECK(c.curve(Measure::attainment_unknown).at(c.last()) == 1.0);
+    CHECK(c.totals().attainment_unknown == Seconds{10.0});
+    CHECK(c.totals().within == Seconds{0.0});
 }
 
 TEST_CASE("collector: a target begins with its publication, not with the next tick") {

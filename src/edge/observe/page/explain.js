@@ -18,6 +18,11 @@ function duration(seconds) {
   return parts.slice(from, from + 2).filter(([count]) => count > 0).map(([count, unit]) => `${count} ${unit}`).join(' ');
 }
 
+// Rounds down, so that only a full share reads 100%.
+const percentText = (share) => `${grouped.format(Math.floor(1000 * share + 1e-6) / 10)}%`;
+
+const UNKNOWN_ATTAINMENT = 'The engines look capped by a router, and nothing shows its queue or its rejections. Set traffic.scrape_urls to the frontends.';
+
 const counted = (count, noun) => `${grouped.format(count)} ${noun}${count === 1 ? '' : 's'}`;
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
@@ -50,12 +55,19 @@ function fate(decision) {
 function stageLines(stages) {
   const {demand = {}, capacity = {}} = stages;
   const known = (value, text) => typeof value === 'number' ? [text(value)] : [];
+  const {attainment_source: source = 'estimated'} = capacity;
+  const attainment = source === 'unknown' ? ['SLO attainment unknown'] : [
+    ...known(capacity.attainment, (v) => `${source} SLO attainment ${percentText(v)}`),
+    ...(source === 'measured' ? known(capacity.estimated_attainment, (v) => `estimated ${percentText(v)}`) : []),
+  ];
   const lines = [
     [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
+     ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
+     ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
     [`capacity: limited by ${capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
-     ...known(capacity.attainment, (v) => `estimated SLO attainment ${number(100 * v)}%`)].join(', '),
+     ...attainment].join(', '),
   ];
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);

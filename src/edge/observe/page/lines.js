@@ -46,16 +46,24 @@ function sideBySide(traces) {
   });
 }
 
+// The points of a line, as one list for each stretch without a gap.
+function stretchesOf(run, name) {
+  const line = run.line(name);
+  const found = [[]];
+  (line ? line.v : []).forEach((value, i) => value === null ? found.push([]) : found.at(-1).push([run.time.x(line.t[i]), value]));
+  return found;
+}
+
+// Shapes that shade the chart's whole height wherever a line has values.
+const shadedPeriods = (run, name) => stretchesOf(run, name).filter((points) => points.length).map((points) => ({
+  type: 'rect', layer: 'below', x0: points[0][0], x1: points.at(-1)[0], yref: 'paper', y0: 0, y1: 1,
+  fillcolor: look.faint('warn', 0.18), line: {color: look.faint('warn', 0.18), width: 1},
+}));
+
 // What lies between two lines that are measured together: an outline for each stretch without a gap.
 function bandTrace(run, low, high, {label, color}) {
-  const stretches = (name) => {
-    const line = run.line(name);
-    const found = [[]];
-    (line ? line.v : []).forEach((value, i) => value === null ? found.push([]) : found.at(-1).push([run.time.x(line.t[i]), value]));
-    return found;
-  };
-  const above = stretches(high);
-  const outline = stretches(low).flatMap((points, i) => points.length ? [...points, ...[...above[i]].reverse(), points[0], [null, null]] : []);
+  const above = stretchesOf(run, high);
+  const outline = stretchesOf(run, low).flatMap((points, i) => points.length ? [...points, ...[...above[i]].reverse(), points[0], [null, null]] : []);
   if (!outline.length) return [];
   return [{
     type: 'scatter', mode: 'lines', name: label, x: outline.map(([x]) => x), y: outline.map(([, y]) => y), legendrank: 1100,

@@ -122,7 +122,7 @@ class Live {
     section.dataset.state = name;
     document.body.classList.toggle('old', name === 'stale' || name === 'disconnected');
     const age = (Date.now() - this.heard) / 1000;
-    const warnings = name === 'live' ? warningsOf(this.state).length : 0;
+    const warnings = name === 'live' ? problemsOf(this.state).length : 0;
     let text = LIVE_STATES[name];
     if (warnings) text += `, ${counted(warnings, 'warning')}`;
     if (name === 'disconnected') text += `: last update ${duration(Math.ceil(age))} ago; reconnecting`;

@@ -36,6 +36,28 @@ const panels = [
     traces: (run) => latency(run, 'itl', 'decode'),
   },
   {
+    id: 'attainment', unit: '% of requests', wide: true,
+    title: (run) => `SLO attainment${sourcesOf(run, 'attainment')}`,
+    about: (run) => 'Share of recent requests that met the targets.' +
+      (run.line('measured_attainment') ? ' Rejected requests count as missed.' : ' The estimate covers only requests that reached an engine.') +
+      (run.line('attainment_unknown') ? ` In the shaded periods it is unknown. ${UNKNOWN_ATTAINMENT}` : ''),
+    unknown: 'No requests were served, or the classic policy ran.',
+    traces: (run) => attainmentTraces(run),
+    layout: (run) => ({shapes: shadedPeriods(run, 'attainment_unknown')}),
+  },
+  {
+    id: 'unserved', title: 'Waiting requests (measured)', unit: 'requests', whole: true,
+    about: 'Requests that wait in front of the engines, such as in a router.',
+    unknown: 'No frontend reported its queue.',
+    traces: (run) => run.trace('waiting_requests', {label: 'waiting', color: 'fleet', width: 2}),
+  },
+  {
+    id: 'rejected', title: 'Rejected requests (measured)', unit: 'requests/s',
+    about: 'Requests that the frontend rejected for lack of capacity.',
+    unknown: 'No frontend reported rejections.',
+    traces: (run) => run.trace('rejected_rps', {label: 'rejected', color: 'limit', width: 2}),
+  },
+  {
     id: 'traffic', title: (run) => run.line('observed_rps') ? 'Request rate' : 'Request rate (estimated)', unit: 'requests/s',
     about: 'Arriving requests. Observed rates and forecasts require traffic metrics.',
     unknown: 'No traffic metrics were received, and the policy has no estimate from engine metrics.',
@@ -141,9 +163,23 @@ const panels = [
 // Every request passes through each role, so one role's estimate is enough.
 const arrivals = (run, style) => run.trace('estimated_rps', {role: ROLES.find((role) => run.line('estimated_rps', role)), ...style});
 
-function latencyTitle(run, name) {
-  const sources = ['estimated', 'observed'].filter((source) => run.line(`${source}_${name}`));
-  return name.toUpperCase() + (sources.length ? ` (${sources.join(' and ')})` : '');
+// Such as " (estimated and measured)". Observed values are measured too, but only once per traffic window.
+function sourcesOf(run, name) {
+  const has = (source) => ['', ...ROLES].some((role) => run.line(`${source}_${name}`, role));
+  const sources = ['estimated', has('measured') ? 'measured' : 'observed'].filter(has);
+  return sources.length ? ` (${sources.join(' and ')})` : '';
+}
+
+const latencyTitle = (run, name) => name.toUpperCase() + sourcesOf(run, name);
+
+function attainmentTraces(run) {
+  const traces = [
+    ...bandTrace(run, 'measured_attainment_min', 'measured_attainment_max', {label: 'range that the histogram allows', color: 'fleet'}),
+    ...run.roles().flatMap((role) => run.trace('estimated_attainment', {role, label: run.withRole(role, 'estimated'), color: role, width: 1.4})),
+    ...run.trace('measured_attainment', {label: 'measured', color: 'fleet', width: 2}),
+  ];
+  if (!traces.length && !run.line('attainment_unknown')) return [];
+  return [...traces, ...run.trace('target_attainment', {label: 'target', color: 'limit', dash: 'dash', width: 1.2, steps: true})];
 }
 
 function lowerBound(run, role) {
@@ -154,11 +190,12 @@ function lowerBound(run, role) {
 }
 
 function latency(run, name, color) {
-  const [estimated, observed] = [run.line(`estimated_${name}`), run.line(`observed_${name}`)];
-  if (!estimated && !observed) return [];
+  if (!sourcesOf(run, name)) return [];
+  const visible = run.line(`measured_${name}`) ? 'legendonly' : true;
   return [
     ...run.trace(`estimated_${name}`, {label: 'estimated', color, width: 1.4}),
-    ...run.trace(`observed_${name}`, {label: 'observed mean', color: 'fleet', width: 1.8}),
+    ...run.trace(`observed_${name}`, {label: 'observed mean', color: 'fleet', width: 1.8, visible, dash: visible === true ? 'solid' : 'dot'}),
+    ...run.trace(`measured_${name}`, {label: 'measured mean', color: 'fleet', width: 1.8}),
     ...run.trace(`target_${name}`, {label: 'target', color: 'limit', dash: 'dash', width: 1.2, steps: true}),
     ...run.trace(`reachable_${name}`, {label: 'idle engine', color: 'forecast', dash: 'dot', width: 1.2}),
   ];

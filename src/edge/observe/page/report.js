@@ -72,6 +72,7 @@ function panelLayout(run, panel, traces) {
   const own = panel.layout ? panel.layout(run) : {};
   if (own.xaxis) Object.assign(layout.xaxis, own.xaxis, {title: {...layout.xaxis.title, ...own.xaxis.title}, fixedrange: true});
   if (own.xaxis) layout.margin.b = 40;
+  layout.shapes = own.shapes ?? [];
   return layout;
 }
 

@@ -9,8 +9,25 @@ const NOT_READY = {
 
 const warningsOf = (state) => [...state.missing.flatMap((name) => NOT_READY[name] ?? []), ...state.warnings];
 
+const attainmentUnknown = (state) => Object.values(state.attainment).some(({source}) => source === 'unknown');
+const meetsTarget = (state, share) => 100 * share >= state.slo_attainment - 1e-9;
+
+// What goes wrong for the fleet's users, as [text, level].
+function outcomeNotes(state) {
+  const {attainment, rejected_rps: rejected, window_s: seconds} = state.measured ?? {};
+  const notes = [];
+  if (rejected > 0) notes.push([`The frontend rejects ${number(rejected)} requests/s for lack of capacity.`, 'bad']);
+  if (attainment !== undefined && !meetsTarget(state, attainment)) {
+    notes.push([`The SLO is missed: the measured attainment is ${percentText(attainment)} over the last ${duration(seconds)}, and the target is ${state.slo_attainment}%.`, 'bad']);
+  }
+  if (attainmentUnknown(state)) notes.push([`SLO attainment is unknown. ${UNKNOWN_ATTAINMENT}`, 'warn']);
+  return notes;
+}
+
+const problemsOf = (state) => [...outcomeNotes(state), ...warningsOf(state).map((text) => [text, 'warn'])];
+
 function statusNotes(state, now) {
-  const notes = warningsOf(state).map((text) => [text, 'warn']);
+  const notes = problemsOf(state);
   if (!state.leader) notes.push(['This planner is a standby. Only the leader makes decisions.', 'none']);
   if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
   const {decision} = state;
@@ -33,11 +50,42 @@ function replicaTile(state, role) {
               unverified ? 'assumed ready / desired: metrics are missing' : 'ready / desired', level);
 }
 
-function latencyTile(name, estimate, target) {
-  const [title, limit] = [`${name} (estimated)`, `target of ${number(target)} ms`];
-  if (estimate === null) return tile(title, 'No data', limit);
-  const within = estimate <= target;
-  return tile(title, `${number(estimate)} ms`, `${within ? 'within' : 'above'} the ${limit}`, within ? 'good' : 'bad');
+// A measured value takes the place of the estimate, which moves to the caption.
+function latencyTile(state, name) {
+  const [measured, estimate, target] = [state.measured?.[`${name}_ms`] ?? null, state[`estimated_${name}_ms`], state[`target_${name}_ms`]];
+  const [title, limit] = [`${name.toUpperCase()} (${measured === null ? 'estimated' : 'measured'})`, `target of ${number(target)} ms`];
+  const value = measured ?? estimate;
+  if (value === null) return tile(title, 'No data', limit);
+  const within = value <= target;
+  const text = `${number(value)} ms`;
+  if (within && measured === null && name === 'ttft' && attainmentUnknown(state)) return tile(title, text, `without the wait in the router; ${limit}`);
+  const beside = measured !== null && estimate !== null ? `; estimated ${number(estimate)} ms` : '';
+  return tile(title, text, `${measured === null ? '' : 'mean, '}${within ? 'within' : 'above'} the ${limit}${beside}`, within ? 'good' : 'bad');
+}
+
+// The classic policy states no attainment. The estimate is that of the role which misses most.
+function attainmentTiles(state) {
+  const roles = Object.values(state.attainment);
+  if (!roles.length) return [];
+  const target = `target ${state.slo_attainment}%`;
+  const estimates = roles.flatMap(({estimated}) => estimated ?? []);
+  const estimate = estimates.length && !attainmentUnknown(state) ? Math.min(...estimates) : null;
+  const level = (share) => meetsTarget(state, share) ? 'good' : 'bad';
+  const {attainment, attainment_min: low, attainment_max: high} = state.measured ?? {};
+  if (attainment !== undefined) {
+    const about = [target, high - low >= 0.01 && `between ${percentText(low)} and ${percentText(high)}`, estimate !== null && `estimated ${percentText(estimate)}`];
+    return [tile('SLO attainment (measured)', percentText(attainment), about.filter(Boolean).join('; '), level(attainment))];
+  }
+  if (attainmentUnknown(state)) return [tile('SLO attainment', 'Unknown', target, 'warn')];
+  const title = 'SLO attainment (estimated)';
+  return [estimate === null ? tile(title, 'No data', target) : tile(title, percentText(estimate), target, level(estimate))];
+}
+
+function unservedTiles(state) {
+  const {waiting, rejected_rps: rejected} = state.measured ?? {};
+  if (waiting === undefined && rejected === undefined) return [];
+  const rate = rejected === undefined ? 'rejections are not measured' : `${number(rejected)} requests/s rejected`;
+  return [tile('Waiting requests (measured)', waiting === undefined ? 'No data' : number(waiting), rate, rejected > 0 ? 'bad' : waiting > 0 ? 'warn' : 'none')];
 }
 
 function gpuTile({roles, gpu_budget: budget}) {
@@ -53,8 +101,10 @@ function gpuTile({roles, gpu_budget: budget}) {
 function statusTiles(state) {
   return [
     ...Object.keys(state.roles).map((role) => replicaTile(state, role)),
-    ...(state.mode === 'decode' ? [] : [latencyTile('TTFT', state.estimated_ttft_ms, state.target_ttft_ms)]),
-    ...(state.mode === 'prefill' ? [] : [latencyTile('ITL', state.estimated_itl_ms, state.target_itl_ms)]),
+    ...(state.mode === 'decode' ? [] : [latencyTile(state, 'ttft')]),
+    ...(state.mode === 'prefill' ? [] : [latencyTile(state, 'itl')]),
+    ...attainmentTiles(state),
+    ...unservedTiles(state),
     gpuTile(state),
   ];
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/api/outcomes_json.hpp"
 #include "runtime/decision_json.hpp"
 #include "runtime/findings.hpp"
 #include "wire/base/json_units.hpp"
@@ -43,6 +44,8 @@ void write_targets(wire::JsonWriter& w, const Service& service) {
     w.member_or_null("estimated_itl_ms",
                      wire::count_of(fresh ? report->diagnostics.estimated_itl : found.estimated_itl));
     w.member("target_ttft_ms", config.ttft.count()).member("target_itl_ms", config.itl.count());
+    w.member("slo_attainment", config.slo_attainment);
+    w.key("measured").raw(measured_json(report)).key("attainment").raw(attainment_json(report));
     w.member_or_null("gpu_budget",
                      config.max_gpu_budget < 0 ? std::nullopt : std::optional{config.max_gpu_budget});
     w.member_or_null("scale_down_window_s", wire::count_of(found.shrink_after));

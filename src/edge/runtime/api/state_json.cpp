@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "runtime/api/outcomes_json.hpp"
 #include "runtime/decision_json.hpp"
 
 namespace dynaplan::runtime {
@@ -187,6 +188,8 @@ std::string state_json(const Service& service, const Surroundings& around, const
     out["token_needed"] = around.token_needed;
     out["inventory"] = inventory(service);
     out["replicas"] = replicas(service);
+    out["measured"] = ordered_json::parse(measured_json(service.diagnostics()));
+    out["attainment"] = ordered_json::parse(attainment_json(service.diagnostics()));
     out["engines"] = engines(service);
     out["draining"] = draining(service);
     out["holds"] = holds(service);

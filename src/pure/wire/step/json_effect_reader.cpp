@@ -94,23 +94,35 @@ void read_holds(Members& m, std::vector<Hold>& out) {
     }
 }
 
-// Of a tick's explanation, only the request rate and its origin are read.
-void read_demand(Members& m, Why& out) {
+// Leaves `out` alone if no enumerator up to `last` has the name.
+template <class Enum>
+void read_name(std::optional<std::string_view> name, Enum last, Enum& out) {
+    for (int i = 0; i <= static_cast<int>(last); ++i) {
+        if (to_string(static_cast<Enum>(i)) == name) out = static_cast<Enum>(i);
+    }
+}
+
+// Of a tick's explanation, only the request rate, the attainment and their origins are read.
+void read_why(Members& m, Why& out) {
     const auto roles = m.get<object>("why");
     if (!roles) return;
     for (const Role role : all_roles) {
-        const auto of_role = (*roles)[to_string(role)];
-        double rps = 0.0;
-        std::string_view basis;
-        if (of_role["demand_rps"].get(rps) != simdjson::SUCCESS ||
-            of_role["stages"]["demand"]["basis"].get(basis) != simdjson::SUCCESS)
+        object of_role;
+        object demand;
+        object capacity;
+        if ((*roles)[to_string(role)].get(of_role) != simdjson::SUCCESS ||
+            of_role["stages"]["demand"].get(demand) != simdjson::SUCCESS ||
+            of_role["stages"]["capacity"].get(capacity) != simdjson::SUCCESS)
             continue;
         RoleWhy& why = out.role[role].emplace();
-        why.demand_rps = rps;
-        DemandResult& demand = why.stages.emplace().demand;
-        for (int i = 0; i <= static_cast<int>(DemandBasis::unserved); ++i) {
-            if (to_string(static_cast<DemandBasis>(i)) == basis) demand.basis = static_cast<DemandBasis>(i);
-        }
+        why.demand_rps = Members{of_role}.get<double>("demand_rps");
+        Stages& stages = why.stages.emplace();
+        read_name(Members{demand}.get<std::string_view>("basis"), DemandBasis::unserved, stages.demand.basis);
+        Members c{capacity};
+        stages.capacity.attainment = c.get<double>("attainment");
+        read_name(c.get<std::string_view>("attainment_source"), AttainmentSource::unknown,
+                  stages.capacity.attainment_source);
+        stages.capacity.estimated_attainment = c.get<double>("estimated_attainment");
     }
 }
 
@@ -161,7 +173,7 @@ DiagnosticsReport read_diagnostics(Members& m) {
     e.ttft_over_estimate = m.get<double>("ttft_over_estimate");
     e.itl_over_estimate = m.get<double>("itl_over_estimate");
     e.measured = read_measured(m);
-    read_demand(m, e.why);
+    read_why(m, e.why);
     read_holds(m, e.holds);
     e.ran_load = m.get<bool>("ran_load").value_or(false);
     e.ran_throughput = m.get<bool>("ran_throughput").value_or(false);

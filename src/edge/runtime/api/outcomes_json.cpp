@@ -1,0 +1,31 @@
+#include "runtime/api/outcomes_json.hpp"
+
+#include "wire/base/json_writer.hpp"
+#include "wire/step/attainment.hpp"
+#include "wire/step/json_effect.hpp"
+
+namespace dynaplan::runtime {
+
+std::string measured_json(const std::optional<DiagnosticsReport>& report) {
+    if (!report || !report->measured) return "null";
+    std::string out;
+    wire::append_measured_json(out, *report->measured);
+    return out;
+}
+
+std::string attainment_json(const std::optional<DiagnosticsReport>& report) {
+    std::string out;
+    wire::JsonWriter w{out};
+    w.begin_object();
+    for (const Role role : all_roles) {
+        const auto attainment = report ? wire::attainment_of(*report, role) : std::nullopt;
+        if (!attainment) continue;
+        w.key(to_string(role)).begin_object().member("source", to_string(attainment->source));
+        w.member_or_null("value", attainment->value).member_or_null("estimated", attainment->estimated);
+        w.end_object();
+    }
+    w.end_object();
+    return out;
+}
+
+}  // namespace dynaplan::runtime
