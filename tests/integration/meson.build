@@ -1,5 +1,6 @@
 # With real servers, which the tests start for themselves on free ports; where one is not installed its tests say so and pass,
 # or fail under CI=true.
+subdir('dynamo')
 subdir('etcd')
 subdir('kubernetes')
 subdir('llama')

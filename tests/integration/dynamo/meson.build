@@ -1,0 +1,7 @@
+dynamo_args = [files('run.py'), dynaplan, '--out', meson.project_build_root() / 'dynamo']
+test('dynamo loop', find_program('python3'), suite: 'integration', timeout: 300, priority: 150, depends: [dynaplan], args: dynamo_args)
+# These judge latency, so no other test runs beside them.
+foreach version : ['1.6.1', '1.5.1', '1.1.1']
+  test('dynamo ' + version, find_program('python3'), suite: 'long', timeout: 3600, is_parallel: false, depends: [dynaplan],
+    args: dynamo_args + ['--long', '--dynamo', version, '--jobs', '4'])
+endforeach

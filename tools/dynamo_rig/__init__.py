@@ -1,0 +1,1 @@
+"""A real Dynamo deployment with mock workers, for the demo, the tests and a benchmark."""

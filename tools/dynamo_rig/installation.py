@@ -1,0 +1,49 @@
+"""A version of Dynamo, as tools/setup installs it."""
+
+import os
+import shutil
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+# Debian installs nats-server in /usr/sbin.
+SEARCH_PATH = os.pathsep.join([os.environ.get("PATH", os.defpath), "/usr/sbin"])
+
+
+class Unavailable(Exception):
+    """This machine cannot run Dynamo. The message gives the reason and the remedy."""
+
+
+@dataclass(frozen=True)
+class Installation:
+    prefix: Path
+
+    @property
+    def python(self) -> Path:
+        return self.prefix / "bin/python"
+
+    @property
+    def tokenizer(self) -> Path:
+        return self.prefix / "tokenizer"
+
+    @property
+    def version(self) -> str:
+        return self.prefix.name.split("-")[1]
+
+    def is_before(self, major: int, minor: int) -> bool:
+        return [int(part) for part in self.version.split(".")] < [major, minor]
+
+
+def install(version: str | None = None) -> Installation:
+    """Installs that version, or the default one, unless it is there. Call this before leaving the machine's network."""
+    setup = Path(__file__).resolve().parents[1] / "setup"
+    result = subprocess.run([setup, "--dynamo", *([version] if version else [])], stdout=subprocess.PIPE, text=True, check=False)
+    if result.returncode:
+        raise Unavailable("tools/setup --dynamo failed; see its message above")
+    return Installation(Path(result.stdout.strip()).absolute())
+
+
+def require_programs(*names: str) -> None:
+    for name in names:
+        if not shutil.which(name, path=SEARCH_PATH):
+            raise Unavailable(f"{name} is not installed: run ./tools/setup")
