@@ -18,7 +18,7 @@ from dynamo_rig.deployment import Deployment  # noqa: E402
 from dynamo_rig.installation import Unavailable, install, require_programs  # noqa: E402
 from dynamo_rig.isolation import map_isolated  # noqa: E402
 from dynamo_rig.load import Shape  # noqa: E402
-from dynamo_rig.planner import FRONTEND_SOURCE  # noqa: E402
+from dynamo_rig.planner import FPMS_ONLY, FRONTEND_SOURCE  # noqa: E402
 from dynamo_rig.probe import get, require, series  # noqa: E402
 from dynamo_rig.servers import FRONTEND_PORT, QUEUEING_ROUTER, REJECTING_ROUTER  # noqa: E402
 
@@ -74,15 +74,13 @@ def attainment(deployment: Deployment, rates: tuple[float, ...], **fleet) -> lis
 
 
 def estimate(deployment: Deployment, rate: float, **fleet) -> list[str]:
-    start(deployment, {"advisory": True}, **fleet)
+    start(deployment, {"advisory": True, **FPMS_ONLY}, **fleet)
     load, estimates = deployment.load, []
     load.run(rate, SETTLE_S)
     began = time.monotonic()
     for _ in range(COMPARED_S // 5):
         load.run(rate, 5)
         estimates.append(deployment.planner.gauge("dynamo_planner_estimated_ttft_ms"))
-    if deployment.planner.state().get("measured"):
-        return ["no figure: Dynaplan found a frontend, so it had more than FPMs"]
     load.finish()
     stated, client = statistics.fmean(estimates), load.counted(began, math.inf).mean("ttft_ms")
     return [f"mean TTFT {stated:.0f} ms from FPMs, client {client:.0f} ms ({stated / client - 1:+.0%})"]

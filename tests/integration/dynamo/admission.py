@@ -1,8 +1,9 @@
-"""Overloads that the frontend keeps away from the engines."""
+"""Overloads that the frontend keeps away from the engines. Dynaplan discovers the frontend, is told about it, or has only FPMs."""
 
 from collections.abc import Sequence
 
 from dynamo_rig.load import Shape
+from dynamo_rig.planner import FPMS_ONLY
 from dynamo_rig.servers import KV_ROUTER, QUEUEING_ROUTER, REJECTING_ROUTER
 from rig import Rig
 from traffic import scrape
@@ -35,6 +36,8 @@ CHECKS = {
     "engine-queue": lambda rig: long_prompts(rig, KV_ROUTER),  # the control for router-queue
     "router-queue": lambda rig: long_prompts(rig, QUEUEING_ROUTER),
     "router-queue-traffic": lambda rig: long_prompts(rig, QUEUEING_ROUTER, **scrape(rig)),
+    "router-queue-fpms": lambda rig: long_prompts(rig, QUEUEING_ROUTER, **FPMS_ONLY),
     "router-rejects": rejections,
     "router-rejects-traffic": lambda rig: rejections(rig, **scrape(rig)),
+    "router-rejects-fpms": lambda rig: rejections(rig, **FPMS_ONLY),
 }

@@ -1,10 +1,11 @@
-"""What Dynaplan says about a fixed fleet, against what the client measures."""
+"""What Dynaplan estimates from the FPMs of a fixed fleet, against what the client measures."""
 
 import re
 import statistics
 from collections.abc import Sequence
 
 from dynamo_rig.load import Shape
+from dynamo_rig.planner import FPMS_ONLY
 from dynamo_rig.servers import KV_ROUTER
 from rig import Rig
 
@@ -17,7 +18,7 @@ def figure(pattern: str, explanation: str) -> float:
 def compare(rig: Rig, rate: float, shape: Shape = Shape(), *, prefill: int = 0, decode: int = 1,
             frontend: Sequence[str] = (), worker: Sequence[str] = ()) -> None:
     rig.start_dynamo(prefill=prefill, decode=decode, frontend=frontend, worker=worker)
-    rig.start_dynaplan(advisory=True)
+    rig.start_dynaplan(advisory=True, **FPMS_ONLY)
     rig.load.run(rate, 50, shape)
     samples = []
     for _ in range(12):

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from dynamo_rig.demo import Demo
+from dynamo_rig.planner import FPMS_ONLY
 from rig import Rig
 
 
@@ -30,23 +31,24 @@ def demo(rig: Rig) -> None:
     rig.expect("the measured attainment is within 5 points of the client's", agreement and agreement.mean_gap <= 0.05, agreement)
 
 
-def steady(rig: Rig, rate: float, *, prefill: int = 0, worker: Sequence[str] = ()) -> None:
+def steady(rig: Rig, rate: float, *, prefill: int = 0, worker: Sequence[str] = (), **config: object) -> None:
     rig.start_dynamo(prefill=prefill, worker=worker)
-    rig.start_dynaplan()
+    rig.start_dynaplan(**config)
     rig.load.run(rate, 190)
     rig.snapshot("end")
     rig.expect_in_time("meets the targets at a steady load", 90)
     rig.expect_honest_attainment(90)
 
 
-def tight_ttft(rig: Rig) -> None:
+def tight_ttft(rig: Rig, **config: object) -> None:
     rig.load.ttft_target_ms = 600  # An idle fleet takes about 420 ms.
-    steady(rig, 1.4, prefill=1)
+    steady(rig, 1.4, prefill=1, **config)
 
 
 CHECKS = {
     "demo": demo,
     "tight-ttft": tight_ttft,
+    "tight-ttft-fpms": lambda rig: tight_ttft(rig, **FPMS_ONLY),
     "steady-data-parallel": lambda rig: steady(rig, 1.4, worker=["--data-parallel-size", "2"]),
     "scale-agg": lambda rig: up_and_down(rig, disaggregated=False, rate=2),
     "scale-disagg": lambda rig: up_and_down(rig, disaggregated=True, rate=3),
