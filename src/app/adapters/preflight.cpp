@@ -66,7 +66,7 @@ void check_bus(const AppConfig& c, std::vector<std::string>& problems) {
                 problems.emplace_back(
                     "bus.endpoints: plane engine needs the engines' addresses, for example [{url: "
                     "\"tcp://127.0.0.1:20380\", role: decode}]; for engines without FPMs, set "
-                    "scrape.targets");
+                    "scrape.targets; for Dynamo's workers, set environment: virtual or ETCD_ENDPOINTS");
             }
             break;
         case BusKind::event_direct:

@@ -229,7 +229,7 @@ std::vector<AppField> bus_rows() {
             "discovery", "backend", {.environment = "DYN_DISCOVERY_BACKEND"},
             "How workers are discovered. engines: from their FPMs. static: from discovery.workers, or "
             "worker_id in bus.endpoints. file, etcd, kubernetes: from Dynamo's registrations. ETCD_ENDPOINTS "
-            "without a configured bus selects etcd."),
+            "or environment: virtual selects etcd if no bus is configured."),
         row<&C::discovery, &DiscoveryConfig::path>(
             "discovery", "path", {.environment = "DYN_FILE_KV"},
             "Root directory of the file backend. null: dynamo_store_kv in the temporary directory."),
@@ -250,7 +250,8 @@ std::vector<AppField> decision_rows() {
         row<&C::decisions, &D::store>(
             "decisions", "store", {},
             "Decision store: file, memory (for tests) or etcd (with leader election). environment: virtual "
-            "with ETCD_ENDPOINTS selects etcd unless a file store is in use."),
+            "selects etcd if ETCD_ENDPOINTS is set or workers are discovered in etcd, unless a file store is "
+            "in use."),
         row<&C::decisions, &D::path>("decisions", "path", {}, "Directory of the file store."),
         row<&C::decisions, &D::timeout>("decisions", "timeout_s",
                                         {.unit = "s",

@@ -80,12 +80,23 @@ private:
             return;
         }
         // These buses work without discovery, and their engines need not register in etcd.
-        const bool standalone_bus = (written("bus.transport") && config_.bus.transport == Transport::nats) ||
-                                    (written("bus.broker") && config_.bus.broker);
-        if (standalone_bus || !has_variable("ETCD_ENDPOINTS")) return;
+        const bool standalone_bus = config_.bus.transport == Transport::nats || config_.bus.broker;
+        const bool by_variable = has_variable("ETCD_ENDPOINTS");
+        if (names_bus() || !(by_variable || (is_virtual() && !standalone_bus))) return;
         config_.discovery.backend = DiscoveryBackend::etcd;
-        loaded_.origins["discovery.backend"] = variable_origin("ETCD_ENDPOINTS");
-        use_event_plane(variable_origin("ETCD_ENDPOINTS"));
+        loaded_.origins["discovery.backend"] = etcd_origin();
+        use_event_plane(etcd_origin());
+    }
+
+    [[nodiscard]] bool is_virtual() const {
+        return written("environment") && config_.deployment.environment == DeployedBy::virtual_connector;
+    }
+    [[nodiscard]] bool names_bus() const {
+        return (written("bus.transport") && config_.bus.transport == Transport::nats) ||
+               (written("bus.broker") && config_.bus.broker) || !config_.bus.endpoints.empty();
+    }
+    [[nodiscard]] Origin etcd_origin() const {
+        return has_variable("ETCD_ENDPOINTS") ? variable_origin("ETCD_ENDPOINTS") : origin("environment");
     }
 
     // Switching stores would restart the decision ids, so any sign that the file store is in use keeps it.
@@ -94,12 +105,19 @@ private:
         std::error_code ignored;
         if (std::filesystem::exists(file, ignored)) return printable(file) + " exists";
         if (written("decisions.path")) return "decisions.path is set";
-        return loaded_.share ? "the configuration has `deployments`" : "";
+        if (loaded_.share) return "the configuration has `deployments`";
+        // Without the variable, only discovery shows that there is an etcd.
+        if (has_variable("ETCD_ENDPOINTS")) return "";
+        if (config_.discovery.backend != DiscoveryBackend::etcd || !config_.scrape.targets.empty())
+            return "ETCD_ENDPOINTS is not set and workers are not discovered in etcd";
+        return names_bus() ? "ETCD_ENDPOINTS is not set and the configuration names a bus" : "";
     }
 
     void infer_store() {
-        if (!written("environment") || config_.deployment.environment != DeployedBy::virtual_connector ||
-            written("decisions.store") || !has_variable("ETCD_ENDPOINTS"))
+        if (!is_virtual() || written("decisions.store")) return;
+        // A planner that only answers scale requests has no VirtualConnector clients.
+        if (config_.scale_requests.enabled && config_.bus.plane == Plane::engine &&
+            !has_variable("ETCD_ENDPOINTS"))
             return;
         if (const std::string reason = reason_for_file_store(); !reason.empty()) {
             warn("environment", "decisions stay in the file store because " + reason +
@@ -109,7 +127,7 @@ private:
             return;
         }
         config_.decisions.store = StoreKind::etcd;
-        loaded_.origins["decisions.store"] = variable_origin("ETCD_ENDPOINTS");
+        loaded_.origins["decisions.store"] = etcd_origin();
     }
 
     void apply_request_timeout() {

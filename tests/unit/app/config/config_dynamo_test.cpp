@@ -54,13 +54,43 @@ TEST_CASE("dynamo: only a written virtual environment selects the etcd store") {
     const std::string written = R"("environment": "virtual")";
     CHECK(with_etcd(written).config.decisions.store == StoreKind::etcd);
     CHECK(with_etcd("").config.decisions.store == StoreKind::file);
-    CHECK(load_fields(written).config.decisions.store == StoreKind::file);
     const auto chosen = with_etcd(written + R"(, "decisions.store": "file")");
     CHECK(chosen.config.decisions.store == StoreKind::file);
     CHECK_FALSE(any_has(chosen.warnings, "decisions.store"));
     const auto kept = with_etcd(written + R"(, "decisions.path": "state")");
     CHECK(kept.config.decisions.store == StoreKind::file);
     CHECK(any_has(kept.warnings, "Set decisions.store: etcd"));
+}
+
+TEST_CASE("dynamo: a virtual environment uses the local etcd unless it works without one") {
+    const std::string written = R"("environment": "virtual")";
+    for (const LoadedConfig& loaded :
+         {load_fields(written), load_fields(written, "DYN_DISCOVERY_BACKEND", "etcd"),
+          load_fields(written, "DYN_EVENT_PLANE", "zmq")}) {
+        CHECK(loaded.config.discovery.backend == DiscoveryBackend::etcd);
+        CHECK(loaded.config.bus.plane == Plane::event);
+        CHECK(loaded.config.decisions.store == StoreKind::etcd);
+        CHECK_FALSE(any_has(loaded.warnings, "VirtualConnector"));
+    }
+    const auto with = [&](const std::string& fields) { return load_fields(written + ", " + fields); };
+    for (const LoadedConfig& loaded :
+         {with(R"("bus.endpoints": ["tcp://h:1"])"), with(R"("bus.transport": "nats")"),
+          with(R"("bus.broker": "xsub=tcp://h:1,xpub=tcp://h:2")"),
+          with(R"("scrape.targets": ["http://h:1/metrics"])"),
+          load_fields(written, "DYN_EVENT_PLANE", "nats"),
+          load_fields(written, "DYN_DISCOVERY_BACKEND", "file"),
+          load_fields(written, "DYN_ZMQ_BROKER_URL", "xsub=tcp://h:1,xpub=tcp://h:2")}) {
+        CHECK(loaded.config.discovery.backend != DiscoveryBackend::etcd);
+        CHECK(loaded.config.decisions.store == StoreKind::file);
+        CHECK(any_has(loaded.warnings, "VirtualConnector clients do not see them"));
+    }
+    for (const char* fields : {R"("decisions.path": "state")", R"("decisions.store": "file")",
+                               R"("discovery.backend": "etcd", "bus.transport": "nats")"})
+        CHECK(with(fields).config.decisions.store == StoreKind::file);
+    const LoadedConfig global = with(R"("scale_requests.enabled": true)");
+    CHECK(global.config.discovery.backend == DiscoveryBackend::engines);
+    CHECK(global.config.decisions.store == StoreKind::file);
+    CHECK_FALSE(any_has(global.warnings, "VirtualConnector"));
 }
 
 TEST_CASE("dynamo: the scale interval must divide the intervals in use") {
