@@ -9,6 +9,7 @@
 #include "core/algorithm_choice.hpp"
 #include "plan/demand/forecast_span.hpp"
 #include "runtime/findings.hpp"
+#include "wire/step/explanation.hpp"
 
 namespace dynaplan::runtime {
 
@@ -30,6 +31,7 @@ std::vector<NewsLine> News::look() {
         constexpr Seconds interval{0.25};  // a model summary visits every engine
         next_model_check_ = now + interval;
         for (const Role role : all_roles) look_at_models(role, lines);
+        look_at_journal(lines);
     }
     if (service_.counts().load_ticks != load_ticks_) {
         load_ticks_ = service_.counts().load_ticks;
@@ -41,6 +43,7 @@ std::vector<NewsLine> News::look() {
         for (const Role role : all_roles) {
             look_at_recommendation(role, lines);
             look_at_target(role, lines);
+            look_at_capability(role, lines);
         }
     }
     return lines;
@@ -81,6 +84,20 @@ void News::look_at_target(Role phase, std::vector<NewsLine>& lines) {
     const std::optional<std::string> sentence = unreachable_target(service_, phase);
     if (sentence && std::exchange(logged_unreachable_[phase], target) != target)
         lines.push_back({true, *sentence});
+}
+
+void News::look_at_capability(Role role, std::vector<NewsLine>& lines) {
+    const std::optional<RoleWhy>& why = service_.diagnostics()->why.role[role];
+    if (!why || why->missing_capability.empty() || std::exchange(logged_capability_[role], true)) return;
+    lines.push_back({true, fmt::format("{}: load scaling is limited because {}", to_string(role),
+                                       wire::missing_capability_text(role, *why))});
+}
+
+void News::look_at_journal(std::vector<NewsLine>& lines) {
+    const port::JournalState state = service_.journal().state();
+    if (std::exchange(journal_degraded_, state.degraded) == state.degraded) return;
+    lines.push_back({state.degraded, state.degraded ? "journal: " + state.reason + "; decisions continue"
+                                                    : "journal: writing has resumed"});
 }
 
 // A bus without publishers is not connected either, and nothing is wrong with it.

@@ -35,6 +35,8 @@ private:
     void look_at_advisory_mode(std::vector<NewsLine>&);
     void look_at_recommendation(Role, std::vector<NewsLine>&);
     void look_at_target(Role, std::vector<NewsLine>&);
+    void look_at_capability(Role, std::vector<NewsLine>&);
+    void look_at_journal(std::vector<NewsLine>&);
 
     const Service& service_;
     const port::BusCounts& bus_;
@@ -45,6 +47,8 @@ private:
     std::size_t logged_publishers_ = 0;      // of BusCounts::rejected_publishers
     bool logged_gaps_ = false;
     bool logged_journal_drops_ = false;
+    bool journal_degraded_ = false;
+    PerRole<bool> logged_capability_;
     std::uint64_t stalls_ = 0;
     std::uint64_t windows_ = 0;
     bool advised_ = false;  // on the throughput interval

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "runtime/fixtures.hpp"
+#include "wire/step/explanation.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::runtime;
@@ -65,6 +66,47 @@ TEST_CASE("news: gaps and journal drops are logged once") {
     CHECK(said(news.look(), "records were dropped (disk full)", true));
     rig.bus.gaps = 4;
     rig.pass("1", 0, calm);
+    CHECK(news.look().empty());
+}
+
+TEST_CASE("news: a journal that cannot be written is logged once, and so is its recovery") {
+    struct FakeJournal final : port::Journal {
+        void append_event(const Event&) override {}
+        void append_effect(const Effect&) override {}
+        [[nodiscard]] port::JournalState state() const override { return current; }
+        [[nodiscard]] std::uint64_t dropped() const override { return 0; }
+        port::JournalState current;
+    } journal;
+    Rig rig;
+    rig.service.write_to(journal);
+    News news{rig.service, rig.bus};
+    const auto look = [&](port::JournalState state) {
+        journal.current = std::move(state);
+        rig.clock.at += Seconds{1.0};
+        return news.look();
+    };
+    CHECK(look({}).empty());
+    CHECK(said(look({true, "No space left on device"}), "No space left on device", true));
+    CHECK(look({true, "No space left on device; 5 records dropped so far"}).empty());
+    CHECK(said(look({}), "journal: writing has resumed", false));
+    CHECK(look({}).empty());
+}
+
+TEST_CASE("news: a missing capability is logged once with its setting") {
+    PlannerConfig config = decode_config();
+    config.optimization_target = OptimizationTarget::throughput;
+    config.capabilities.decode.max_kv_tokens.reset();
+    Rig rig{config};
+    News news{rig.service, rig.bus};
+    rig.service.start(true);
+    rig.service.take(BusChanged{true});
+    rig.run(20.0, {"1"}, calm);
+    CHECK(said(news.look(), "set capabilities.decode.max_kv_tokens", true));
+    const DiagnosticsReport& report = *rig.service.diagnostics();
+    for (const std::string& text :
+         {wire::conclusion_of(Role::decode, report, {}), wire::explanation_of(Role::decode, report)})
+        CHECK(text.find("set capabilities.decode.max_kv_tokens") != std::string::npos);
+    rig.run(40.0, {"1"}, calm);
     CHECK(news.look().empty());
 }
 

@@ -359,7 +359,9 @@ void Rules::explain(const LoadProposal& load, const ThroughputProposal& throughp
                                               ? load.ttft
                                           : own_ttft ? load.ttft
                                                      : load.itl;
+        if (config_.mode == Mode::agg && load.ttft) why.missing_capability = load.ttft->missing_capability;
         if (vote) {
+            if (why.missing_capability.empty()) why.missing_capability = vote->missing_capability;
             why.engines = vote->engines;
             why.estimate_max = vote->estimate_max;
             why.estimate_min = vote->estimate_min;

@@ -42,8 +42,7 @@ Reason without_estimates(const Electorate& who) {
     return Reason::insufficient_data;
 }
 
-bool prerequisites(const Signal& signal, const Electorate& who) {
-    if (who.ready <= Replicas{0}) return false;
+bool has_capabilities(const Signal& signal, const Electorate& who) {
     if (!signal.needs_batched_tokens) return true;
     if (who.input.capabilities->max_num_batched_tokens.value_or(0) > 0) return true;
     for (const EngineObservation* e : who.roster->engines) {
@@ -58,7 +57,11 @@ Vote Voting::sla(const Signal& signal, const Electorate& who) const {
     Vote vote;
     vote.target = target_of(signal.latency);
     vote.threshold = vote.target * sensitivity_;
-    if (!prerequisites(signal, who)) return vote;
+    if (who.ready <= Replicas{0}) return vote;
+    if (!has_capabilities(signal, who)) {
+        vote.missing_capability = "max_num_batched_tokens";
+        return vote;
+    }
 
     const auto [engines, largest, smallest, sum] = signal.estimate_all(who.input, who.roster->engines, 1.0);
     vote.engines = engines;
@@ -280,7 +283,11 @@ std::optional<Voting::EasyRule> Voting::easy_rule(const Electorate& who) const {
 Vote Voting::easy(const Electorate& who) const {
     Vote vote;
     const std::optional<EasyRule> rule = easy_rule(who);
-    if (who.ready <= Replicas{0} || !rule || who.roster->engines.empty()) return vote;
+    if (who.ready <= Replicas{0} || who.roster->engines.empty()) return vote;
+    if (!rule) {
+        vote.missing_capability = who.role == Role::prefill ? "context_length" : "max_kv_tokens";
+        return vote;
+    }
     vote.reason = Reason::no_change;
     bool any_above = false;
     bool all_below = true;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "core/config.hpp"
 #include "core/effect.hpp"
@@ -28,6 +29,7 @@ struct Vote {
     std::optional<Millis> best_reachable;  // where an empty engine misses the target as well
     std::int64_t engines = 0;              // that had an estimate
     std::optional<Room> room;              // of the survivors; empty where estimates say nothing of it
+    std::string_view missing_capability;   // without which there is no vote
     Millis target{0.0};
     Millis threshold{0.0};
     // Known means that this vote could have asked for more or less.

@@ -38,6 +38,7 @@ std::string load_part(Role role, const RoleWhy& y) {
     if (!y.load_reason) return "";
     std::string out = " Load scaling: " + std::string{to_string(*y.load_reason)};
     if (y.load_desired) out += ", recommends " + replicas(*y.load_desired);
+    if (!y.missing_capability.empty()) out += "; " + missing_capability_text(role, y);
     if (y.estimate_max && y.estimate_min && y.target && y.threshold) {
         const bool one = *y.estimate_max == *y.estimate_min;
         out += std::string{role == Role::prefill ? "; TTFT" : "; ITL"} + " is estimated at " +
@@ -238,7 +239,8 @@ std::string hold_sentence(const Hold& hold, bool scaling) {
            because(hold.reason, may_be_new ? " or have only just connected" : "");
 }
 
-std::string unchanged_sentence(const RoleWhy& y, Replicas count, const ExplanationContext& context) {
+std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
+                               const ExplanationContext& context) {
     const bool by_load = y.load_reason && *y.load_reason != Reason::disabled;
     Reason reason =
         y.held.value_or(by_load ? *y.load_reason : y.throughput_reason.value_or(Reason::no_change));
@@ -246,6 +248,8 @@ std::string unchanged_sentence(const RoleWhy& y, Replicas count, const Explanati
     if (y.minimum == count && y.load_desired && *y.load_desired < count) reason = Reason::minimum_applied;
     const std::string out = "Keeping " + pluralized(count.count(), "replica");
     if (reason == Reason::no_change) return out + ": no change is needed.";
+    if (reason == Reason::insufficient_data && !y.missing_capability.empty())
+        return out + ", because " + missing_capability_text(role, y) + " (insufficient_data).";
     if (reason != Reason::scale_down_stabilizing || !context.scale_down_in) return out + because(reason);
     if (*context.scale_down_in < Seconds{0.0})
         return out + because(reason) + " The wait is longer than the window after a recent scale-up.";
@@ -254,6 +258,12 @@ std::string unchanged_sentence(const RoleWhy& y, Replicas count, const Explanati
 }
 
 }  // namespace
+
+std::string missing_capability_text(Role role, const RoleWhy& y) {
+    const std::string name{y.missing_capability};
+    return "the engines do not report " + name + "; set capabilities." + std::string{to_string(role)} + "." +
+           name;
+}
 
 std::vector<std::string> engine_findings(const Stages& s) {
     std::vector<std::string> findings;
@@ -288,7 +298,7 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     for (const Hold& hold : report.holds) {
         if (hold.role == role) out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling);
     }
-    return out.empty() ? unchanged_sentence(*y, count, context) : out;
+    return out.empty() ? unchanged_sentence(role, *y, count, context) : out;
 }
 
 std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report,

@@ -30,6 +30,8 @@ struct ExplanationContext {
 [[nodiscard]] std::string conclusion_of(Role, const DiagnosticsReport&, const ExplanationContext&);
 // The replica counts, then one line for each stage.
 [[nodiscard]] std::vector<std::string> stage_lines(Role, const DiagnosticsReport&, const ExplanationContext&);
+// A clause that names RoleWhy::missing_capability and the setting that supplies it.
+[[nodiscard]] std::string missing_capability_text(Role, const RoleWhy&);
 // A sentence for a hot and for a slow engine, if there is one.
 [[nodiscard]] std::vector<std::string> engine_findings(const Stages&);
 
