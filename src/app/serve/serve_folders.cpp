@@ -1,6 +1,7 @@
 #include "app/serve/serve_folders.hpp"
 
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <string_view>
@@ -15,19 +16,31 @@ namespace dynaplan::app {
 
 namespace {
 
-// The errno that creating a file in `folder` would give, or 0. Creates nothing.
-int write_error(std::filesystem::path folder) {
+// Writes to a temporary file, because permissions do not show a full volume or quota.
+int trial_write_error(const std::filesystem::path& folder) {
+    constexpr std::size_t bytes = 16'384;  // a directory, a lock and a first file
+    std::string path = folder / ".dynaplan-XXXXXX";
+    const port::FileDescriptor file{::mkstemp(path.data())};
+    if (!file.is_open()) return errno;
+    ::unlink(path.c_str());
+    return port::posix_disk()->write_all(file.get(), std::string(bytes, ' '));
+}
+
+// The errno that writing a file in `folder` would give, or 0. Leaves nothing behind.
+int write_error(std::filesystem::path folder, bool may_be_full) {
     while (::access((folder / ".").c_str(), W_OK | X_OK) != 0) {
         const int error = errno;
         if (error != ENOENT || !folder.has_relative_path()) return error;
         folder = folder.parent_path();
+        may_be_full = false;  // the folder has to be made first
     }
-    return 0;
+    return may_be_full ? 0 : trial_write_error(folder);
 }
 
 bool must_drop(const LoadedConfig& loaded, const std::string& field, const std::string& folder,
                std::string_view consequence) {
-    const int error = loaded.origins.contains(field) ? 0 : write_error(folder);
+    // Only decisions cannot wait until there is room.
+    const int error = loaded.origins.contains(field) ? 0 : write_error(folder, field != "decisions.path");
     if (error == 0) return false;
     spdlog::warn(
         "{}: cannot write to {}: {}; {}. Mount a writable volume at the working directory, or set {}", field,

@@ -67,6 +67,11 @@ class Storage(LeaseCase):
             planner.err.until(f"{field}: cannot write.*Mount a writable volume")
         self.assertEqual((planner.state()["store"]["kind"], self.stored_id()), ("memory", 0))
 
+    def test_a_volume_that_is_full_at_the_first_start_does_not_prevent_scaling(self):
+        planner = self.leader(wrapper=("prlimit", "--fsize=0"))
+        planner.err.until("decisions.path: cannot write.*the decision history stays in memory")
+        self.assertEqual((planner.state()["store"]["kind"], self.stored_id()), ("memory", 0))
+
     def test_configured_folders_and_a_scheduler_s_ids_are_not_given_up(self):
         folder = self.unwritable_folder()
         virtual = {"environment": "virtual", "decisions.store": "file", "prefill_engine_num_gpu": 1, "decode_engine_num_gpu": 1}
