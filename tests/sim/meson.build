@@ -19,6 +19,6 @@ test('shared budget', shared_budget_test, suite: 'sim', timeout: 120)
 test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long'], timeout: 900)
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
-  dependencies: [plan_dep, decision_dep, wire_dep, test_dep])
+  dependencies: [runtime_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '200'}, suite: 'sim', timeout: 300)
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 1800)

@@ -110,11 +110,21 @@ bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
     return grows && (over_gpus || over_watts);
 }
 
+bool FleetDriver::lowers(const port::FleetTargets& targets) const {
+    return std::ranges::any_of(all_roles,
+                               [&](Role role) { return targets[role] && targets[role] < desired_[role]; });
+}
+
 void FleetDriver::apply(const decision::DecisionRecord& record) {
     const DecisionId id = record.decision_id;
     const port::FleetTargets targets = managed({record.prefill, record.decode});
-    // The costs behind a previous leader's decision are unknown, so it is checked against the budgets.
-    bool costs_known = admitted_.id == id;
+    // The load, the counts and the costs may all have changed since a previous leader decided. So its
+    // decision must not remove replicas, and is checked against the budgets.
+    const bool inherited = admitted_.id != id;
+    const auto outdated = [this, inherited, targets] { return inherited && lowers(targets); };
+    static const port::FleetOutcome dropped{Kind::failed,
+                                            "it predates this leader and would remove replicas"};
+    bool costs_known = !inherited;
     for (const Role role : all_roles) {
         if (!has_role(service_.planner().config().mode, role)) continue;
         if (!desired_[role]) return;  // the fleet has not been read yet
@@ -122,14 +132,18 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     }
     taken_ = id;
     unsettled_.reset();
+    if (outdated()) return finish(id, dropped);
     if (!costs_known && grows_past_budget(targets))
         return finish(id, {Kind::failed, "it exceeds the budget at the current cost of a replica"});
     applying_ = true;
     const auto same_term = [this, term = term_] { return active() && term == term_; };
-    fleet_.apply({targets, costs_known ? admitted_.costs : costs_, same_term, removals_of(record)},
-                 [this, id, same_term](const port::FleetOutcome& outcome) {
+    // The fleet is read again before each write.
+    const auto may_write = [same_term, outdated] { return same_term() && !outdated(); };
+    fleet_.apply({targets, costs_known ? admitted_.costs : costs_, may_write, removals_of(record)},
+                 [this, id, same_term, outdated](const port::FleetOutcome& outcome) {
                      applying_ = false;
-                     if (same_term()) finish(id, outcome);
+                     if (same_term())
+                         finish(id, outcome.kind == Kind::failed && outdated() ? dropped : outcome);
                      reconcile();
                  });
 }

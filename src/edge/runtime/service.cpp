@@ -60,7 +60,20 @@ void Service::lead(bool leading) {
 void Service::restore() {
     if (coordinator_.restored() || coordinator_.busy()) return;
     restore_at_ = now_ + store_retry_after;
-    feed(coordinator_.restore(now_, wall_ms()));
+    take_over(coordinator_.restore(now_, wall_ms()));
+}
+
+// Dynamo's planner writes no records, and its keys expire after it has stopped. If it had the last word, the
+// core's own last decision says nothing about the fleet.
+void Service::take_over(decision::Events events) {
+    const decision::DecisionRecord* newest = coordinator_.current();
+    const bool foreign = newest != nullptr ? !newest->published_wall_ms && coordinator_.open() == nullptr
+                                           : coordinator_.next_id() > 0;
+    if (coordinator_.restored() && foreign) {
+        const DecisionId id = newest != nullptr ? newest->decision_id : coordinator_.next_id() - 1;
+        events.push_back({now_, DecisionRestored{id, std::nullopt, std::nullopt, DecisionState::superseded}});
+    }
+    feed(std::move(events));
 }
 
 std::optional<TimePoint> Service::store_retry() const {
@@ -192,7 +205,11 @@ void Service::settle_deferred() {
 
 void Service::store_read(const decision::ReadAnswer& answer) {
     arrive();
-    feed(coordinator_.read_answered(answer, now_));
+    if (coordinator_.restored()) {
+        feed(coordinator_.read_answered(answer, now_));
+    } else {
+        take_over(coordinator_.read_answered(answer, now_));
+    }
     settle_deferred();
     changed();
 }

@@ -168,6 +168,8 @@ private:
     // True if the coordinator had work.
     bool run_coordinator();
     void restore();
+    // Feeds the events of the first read of the store.
+    void take_over(decision::Events);
     void arrive();
     void settle(decision::Settlement, Settled);
     void settle_deferred();

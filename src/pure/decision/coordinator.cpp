@@ -52,7 +52,8 @@ Events Coordinator::propose(const ScaleTo& proposal, TimePoint now, std::int64_t
     work.reason = proposal.reason;
     work.cancels = proposal.cancels;
     work.why_json = std::move(why_json);
-    if (!enqueue(std::move(work))) emit(DecisionRefused{proposal.proposal, Refusal::store});
+    // A proposal must not wait for the first read: it was made without what that read will bring.
+    if (!restored_ || !enqueue(std::move(work))) emit(DecisionRefused{proposal.proposal, Refusal::store});
     return take_events();
 }
 

@@ -100,6 +100,24 @@ TEST_CASE("etcd store: an attached key that somebody deletes stays deleted (V-8)
     a.check_keys("1", "2", "1");
 }
 
+TEST_CASE("etcd store: attached keys do not come back after another planner's turn") {
+    if (!support::etcd_program()) return;
+    Attached a;
+    a.lease = new_lease(a.desk);
+    a.desk.open();
+    (void)a.desk.propose(1, 2);
+    (void)a.desk.complete(0);
+    (void)a.desk.propose(1, 3);
+    (void)a.desk.complete(1);
+    REQUIRE(net::testing::revoke(a.loop, a.desk.client, a.lease));
+    a.desk.put(a.desk.keys.acknowledged, "0");  // of the other planner's decision, whose keys have expired
+    a.lease = new_lease(a.desk);
+    a.desk.coordinator->stand_by();
+    a.desk.restore();
+    CHECK(a.desk.value(a.desk.keys.current) == "(absent)");
+    CHECK(a.desk.coordinator->open() == nullptr);
+}
+
 TEST_CASE("etcd store: a leader that loses its lease gets another, and its open decision is never given up") {
     if (!support::etcd_program()) return;
     const std::string name_space = fresh_name_space();

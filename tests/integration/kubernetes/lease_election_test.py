@@ -96,6 +96,15 @@ class StoredDecisions(LeaseCase):
         self.engines.set_load("decode", "silent")
         self.assertEqual(ids(self.leader({"decisions.timeout_from": "first_refusal"})), [0])  # So the fixture never times out.
 
+    def test_the_next_pod_does_not_undo_an_outside_edit(self):
+        self.engines.set_load("decode", "silent")
+        self.scale("Decode", 7)
+        until(lambda: self.replicas("Decode") == 7, "the graph has the edit")
+        planner = self.replica(7, {"decisions.timeout_from": "first_refusal"})
+        self.assertEqual(planner.settled(0), "failed")
+        planner.err.until("decision 0: failed: .*would remove replicas")
+        self.assertEqual(self.replicas("Decode"), 7)
+
     def test_a_released_file_store_keeps_its_history_and_its_higher_ids(self):
         volume = self.folder / "volume"
         shutil.copytree(STORED / "v9/dynaplan-disagg/decisions", volume / "decisions")

@@ -1,62 +1,92 @@
-// One planner process: the core and its coordinator, on a store that it shares with a standby.
+// One planner process: the service and, if it scales the fleet itself, the fleet driver. It shares the store
+// with a standby.
 #pragma once
 
+#include <cmath>
 #include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "decision/coordinator.hpp"
 #include "decision/memory_store.hpp"
-#include "plan/planner.hpp"
+#include "runtime/fleet_driver.hpp"
+#include "runtime/service.hpp"
 
 namespace dynaplan::liveness {
 
-class FaultyStore final : public decision::DecisionStore {
-public:
-    std::optional<decision::ReadAnswer> read() override { return memory.read(); }
-    std::optional<decision::CommitAnswer> commit(const decision::Transaction& t) override {
-        if (refusal && t.current) return decision::CommitAnswer{*refusal, 0, std::nullopt};
-        return memory.commit(t);
-    }
-
+struct FaultyStore {
     decision::MemoryStore memory;
     std::optional<decision::CommitResult> refusal;  // of new decisions
+    bool slow = false;                              // reads wait for Process::answer_read()
 };
 
-struct Process {
-    Process(plan::Planner core, FaultyStore& store)
-        : planner{std::move(core)},
-          coordinator{store, {decision::TimeoutFrom::publication, Seconds{150.0}}} {}
-
-    static std::int64_t wall_ms(TimePoint at) { return static_cast<std::int64_t>(seconds_of(at) * 1000.0); }
-
-    void feed(const Event& event) {
-        for (const Effect& effect : planner.step(event)) {
-            if (const auto* scale = std::get_if<ScaleTo>(&effect.body)) {
-                feed(coordinator.propose(*scale, event.at, wall_ms(event.at)));
-            } else if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
-                last_tick = *report;
-            } else if (const auto* wanted = std::get_if<TrafficWanted>(&effect.body)) {
-                traffic_wanted = wanted->window;
-            }
-        }
-    }
-    void feed(const decision::Events& events) {
-        for (const Event& event : events) {
-            feed(event);
-            if (std::holds_alternative<DecisionRefused>(event.body))
-                refusals.push_back(planner.holds(event.at));
-        }
-    }
-    void lead(bool leading, TimePoint now) {
-        feed(Event{now, LeaderChanged{leading}});
-        if (leading) feed(coordinator.restore(now, wall_ms(now)));
+class Process final : private port::Clock, private port::Journal, private decision::DecisionStore {
+public:
+    // `fleet` is null if a scheduler applies the decisions.
+    Process(plan::Planner core, FaultyStore& store, port::Fleet* fleet, TimePoint start)
+        : store_{store},
+          now_{start},
+          service{
+              std::move(core), {decision::TimeoutFrom::publication, Seconds{150.0}}, {*this, *this, bus_}} {
+        service.write_to(*this);
+        if (fleet != nullptr) driver.emplace(service, *fleet, [](bool, const std::string&) {});
     }
 
-    plan::Planner planner;
-    decision::Coordinator coordinator;
-    DiagnosticsReport last_tick;
+    void feed(Event event) {
+        now_ = std::max(now_, event.at);
+        const auto* inventory = std::get_if<InventoryRead>(&event.body);
+        if (driver && inventory != nullptr) return driver->observe(*inventory);
+        if (std::holds_alternative<TickDue>(event.body)) return service.wake();
+        service.take(event);
+    }
+    runtime::Service& at(TimePoint now) {
+        now_ = std::max(now_, now);
+        return service;
+    }
+    void answer_read(TimePoint now) {
+        if (std::exchange(reading_, false))
+            at(now).store_read(store_.memory.read().value_or(decision::ReadAnswer{}));
+    }
+    [[nodiscard]] const decision::DecisionRecord* open() const { return service.coordinator().open(); }
+    [[nodiscard]] const DiagnosticsReport& last_tick() const {
+        static const DiagnosticsReport none;
+        const auto& report = service.diagnostics();
+        return report ? *report : none;
+    }
+
+private:
+    [[nodiscard]] TimePoint now() const override { return now_; }
+    [[nodiscard]] std::int64_t wall_ms() const override { return std::llround(seconds_of(now_) * 1000.0); }
+
+    void append_event(const Event& event) override {
+        if (std::holds_alternative<DecisionRefused>(event.body) && service.coordinator().restored())
+            refusals.push_back(service.planner().holds(event.at));
+    }
+    void append_effect(const Effect& effect) override {
+        if (const auto* wanted = std::get_if<TrafficWanted>(&effect.body)) traffic_wanted = wanted->window;
+    }
+    [[nodiscard]] port::JournalState state() const override { return {}; }
+    [[nodiscard]] std::uint64_t dropped() const override { return 0; }
+
+    std::optional<decision::ReadAnswer> read() override {
+        reading_ = store_.slow && !service.coordinator().restored();
+        return reading_ ? std::nullopt : store_.memory.read();
+    }
+    std::optional<decision::CommitAnswer> commit(const decision::Transaction& t) override {
+        auto refusal = t.current ? store_.refusal : std::nullopt;
+        if (t.current && !refusal && driver) refusal = driver->admit(t);
+        if (refusal) return decision::CommitAnswer{*refusal, 0, std::nullopt};
+        return store_.memory.commit(t);
+    }
+
+    FaultyStore& store_;
+    TimePoint now_;
+    port::BusCounts bus_;
+    bool reading_ = false;
+
+public:
+    runtime::Service service;
+    std::optional<runtime::FleetDriver> driver;
     std::optional<Seconds> traffic_wanted;
     std::vector<std::vector<Hold>> refusals;  // the holds right after each refused proposal
 };

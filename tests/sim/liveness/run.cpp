@@ -18,6 +18,7 @@ constexpr int faults_from_s = 90;
 constexpr int faults_until_s = 1500;
 constexpr int reaction_s = 60;
 constexpr int deadline_s = 300;
+constexpr int evident_s = 15;  // an overload shows in the FPMs within this time
 
 class Dice {
 public:
@@ -31,7 +32,7 @@ private:
     std::mt19937_64 engine_;
 };
 
-enum class Answer : std::uint8_t { apply, fail, ignore };
+enum class Answer : std::uint8_t { apply, fail, ignore, crash };
 
 // What an observer of the decisions and the ready count may still expect of a role.
 struct Watch {
@@ -41,12 +42,15 @@ struct Watch {
     int met_for = 0;
     int relieved_at = 0;
     int capped_for = 0;
+    int overloaded_for = 0;
 };
 
-class Run {
+class Run final : private port::Fleet {
 public:
     Run(std::uint64_t seed, bool with_faults) : load_{seed}, fault_{~seed}, with_faults_{with_faults} {
         inventory_ = seed % 2 == 0;
+        scales_itself_ = inventory_ && seed / 4 % 2 == 0;
+        if (seed % 3 == 0) config_.policy.decision_step_max = 2;
         config_.enable_throughput_scaling = seed / 2 % 2 == 0;
         config_.mode = load_.one_in(4) ? (load_.one_in(2) ? Mode::prefill : Mode::decode) : Mode::disagg;
         config_.ttft = Millis{3000.0};
@@ -68,7 +72,8 @@ public:
         leader_ = start(plan::Planner{config_}, true);
         if (with_faults) standby_ = start(plan::Planner{config_}, false);
         note(std::string{to_string(config_.mode)} + ", budget " + std::to_string(config_.max_gpu_budget) +
-             (inventory_ ? ", inventory" : "") + (config_.enable_throughput_scaling ? ", traffic" : ""));
+             (inventory_ ? ", inventory" : "") + (scales_itself_ ? ", no scheduler" : "") +
+             (config_.enable_throughput_scaling ? ", traffic" : ""));
     }
 
     Outcome play(int end_s) {
@@ -76,7 +81,7 @@ public:
             while (!agenda_.empty() && agenda_.begin()->first <= t_)
                 agenda_.extract(agenda_.begin()).mapped()();
             if (t_ >= faults_from_s && t_ < faults_until_s) {
-                if (load_.one_in(200)) set_rate(load_.between(6, 40));
+                if (load_.one_in(200)) set_rate(load_rate_ = load_.between(6, 40));
                 if (with_faults_ && fault_.one_in(70)) inject();
             }
             if (t_ == faults_until_s) end_faults();
@@ -84,6 +89,7 @@ public:
             schedule();
             check_refusals();
             for (const Role role : roles_) check_progress(role);
+            restart_when_grown();
         }
         for (const Role role : roles_) out_.ready[role] = pools_[role].ready();
         note("end: " + explanation(Role::prefill) + "\n" + explanation(Role::decode));
@@ -93,7 +99,7 @@ public:
 private:
     [[nodiscard]] TimePoint now() const { return at_seconds(t_); }
     [[nodiscard]] std::string explanation(Role role) const {
-        return leader_ ? wire::explanation_of(role, leader_->last_tick) : "";
+        return leader_ ? wire::explanation_of(role, leader_->last_tick()) : "";
     }
     void note(const std::string& text) {
         out_.log += std::to_string(t_) + " s";
@@ -112,6 +118,10 @@ private:
         rate_ = rate;
         note(std::to_string(rate) + " requests/s");
     }
+    void peak(int rate, int seconds) {
+        set_rate(rate);
+        later(seconds, [this] { set_rate(load_rate_); });
+    }
     void tell(const Event& event) {
         if (leader_) leader_->feed(event);
         if (standby_) standby_->feed(event);
@@ -123,25 +133,33 @@ private:
 
     std::unique_ptr<Process> start(plan::Planner planner, bool leading) {
         planner.resume(now());
-        auto process = std::make_unique<Process>(std::move(planner), store_);
-        process->feed(Event{now(), BusChanged{false}});
-        process->lead(leading, now());
+        port::Fleet* fleet = scales_itself_ ? this : nullptr;
+        auto process = std::make_unique<Process>(std::move(planner), store_, fleet, now());
+        process->service.start(leading);
         process->feed(Event{now(), BusChanged{bus_}});
         return process;
     }
 
+    void restart() { restart(fault_.between(0, 3), fault_.between(1, 5), fault_.between(1, 30)); }
+
     // A killed process loses the last seconds of its journal, and a pod without a volume all of it.
-    void restart() {
+    void restart(int kind, int killed_after, int down_for) {
         if (std::exchange(restarting_, true)) return;
-        const int kind = fault_.between(0, 3);
-        const std::string state = kind == 0 ? plan::Planner{config_}.save() : leader_->planner.save();
-        const int killed_after = fault_.between(1, 5);
-        later(killed_after, [this] { leader_.reset(); });
-        later(killed_after + fault_.between(1, 30), [this, kind, state] {
+        const std::string state =
+            kind == 0 ? plan::Planner{config_}.save() : leader_->service.checkpoint().planner;
+        later(killed_after, [this] {
+            leader_.reset();
+            ++kills_;
+        });
+        later(killed_after + down_for, [this, kind, state] {
             const bool failover = kind == 1 && standby_;
             note(failover ? "failover" : kind == 0 ? "restart without a journal" : "restart");
+            store_.slow = fault_.one_in(2);
             leader_ = start(plan::Planner::load(state).value(), !failover);
-            restarting_ = false;
+            later(store_.slow ? fault_.between(1, 8) : 0, [this] {
+                store_.slow = restarting_ = false;
+                leader_->answer_read(now());
+            });
             // The new process cannot know that a replica which is missing now had been ready.
             for (const Role role : roles_) {
                 if (inventory_ && kind == 0) promise(role);
@@ -149,8 +167,19 @@ private:
             }
             if (!failover) return;
             std::swap(leader_, standby_);
-            leader_->lead(true, now());
+            leader_->at(now()).lead(true);
         });
+    }
+
+    // The planner is down for 2 s, in which a replica becomes ready.
+    void restart_when_grown() {
+        const auto starts = [this](const Pod& pod) { return !pod.ready && pod.ready_at <= t_ + 2; };
+        for (const Role role : roles_) {
+            if (restarts_in_growth_ == 0 || restarting_ || !std::ranges::any_of(pools_[role].pods, starts))
+                continue;
+            --restarts_in_growth_;
+            restart(2, 1, 2);
+        }
     }
 
     void set_bus(bool connected) {
@@ -159,11 +188,18 @@ private:
         tell({now(), BusChanged{connected}});
     }
 
+    void edit(Role role, std::int64_t count) {
+        Pool& pool = pools_[role];
+        pool.desired = std::min(count, pool.desired + std::max<std::int64_t>(0, gpus_left()) / pool.gpus);
+        if (inventory_) promise(role);
+        note(std::string{to_string(role)} + " outside edit");
+    }
+
     void inject() {
         const Role role = roles_[static_cast<std::size_t>(fault_.between(0, 1)) % roles_.size()];
         Pool& pool = pools_[role];
         const std::string name{to_string(role)};
-        switch (fault_.between(0, 7)) {
+        switch (fault_.between(0, 10)) {
             case 0:
                 pool.pods.front() = {++pool.next_id, fault_.one_in(2) ? never : t_ + pool.startup_s};
                 --watch_[role].promised;
@@ -172,12 +208,7 @@ private:
                 pool.unschedulable = true;
                 later(fault_.between(60, 600), [&pool] { pool.unschedulable = false; });
                 return note(name + " is unschedulable");
-            case 2: {
-                const std::int64_t most = pool.desired + std::max<std::int64_t>(0, gpus_left()) / pool.gpus;
-                pool.desired = std::min<std::int64_t>(most, fault_.between(1, 6));
-                if (inventory_) promise(role);
-                return note(name + " outside edit");
-            }
+            case 2: return edit(role, fault_.between(1, fault_.one_in(2) ? 6 : 12));
             case 3:
                 for (Pod& pod : pool.pods) pod.outdated = true;
                 if (inventory_) pool.gpus = fault_.between(1, 2);
@@ -185,6 +216,12 @@ private:
             case 4: next_answer_ = fault_.one_in(2) ? Answer::fail : Answer::ignore; return;
             case 5: return restart();
             case 6: later(fault_.between(1, 90), [this] { set_bus(true); }); return set_bus(false);
+            case 7: next_answer_ = scales_itself_ ? Answer::crash : next_answer_; return;
+            case 8: restarts_in_growth_ = 3; return;
+            case 9:  // a former leader returns to a fleet that has grown under another one
+                restart(1, 1, 2);
+                later(200, [this] { restart(1, 1, 2); });
+                return peak(60, 220);
             default:
                 store_.refusal = std::array{decision::CommitResult::failed, decision::CommitResult::not_ready,
                                             decision::CommitResult::conflict}
@@ -195,8 +232,10 @@ private:
     }
 
     void end_faults() {
-        set_rate(load_.between(6, 18));
+        set_rate(load_rate_ = load_.between(6, 18));
         standby_.reset();
+        next_answer_ = Answer::apply;
+        restarts_in_growth_ = 0;
         for (const Role role : roles_) {
             Pool& pool = pools_[role];
             pool.unschedulable = false;
@@ -216,7 +255,6 @@ private:
                 tell({now(), InventoryRead{role, Replicas{pool.ready()}, Replicas{pool.desired},
                                            pool.rolling(), Gpus{pool.gpus}}});
         }
-        if (leader_) leader_->feed(leader_->coordinator.tick(now(), Process::wall_ms(now())));
         tell({now(), TickDue{}});
         for (Process* process : {leader_.get(), standby_.get()}) {
             if (process != nullptr && config_.enable_throughput_scaling) answer_traffic(*process);
@@ -242,34 +280,86 @@ private:
     }
 
     void settle(DecisionId id, bool applied) {
-        if (!leader_) return later(1, [this, id, applied] { settle(id, applied); });
-        decision::Coordinator& coordinator = leader_->coordinator;
-        leader_->feed((applied ? coordinator.complete(id, now()) : coordinator.fail(id, now())).events);
-        if (!applied && fault_.one_in(2)) restart();
+        if (!leader_ || store_.slow) return later(1, [this, id, applied] { settle(id, applied); });
+        const auto ignore = [](const decision::Settlement&) {};
+        if (applied) return leader_->at(now()).complete(id, ignore);
+        leader_->at(now()).fail(id, ignore);
+        if (fault_.one_in(2)) restart();
     }
 
     // The scheduler.
     void schedule() {
-        const decision::DecisionRecord* open = leader_ ? leader_->coordinator.open() : nullptr;
+        if (leader_ && leader_->driver) return leader_->driver->reconcile();
+        const decision::DecisionRecord* open = leader_ ? leader_->open() : nullptr;
         if (open == nullptr || open->decision_id == taken_) return;
         require(open->decision_id > taken_, "decision ids increase");
         taken_ = open->decision_id;
-        const ScalingTarget target{open->prefill, open->decode};
-        const Answer answer = std::exchange(next_answer_, Answer::apply);
-        std::string text = answer == Answer::apply  ? "decision"
-                           : answer == Answer::fail ? "failed"
-                                                    : "ignored";
-        for (const Role role : roles_)
-            text += target[role] ? " " + std::to_string(target[role]->count()) : " -";
-        note(text + " " + std::string{to_string(open->reason.value_or(Reason::scale))});
-        check_budget(target);
+        const Answer answer = carry_out(*open);
         if (answer != Answer::ignore)
             later(acknowledge_after_, [this, id = taken_, answer] { settle(id, answer == Answer::apply); });
+    }
+
+    // The fleet of a planner without a scheduler.
+    [[nodiscard]] std::optional<port::FleetRefusal> refusal(const port::FleetTargets&) const override {
+        return {};
+    }
+    void apply(port::FleetOrder order, std::function<void(const port::FleetOutcome&)> done) override {
+        using Kind = port::FleetOutcome::Kind;
+        if (next_answer_ == Answer::crash && restarting_) next_answer_ = Answer::apply;
+        // Like a real fleet, it refuses an order whose replicas have become more costly.
+        const bool costlier = std::ranges::any_of(
+            roles_, [&](Role role) { return order.costs[role].gpus < Gpus{pools_[role].gpus}; });
+        const Answer answer = costlier ? Answer::fail : carry_out(*leader_->open());
+        if (answer == Answer::crash) return leave_open();
+        later(1, [this, answer, kills = kills_, done = std::move(done)] {
+            if (kills != kills_) return;
+            if (answer != Answer::apply) failed_at_ = t_;
+            leader_->at(now());
+            done({answer == Answer::apply ? Kind::applied : Kind::failed, ""});
+        });
+    }
+
+    // The leader dies before it has applied its decision. The load rises, and somebody may scale by hand.
+    void leave_open() {
+        restart(fault_.between(0, 2), 1, fault_.between(20, 120));
+        peak(40, fault_.between(100, 200));
+        for (const Role role : roles_) {
+            if (fault_.one_in(2)) later(2, [this, role] { edit(role, 7); });
+        }
+    }
+
+    Answer carry_out(const decision::DecisionRecord& open) {
+        const ScalingTarget target{open.prefill, open.decode};
+        const Answer answer = std::exchange(next_answer_, Answer::apply);
+        std::string text =
+            std::array{"decision", "failed", "ignored", "left open"}.at(static_cast<std::size_t>(answer));
+        for (const Role role : roles_)
+            text += target[role] ? " " + std::to_string(target[role]->count()) : " -";
+        note(text + " " + std::string{to_string(open.reason.value_or(Reason::scale))});
+        check_budget(target);
+        check_busy_roles(target);
         for (const Role role : roles_) {
             if (!target[role] || answer != Answer::apply) continue;
             pools_[role].desired = target[role]->count();
             promise(role);
         }
+        return answer;
+    }
+
+    // Only the budget may take replicas from an overloaded role.
+    void check_busy_roles(const ScalingTarget& target) {
+        std::int64_t gpus = 0;
+        bool shrinks = false;
+        for (const Role role : roles_) {
+            const Pool& pool = pools_[role];
+            const std::int64_t count = target[role].value_or(Replicas{pool.desired}).count();
+            const bool busy = watch_[role].overloaded_for >= evident_s;
+            const std::int64_t kept = busy ? std::min(pool.ready(), pool.desired) : 0;
+            gpus += std::max(count, kept) * pool.gpus;
+            shrinks = shrinks || count < kept;
+        }
+        require(!shrinks || gpus > config_.max_gpu_budget,
+                "an overloaded role is never given fewer replicas than are ready");
     }
 
     void check_budget(const ScalingTarget& target) {
@@ -289,14 +379,15 @@ private:
 
     void check_refusals() {
         if (!leader_) return;
+        for (const Hold& hold : leader_->last_tick().holds)
+            require(hold.reason != Reason::growth_ineffective, "growth that helps is not held");
         for (const std::vector<Hold>& holds : std::exchange(leader_->refusals, {})) {
             const auto hold = std::ranges::find_if(holds, [](const Hold& h) {
                 return h.reason == Reason::store_unavailable || h.reason == Reason::fleet_not_ready ||
                        h.reason == Reason::decision_refused;
             });
-            require(store_.refusal.has_value(), "a working store takes every proposal");
-            require(hold != holds.end() || leader_->coordinator.open() != nullptr,
-                    "a refused proposal is a hold");
+            require(store_.refusal || t_ <= failed_at_ + reaction_s, "a working store takes every proposal");
+            require(hold != holds.end() || leader_->open() != nullptr, "a refused proposal is a hold");
             if (hold != holds.end()) out_.refusals.insert(hold->reason);
         }
     }
@@ -314,10 +405,12 @@ private:
         };
         // FPMs do not show rejected requests, so then any starting replica has to count as enough.
         const bool guessing = t_ < pool.rejected_at + 10.0 && watch.promised > pool.ready();
-        const bool can_act = !guessing && leader_ && bus_ && !store_.refusal && pool.ready() > 0;
+        const bool can_act =
+            !guessing && leader_ && bus_ && !store_.refusal && !store_.slow && pool.ready() > 0;
         out_.overloaded_s += too_few(pool.ready()) ? 1 : 0;
-        const bool unserved = can_act && leader_->coordinator.open() == nullptr &&
-                              too_few(std::max(pool.ready(), watch.promised));
+        watch.overloaded_for = too_few(pool.ready()) ? watch.overloaded_for + 1 : 0;
+        const bool unserved =
+            can_act && leader_->open() == nullptr && too_few(std::max(pool.ready(), watch.promised));
         std::int64_t left = gpus_left();
         for (const Role each : roles_) {
             const Pool& p = pools_[each];
@@ -329,7 +422,7 @@ private:
 
         watch.capped_for = unserved && capped ? watch.capped_for + 1 : 0;
         if (watch.capped_for == 0) return;
-        for (const Hold& hold : leader_->last_tick.holds) {
+        for (const Hold& hold : leader_->last_tick().holds) {
             if (hold.role != role) continue;
             watch.capped_for = 0;
             if (hold.reason == Reason::budget_capped) out_.refusals.insert(hold.reason);
@@ -341,6 +434,7 @@ private:
     Dice fault_;
     bool with_faults_;
     bool inventory_ = false;
+    bool scales_itself_ = false;
     PlannerConfig config_;
     std::vector<Role> roles_;
     PerRole<Pool> pools_;
@@ -352,7 +446,11 @@ private:
     std::vector<int> arrivals_;  // of each second
     int t_ = 0;
     int rate_ = 12;
+    int load_rate_ = 12;  // the same, without the peaks that faults add
     int acknowledge_after_ = 0;
+    int restarts_in_growth_ = 0;
+    int kills_ = 0;
+    int failed_at_ = -reaction_s;  // the fleet driver refuses decisions for a while after a failure
     bool bus_ = true;
     bool restarting_ = false;
     Answer next_answer_ = Answer::apply;

@@ -322,9 +322,9 @@ TEST_CASE("slow store: leadership lost while the restoring read is under way is 
 
 TEST_CASE("slow store: the queue is bounded, and what does not fit is refused") {
     Fixture f;
-    f.store.answers_later = true;
     (void)f.restore();
-    for (std::size_t i = 1; i < Coordinator::work_max; ++i) {
+    f.store.answers_later = true;
+    for (std::size_t i = 0; i < Coordinator::work_max; ++i) {
         CHECK(f.propose(1, want(static_cast<ProposalId>(i), 1, 1)) == Lines{});
     }
     CHECK(f.propose(1, want(999, 1, 1)) == Lines{"refused 999 store"});

@@ -128,6 +128,9 @@ TEST_CASE("fleet driver: a scale-down order names the workers to remove") {
     rig.service.take(BusChanged{true});
     driver.observe({Role::decode, Replicas{2}, Replicas{2}, false});
     rig.run(600.0, {"9", "10"}, 2000);
+    decision::Transaction own;
+    own.current = 0;
+    REQUIRE_FALSE(driver.admit(own));
     driver.reconcile();
     CHECK(fleet.orders.at(0).remove_workers.decode == std::vector<std::string>{"10"});
 }
@@ -191,6 +194,28 @@ TEST_CASE("fleet driver: an order ends with the leadership, and the next term ta
         CHECK(rig.fleet.orders.size() == 1);
         CHECK(rig.first_state() == DecisionState::failed);
     }
+}
+
+TEST_CASE("fleet driver: an inherited decision never lowers a count") {
+    DriverRig rig;
+    rig.run_until_order();
+    rig.service.lead(false);
+    rig.fleet.answer(Kind::failed);
+    SUBCASE("the fleet has grown before the takeover") {
+        rig.replicas = Replicas{7};
+        rig.observe();
+        rig.service.lead(true);
+        CHECK(rig.fleet.orders.size() == 1);
+    }
+    SUBCASE("the read before the write shows it") {
+        rig.service.lead(true);
+        rig.replicas = Replicas{7};
+        rig.observe();
+        CHECK_FALSE(rig.fleet.orders.at(1).may_write());
+        rig.fleet.answer(Kind::failed);
+    }
+    CHECK(rig.first_state() == DecisionState::failed);
+    CHECK(rig.driver.last_outcome().find("would remove replicas") != std::string::npos);
 }
 
 TEST_CASE("fleet driver: nothing is written or settled after a stop") {

@@ -107,3 +107,51 @@ TEST_CASE("service: a decision that had timed out before it took over is no stal
     second.wake();
     CHECK(second.counts().stalls == 0);
 }
+
+TEST_CASE("service: a proposal from before the first read of the store is not published") {
+    MoodyRig rig;
+    rig.store.mood = MoodyStore::Mood::says_nothing;
+    rig.service.start(true);
+    rig.service.take(BusChanged{true});
+    rig.service.take(InventoryRead{Role::decode, Replicas{0}, Replicas{0}, false});
+    rig.run(Seconds{20.0});
+    REQUIRE(rig.service.counts().proposals > 0);
+    rig.store.mood = MoodyStore::Mood::works;
+    rig.service.store_read(*rig.store.store.read());
+    CHECK(rig.service.coordinator().open() == nullptr);
+    rig.run(Seconds{5.0});
+    CHECK(rig.service.coordinator().open() != nullptr);
+}
+
+TEST_CASE("service: after another planner's turn, the fleet is taken as it is") {
+    for (const Algorithm algorithm : {Algorithm::choose, Algorithm::classic}) {
+        for (const bool keys_expired : {false, true}) {
+            for (const std::vector<std::string>& workers :
+                 {std::vector<std::string>{"1"}, {"1", "2", "3", "4", "5"}}) {
+                CAPTURE(keys_expired);
+                CAPTURE(workers.size());
+                PlannerConfig config = decode_config();
+                config.policy.algorithm = algorithm;
+                config.load_scaling_down_sensitivity = 0;
+                Rig rig{config};
+                rig.service.start(true);
+                rig.service.take(BusChanged{true});
+                rig.service.take(DecisionRestored{0, std::nullopt, Replicas{3}, DecisionState::acknowledged});
+                rig.run(30.0, {"1", "2", "3"}, 2000);
+                rig.service.lead(false);
+                rig.run(60.0, workers, 2000);
+                // Dynamo's planner counts from 0 again, and writes no record.
+                decision::Transaction foreign;
+                foreign.acknowledged = 0;
+                if (!keys_expired) foreign.current = 0;
+                foreign.decode = Replicas{std::ssize(workers)};
+                REQUIRE(rig.store.commit(foreign)->result == decision::CommitResult::ok);
+                rig.service.lead(true);
+                rig.run(90.0, workers, 2000);
+                const RoleWhy& why = *rig.service.diagnostics()->why.role.decode;
+                CHECK(why.expected.value_or(why.ready) == foreign.decode);
+                CHECK(rig.service.holds().empty());
+            }
+        }
+    }
+}

@@ -147,6 +147,10 @@ std::vector<EtcdPair> EtcdPicture::taken() const {
     std::vector<EtcdPair> out;
     if (records_.empty() || plain_.contains(keys_.current)) return out;
     const DecisionRecord& newest = records_.rbegin()->second.record;
+    // A client has acknowledged another planner's decision since, so ours is out of date.
+    if (acknowledged().value_or(newest.decision_id) != newest.decision_id &&
+        written_at(keys_.acknowledged) > records_.rbegin()->second.created_at)
+        return out;
     const auto add = [&](const std::string& key, std::int64_t number) {
         if (!plain_.contains(key)) out.push_back({.key = key, .value = std::to_string(number)});
     };

@@ -39,7 +39,7 @@ public:
     // The coordinator's keys that do not hang on this lease (0: that hang on any), as they are.
     [[nodiscard]] std::vector<net::EtcdPair> hanging_elsewhere(std::int64_t lease) const;
     // What an ended lease has taken: the coordinator's keys that are not there, as the newest record has
-    // them. Nothing as long as `decision_id` stands.
+    // them. Nothing as long as `decision_id` stands, or if another planner has decided since.
     [[nodiscard]] std::vector<net::EtcdPair> taken() const;
 
     // One line each: values that cannot be parsed.

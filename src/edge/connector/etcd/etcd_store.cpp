@@ -1,5 +1,6 @@
 #include "connector/etcd/etcd_store.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "connector/etcd/etcd_commit.hpp"
@@ -238,8 +239,10 @@ private:
         if (closed || !unseen_ || under_way_ || picture.as_of() < answered_at_ || lost_with_lease()) return;
         unseen_ = false;
         const StoredState state = picture.state();
-        if (state.acknowledged && *state.acknowledged > state.current.value_or(-1) &&
-            state.acknowledged != future_) {
+        // The keys of Dynamo's planner expire with its lease, while the client's acknowledgement stays.
+        const DecisionId published = std::max(state.current.value_or(-1),
+                                              state.records.empty() ? -1 : state.records.back().decision_id);
+        if (state.acknowledged > published && state.acknowledged != future_) {
             ++counts.future_acknowledgements;
             remarks.push_back("etcd: " + keys_.acknowledged + " = " + std::to_string(*state.acknowledged) +
                               " acknowledges a decision that was never published; new ids continue after it");

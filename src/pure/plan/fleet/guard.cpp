@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "core/algorithm_choice.hpp"
+
 namespace dynaplan::plan {
 
 namespace {
@@ -37,6 +39,7 @@ Guard::Guard(const PlannerConfig& c)
       engine_silent_{c.policy.engine_silent},
       averages_window_{c.policy.averages_window},
       tolerant_{c.policy.reconcile == Reconcile::tolerant},
+      pipeline_{uses_pipeline(c)},
       paused_{c.paused} {
     reconfigure(c, TimePoint{});
 }
@@ -101,7 +104,8 @@ void Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     const Inventory& inventory = s.fleet.inventory();
     const Replicas ready = inventory.ready.value_or(workers.running);
     const bool heard_again = ready_unknown(inventory, now);  // who is, has not started just now
-    if (s.fleet.reconcile(ready, !heard_again, now)) s.grown_at = now;
+    const bool new_capacity = !heard_again || (pipeline_ && s.fleet.awaits_order());  // or was just ordered
+    if (s.fleet.reconcile(ready, !heard_again, now) && new_capacity) s.grown_at = now;
     if (!always_ || open_.empty() || !open_.back().proposal) {
         // A worker that counts though it never reported has not shown when it started.
         const bool told = listed() && !inventory.ready;

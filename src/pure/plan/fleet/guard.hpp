@@ -144,6 +144,7 @@ private:
     Seconds engine_silent_;
     Seconds averages_window_;
     bool tolerant_;
+    bool pipeline_;
     PerRole<bool> paused_;
     PerRole<RoleState> roles_;
     std::vector<OpenDecision> open_;       // oldest first

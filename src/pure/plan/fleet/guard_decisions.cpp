@@ -89,6 +89,8 @@ void Guard::restored(const DecisionRestored& d, TimePoint now) {
     std::erase_if(open_, [](const OpenDecision& open) { return open.decision.has_value(); });
     if (d.state == DecisionState::published) {
         open_.insert(open_.begin(), {std::nullopt, d.decision_id, now - d.age, std::nullopt, target});
+    } else if (d.state == DecisionState::superseded && !d.prefill && !d.decode) {
+        for (const Role role : all_roles) fleet(role).forget_targets(now);  // another planner has scaled
     } else if (std::exchange(concluded_, d.decision_id) != d.decision_id) {
         conclude(target, d.state == DecisionState::acknowledged, now - d.age);
     }

@@ -67,6 +67,11 @@ void RoleFleet::reject(TimePoint now) {
     follow_goal(now);
 }
 
+void RoleFleet::forget_targets(TimePoint now) {
+    inventory_ = {};
+    reject(now);
+}
+
 void RoleFleet::drop_stale_inventory(Replicas running) {
     const auto told = inventory_.ready ? inventory_.ready : inventory_.expected;
     if (!accepted_ || !told || inventory_.at > accepted_at_) return;
@@ -110,7 +115,7 @@ bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
         served_ = ready_peak_.largest(now - fading).value_or(ready);
         served_at_ = now;
     }
-    return grew && complete;
+    return grew;
 }
 
 void RoleFleet::write_off_unavailable(TimePoint now) {

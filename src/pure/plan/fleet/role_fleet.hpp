@@ -53,9 +53,12 @@ public:
     void accept(Replicas target, TimePoint at);
     // After a failed decision, only observations count.
     void reject(TimePoint now);
+    // Takes the running workers as they are.
+    void forget_targets(TimePoint now);
     // Forgets an inventory that the workers show to predate the acknowledged target.
     void drop_stale_inventory(Replicas running);
-    // `complete` is false while workers may run unheard. Returns true if new capacity became ready.
+    // `complete` is false while workers may run unheard. Returns true if new capacity became ready, or was
+    // heard for the first time.
     bool reconcile(Replicas ready, bool complete, TimePoint now);
     // Without an inventory, an unavailable replica may have been removed on purpose. This assumes that it
     // was, so that it can be ordered again.
@@ -73,6 +76,8 @@ public:
     }
     // When the oldest replica that has not started was ordered.
     [[nodiscard]] std::optional<TimePoint> starting_since() const;
+    // Replicas are starting that were ordered while this planner watched the role.
+    [[nodiscard]] bool awaits_order() const { return starting_since() > watched_since_; }
     // When the newest change that is still in progress began.
     [[nodiscard]] std::optional<TimePoint> changing_since() const;
     [[nodiscard]] std::optional<TimePoint> rolling_since() const { return rolling_since_; }

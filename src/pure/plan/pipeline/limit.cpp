@@ -27,10 +27,14 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     if (in.held.frozen) return out;
     if (const Replicas step{config.policy.decision_step_max}; step > Replicas{0}) {
         const Replicas known =
-            std::max(tick.desired(), tick.restraint.growth_at_least.value_or(tick.desired()));
+            std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
         clamp_to(out, std::clamp(out.result.replicas, tick.desired() - step, known + step), ClampStage::step,
                  Reason::step_capped);
     }
+    // More replicas than desired may be ready, such as those of another leader. An overloaded role keeps
+    // them.
+    if (tick.survey.breach && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
+        out.result = {tick.ready, Reason::latency_breach};
     if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
         if (tick.restraint.ready_unknown && out.result.replicas == tick.desired()) {
             out.result.reason = Reason::engines_missing;  // the real fleet may be larger than the minimum

@@ -73,6 +73,7 @@ void Pipeline::resume() {
     ordered_at_.reset();
     for (const Role role : roles_) {
         state(role).meter.resume();
+        state(role).recommend.resume();
         state(role).stabilize.resume();
     }
 }

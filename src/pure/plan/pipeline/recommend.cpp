@@ -21,6 +21,7 @@ double drain_engines(const Demand& demand, const RoleTick& tick) {
 void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
     if (std::exchange(standing_, tick.standing) != tick.standing) ordered_for_.reset();
     if (!ordered_for_ && demand.measured) ordered_for_ = std::min(demand.forecast, tick.standing_engines());
+    if (!steady_ || steady_->first != tick.ready || !demand.measured) steady_.emplace(tick.ready, tick.now);
     if (!tick.survey.breach) {
         breach_since_.reset();
         // A new replica starts empty, so the breach is over only once the load has had time to spread.
@@ -34,7 +35,11 @@ void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
         breach_since_ = tick.now;
         sudden_ = tick.survey.severe;
     }
-    if (tick.restraint.load_growth_blocked || !demand.measured) return;
+    const bool steady = tick.now - steady_->second >= Seconds{tuning::assess_after_s};
+    if (steady && !tick.restraint.load_growth_blocked) assess_growth(demand, tick);
+}
+
+void RecommendStage::assess_growth(const Demand& demand, const RoleTick& tick) {
     const Attempt now{tick.ready, demand.served, tick.survey.ttft.least + tick.survey.pass.least};
     if (attempt_ && now.ready > attempt_->ready) {
         const bool helped =
@@ -43,8 +48,19 @@ void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
             now.latency * tuning::helped_factor < attempt_->latency;
         failures_ = helped ? 0.0 : failures_ + 1.0;
         failed_at_ = tick.now;
+    } else if (attempt_ && now.ready == attempt_->ready && growth_hold(tick)) {
+        // The new replicas may get work later. This is tested at every tick, so noise must not pass.
+        const double rise = std::max(tick.ranks / 2.0, (tuning::recovered_factor - 1.0) * attempt_->served);
+        if (now.served <= attempt_->served + rise) return;
+        failures_ = 0.0;
     }
     attempt_ = now;
+}
+
+std::optional<Hold> RecommendStage::growth_hold(const RoleTick& tick) const {
+    const TimePoint retry = failed_at_ + Seconds{tuning::futile_hold_s};
+    if (failures_ < tuning::futile_attempts || tick.now >= retry) return std::nullopt;
+    return Hold{tick.role, Reason::growth_ineffective, failed_at_, retry};
 }
 
 Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
@@ -102,11 +118,8 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
             std::min({drain_engines(demand, tick), tuning::drain_most_share * base, tick.ready_engines()});
         raise(tick.replicas_for(base + extra - tick.ranks / 2.0), Reason::backlog);
     }
-    const TimePoint retry = failed_at_ + Seconds{tuning::futile_hold_s};
-    if (failures_ >= tuning::futile_attempts && tick.now < retry && result.replicas > tick.standing) {
-        result = {tick.standing, Reason::growth_ineffective};
-        r.hold = Hold{tick.role, Reason::growth_ineffective, failed_at_, retry};
-    }
+    if (result.replicas > tick.standing) r.hold = growth_hold(tick);
+    if (r.hold) result = {tick.standing, Reason::growth_ineffective};
 
     if (const auto& floor = demand.traffic.floor)
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);

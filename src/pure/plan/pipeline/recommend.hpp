@@ -30,13 +30,17 @@ public:
                                      bool joining) const;
     // Call once per tick, before run().
     void observe(const Demand&, const RoleTick&);
+    void resume() { steady_.reset(); }
 
     template <class Archive>
     void archive(Archive& a) {
         a(breach_since_, sudden_, standing_, ordered_for_, attempt_, failures_, failed_at_);
+        a.added(steady_);
     }
 
 private:
+    void assess_growth(const Demand&, const RoleTick&);
+    [[nodiscard]] std::optional<Hold> growth_hold(const RoleTick&) const;
     [[nodiscard]] Replicas for_demand(const Demand&, const Capacity&, const RoleTick&, bool joining) const;
 
     std::optional<TimePoint> breach_since_;
@@ -46,6 +50,7 @@ private:
     std::optional<Attempt> attempt_;
     double failures_ = 0.0;
     TimePoint failed_at_{};
+    std::optional<std::pair<Replicas, TimePoint>> steady_;  // the ready count, and since when it is measured
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -111,6 +111,8 @@ constexpr double drain_least_s = 30.0;  // shortest time allowed for working off
 constexpr double drain_startups = 1.0;  // draining faster spends more GPU time on start-ups than on work
 constexpr double drain_most_share = 0.5;  // of the replicas that demand needs
 constexpr double helped_factor = 1.05;  // growth helped if the fleet now serves this much more
+constexpr double recovered_factor = 1.25;  // a rise of the served load beyond the noise of one interval
+constexpr double assess_after_s = 3.0 * step_s;  // includes a whole interval, also after a restart
 constexpr double futile_attempts = 2.0;  // scale-ups without effect before growth is held
 constexpr double futile_hold_s = 1800.0;  // after which one more attempt is made
 
