@@ -175,13 +175,16 @@ class FrontendEvents(unittest.TestCase):
 
     def test_discovery_can_be_turned_off(self) -> None:
         frontend = self.frontend(page())
-        self.check_not_read(self.serve_with_discovery(frontend, "traffic.discover_frontend=false", "load_adjustment_interval=1"))
+        planner = self.serve_with_discovery(frontend, "traffic.discover_frontend=false", "load_adjustment_interval=1")
+        self.check_not_read(planner)
+        self.assertIn("traffic.frontend_port: has no effect", planner.err.text)
         self.assertEqual(frontend.tenants, [])
 
     def test_the_classic_policy_gets_no_events(self) -> None:
         frontend = self.frontend(page())
-        self.check_not_read(self.serve(f"traffic.scrape_urls=http://{frontend.address}", "policy.algorithm=classic",
-                                       "load_adjustment_interval=1"))
+        planner = self.serve(f"traffic.scrape_urls=http://{frontend.address}", "policy.algorithm=classic", "load_adjustment_interval=1")
+        self.check_not_read(planner)
+        self.assertIn("traffic.scrape_interval_s: has no effect", planner.err.text)
 
 
 if __name__ == "__main__":

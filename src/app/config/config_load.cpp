@@ -311,6 +311,15 @@ private:
         if (!out_.config.metrics.warmup_trace && out_.config.warmup != WarmupConfig{})
             out_.warnings.emplace_back("warmup: has no effect without load_predictor_warmup_trace");
         for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);
+        const TrafficConfig& traffic = out_.config.traffic;
+        if (traffic.scrape_interval != TrafficConfig{}.scrape_interval && !uses_pipeline(p))
+            say("traffic.scrape_interval_s", "has no effect under the classic policy");
+        const bool discovers = traffic.discover_frontend && uses_pipeline(p) && !has_traffic_source() &&
+                               !p.enable_throughput_scaling;
+        if (traffic.frontend_port != TrafficConfig{}.frontend_port && !discovers)
+            say("traffic.frontend_port",
+                "has no effect with a traffic source, the classic policy or traffic.discover_frontend: "
+                "false");
         const HttpConfig& http = out_.config.http;
         if (http.enable_runtime_reconfiguration && !http.system_port)
             say("enable_runtime_reconfiguration",
