@@ -17,10 +17,10 @@ def has_decoded_all(rig: Rig) -> bool:
     return bus["received"] - bus["refused"].get("unknown_worker", 0) == bus["decoded"] > 0
 
 
-def up_and_down(rig: Rig, *, prefill: int, rate: float) -> None:
+def up_and_down(rig: Rig, *, prefill: int, rate: float, **config: object) -> None:
     rig.start_dynamo(prefill=prefill)
     start = rig.fleet.total()
-    rig.start_dynaplan(max_gpu_budget=2 * start, startup_time_s=10, scale_down_window_s=10, **FRONTEND_SOURCE)
+    rig.start_dynaplan(max_gpu_budget=2 * start, startup_time_s=10, scale_down_window_s=10, **config)
     require("an FPM from each worker", lambda: len(rig.planner.state()["engines"]) == start and rig.is_ready())
     rig.fleet.startup_s = 0
 
@@ -29,6 +29,9 @@ def up_and_down(rig: Rig, *, prefill: int, rate: float) -> None:
     rig.expect("scales up under load, and counts the new workers", grew, rig.scheduler.decisions)
     if not grew:
         return
+
+    reads = wait_for(lambda: rig.planner.state()["frontend"]["state"] == "ok", 60)
+    rig.expect("finds every series on the frontend's page", reads, rig.planner.state()["frontend"])
 
     shrank = wait_for(lambda: rig.fleet.total() == start and is_settled(rig), LIMIT_S)
     rig.snapshot("end")
@@ -43,6 +46,6 @@ def up_and_down(rig: Rig, *, prefill: int, rate: float) -> None:
 
 
 CHECKS = {
-    "loop-agg": lambda rig: up_and_down(rig, prefill=0, rate=2),
-    "loop-disagg": lambda rig: up_and_down(rig, prefill=1, rate=3.5),
+    "loop-agg": lambda rig: up_and_down(rig, prefill=0, rate=2, **FRONTEND_SOURCE),
+    "loop-disagg": lambda rig: up_and_down(rig, prefill=1, rate=3.5),  # discovers the frontend
 }
