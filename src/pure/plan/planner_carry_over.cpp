@@ -79,10 +79,10 @@ std::vector<Traffic> rebin(std::vector<Traffic> old, Seconds interval) {
 
 template <class Save, class Load>
 bool transfer(const Save& save, const Load& load) {
-    StateWriter out;
+    StateWriter out{0, Layout::prefixed};
     save(out);
     const std::string bytes = out.take();
-    StateReader in{bytes};
+    StateReader in{bytes, Layout::prefixed};
     load(in);
     return in.at_end();
 }

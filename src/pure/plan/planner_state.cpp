@@ -16,17 +16,18 @@ namespace {
 constexpr std::uint32_t state_version = 10;
 constexpr std::uint32_t unsectioned_version = 9;
 
-// When the layout of a section changes, increase its version and keep a reader for the old one.
+// Sections are written in Layout::prefixed, whose fields can change without a new version.
 struct SectionId {
     std::string_view name;
     std::uint32_t version = 0;
+    std::uint32_t positional_version = 0;  // the last one in Layout::positional
 };
-constexpr SectionId configuration_section{"configuration", 1};
-constexpr SectionId fleet_section{"fleet", 2};
-constexpr SectionId fleet_section_1{"fleet", 1};
-constexpr SectionId models_section{"models", 1};
-constexpr SectionId forecasts_section{"forecasts", 1};
-constexpr SectionId policy_section{"policy", 1};
+constexpr SectionId configuration_section{"configuration", 1, 1};  // its fields are named
+constexpr SectionId fleet_section{"fleet", 3, 2};
+constexpr SectionId fleet_section_1{"fleet", 1, 1};
+constexpr SectionId models_section{"models", 2, 1};
+constexpr SectionId forecasts_section{"forecasts", 2, 1};
+constexpr SectionId policy_section{"policy", 2, 1};
 constexpr std::array policy_sections{std::pair{PolicySection::models, models_section},
                                      std::pair{PolicySection::forecasts, forecasts_section},
                                      std::pair{PolicySection::policy, policy_section}};
@@ -35,13 +36,13 @@ constexpr std::array policy_sections{std::pair{PolicySection::models, models_sec
 template <class Write>
 std::string section(const SectionId& id, const Write& write, std::string_view before = {},
                     std::size_t reserved = 0) {
-    StateWriter out{reserved};
+    StateWriter out{reserved, id.version == id.positional_version ? Layout::positional : Layout::prefixed};
     std::uint64_t length = 0;
     out.plain_array(before.data(), before.size());
     out.text(std::string{id.name});
     out.plain(id.version);
     out.plain(length);
-    write(out);
+    out.record([&] { write(out); });
     std::string bytes = out.take();
     const std::size_t length_at = before.size() + sizeof(std::uint64_t) + id.name.size() + sizeof id.version;
     length = bytes.size() - length_at - sizeof length;
@@ -85,9 +86,11 @@ struct Container {
     std::vector<Section> sections;
 
     // Empty if the section has another version.
-    [[nodiscard]] std::optional<std::string_view> find(const SectionId& id) const {
+    [[nodiscard]] std::optional<StateReader> find(const SectionId& id) const {
         for (const Section& s : sections) {
-            if (s.id.name == id.name && s.id.version == id.version) return s.content;
+            if (s.id.name != id.name) continue;
+            if (s.id.version == id.positional_version) return StateReader{s.content};
+            if (s.id.version == id.version) return StateReader{s.content, Layout::prefixed};
         }
         return std::nullopt;
     }
@@ -205,7 +208,7 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     if (!settings) return bad_section(configuration_section, "has an unsupported version");
     if (!fleet) return bad_section(fleet_section, "has an unsupported version");
 
-    StateReader in{*settings};
+    StateReader in = *settings;
     std::vector<std::string> differences;
     const Result<PlannerConfig> config = read_config(in, differences);
     if (!config) return tl::unexpected{config.error()};
@@ -214,11 +217,11 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     Planner& planner = loaded.planner;
     compare_revision(loaded, stored->policy, stored->revision);
 
-    in = StateReader{*fleet};
+    in = *fleet;
     if (old_fleet) {
         read_fleet_version_1(planner, in);
     } else {
-        planner.archive(in);
+        in.record([&] { planner.archive(in); });
     }
     if (!in.at_end()) return bad_section(fleet_section, "is corrupt");
     planner.refresh_capabilities();
@@ -229,8 +232,8 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
                                          " has an unsupported layout and starts empty");
             continue;
         }
-        in = StateReader{*content};
-        planner.policy_->load(part, in);
+        in = *content;
+        in.record([&, part = part] { planner.policy_->load(part, in); });
         if (!in.at_end()) return bad_section(id, "is corrupt");
     }
     return loaded;

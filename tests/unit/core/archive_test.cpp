@@ -268,3 +268,56 @@ TEST_CASE("archive: a bool is false for zero and true for any other byte") {
     reader(flags);
     CHECK(flags == std::array<bool, 3>{false, true, true});
 }
+
+namespace {
+
+struct OldRecord {
+    double kept = 1.5;
+    std::string removed = std::string(300, 'x');
+    std::int32_t last = 7;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(kept, removed, last);
+    }
+};
+
+struct NewRecord {
+    double kept = 0.0;
+    std::int32_t last = 0;
+    double added = 2.5;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(kept, Dropped<std::string>{}, last);
+        a.added(added);
+    }
+};
+
+template <class To, class From>
+std::optional<To> convert(From from, Layout layout) {
+    StateWriter writer{0, layout};
+    writer(from);
+    const std::string bytes = writer.take();
+    To to{};
+    StateReader reader{bytes, layout};
+    reader(to);
+    return reader.at_end() ? std::optional{to} : std::nullopt;
+}
+
+}  // namespace
+
+TEST_CASE("archive: one list reads both layouts after a field was added and another dropped") {
+    for (const Layout layout : {Layout::positional, Layout::prefixed}) {
+        const auto read = convert<std::vector<NewRecord>>(std::vector<OldRecord>(2), layout).value();
+        REQUIRE(read.size() == 2);
+        CHECK((read[1].kept == 1.5 && read[1].last == 7 && read[1].added == 2.5));
+    }
+    CHECK(convert<NewRecord>(NewRecord{1.0, 2, 3.0}, Layout::prefixed).value().added == 3.0);
+}
+
+TEST_CASE("archive: the prefixed layout skips unknown fields, and refuses a field of another size") {
+    const auto read =
+        convert<std::vector<OldRecord>>(std::vector<NewRecord>(2, {4.0, 5, 6.0}), Layout::prefixed).value();
+    CHECK((read.at(1).kept == 4.0 && read.at(1).last == 5 && read.at(1).removed == OldRecord{}.removed));
+    CHECK_FALSE(convert<std::int32_t>(1.0, Layout::prefixed));
+    CHECK_FALSE(convert<double>(std::int32_t{1}, Layout::prefixed));
+}
