@@ -59,9 +59,14 @@ void BatchLimits::close(const Work& work) {
     const bool benchmark = varying_s_ < tuning::open_traffic_s && std::round(work.busy / work.elapsed) <= 1.0;
     pinned_s_ = !steady || benchmark ? 0.0 : pinned_s_ + (admissions_ > 0.0 ? work.elapsed : 0.0);
     passes_at_most_ = admissions_ = 0.0;
-    learned_age_s_ = pinned() ? 0.0 : learned_age_s_ + work.elapsed;
-    if (pinned()) learned_.sequences = peak_.sequences;
+    learned_age_s_ += work.elapsed;
+    if (pinned()) reached();
     if (learned_age_s_ > tuning::learned_limit_s) learned_ = {};
+}
+
+void BatchLimits::reached() {
+    learned_age_s_ = 0.0;
+    learned_.sequences = peak_.sequences;
 }
 
 // A limit that a pass has exceeded is wrong, whether it comes from the model card or was learned.

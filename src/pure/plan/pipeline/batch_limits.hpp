@@ -22,6 +22,8 @@ public:
     void observe(const PassFacts&, const Backlog& queue, Blockage&);
     // Ends a measuring interval.
     void close(const Work&);
+    // Requests are held back in front of the engines, so these run the largest batch that they are given.
+    void reached();
 
     [[nodiscard]] EngineLimits limits(double largest_pass) const;
     [[nodiscard]] const EngineLimits& card() const { return card_; }

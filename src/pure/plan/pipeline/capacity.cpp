@@ -36,7 +36,7 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
                                    ? cost.per_request
                                    : std::min(cost.per_request, cost.prompt_tokens * cost.per_token);
         c.prompt_share = ratio(service, cost.per_request);
-        c.patience = ratio(std::max(cost.planned.ttft - cost.best.ttft, cost.planned.ttft / 2.0), service);
+        c.patience = ratio(std::max(0.0, cost.planned.ttft - cost.best.ttft), service);
     }
     return c;
 }
@@ -44,25 +44,37 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
 Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
     c.feedback = feedback_;
-    if (requests_ >= 1.0 && !c.unreachable) c.attainment = 1.0 - missed_ / requests_;
+    if (requests_ >= 1.0 && !c.unreachable)
+        c.attainment = std::clamp(1.0 - (missed_ + estimate_above_) / requests_, 0.0, 1.0);
     c.met =
         missed_ <=
         requests_ * allowed_misses(cost.kind == EngineKind::prefill ? Role::prefill : Role::decode, config);
     return c;
 }
 
-void CapacityStage::measure(const Work& work, const Demand& demand, const Capacity& capacity,
-                            const RoleTick& tick, const PlannerConfig& config) {
+Misses estimated_misses(const Work& work, const Survey& survey) {
+    const double late = survey.held_back && work.rejected <= 0.0 ? work.requests : work.late_requests;
+    return {std::min(1.0, ratio(late + work.rejected, work.requests + work.rejected)),
+            ratio(work.late_decodes, work.decodes)};
+}
+
+void CapacityStage::measure(const Work& work, const Misses& late, const Demand& demand,
+                            const Capacity& capacity, const RoleTick& tick, const PlannerConfig& config) {
     if (work.passes <= 0.0 || !demand.measured) return;
-    const double late_ttft = std::min(1.0, ratio(work.late_requests, work.requests));
-    const double late_itl = ratio(work.late_decodes, work.decodes);
+    const Misses estimated = estimated_misses(work, tick.survey);
+    const double all =
+        std::max(std::min(1.0, estimated.ttft + ratio(work.unavoidable_requests, work.requests)),
+                 estimated.itl + ratio(work.unavoidable_decodes, work.decodes));
+    const double missed = std::max(late.ttft, late.itl);
+    const double requests = work.requests + work.rejected;
     const double kept = std::exp(-work.elapsed / tuning::attainment_window_s);
-    missed_ = kept * missed_ + std::max(late_ttft, late_itl) * work.requests;
-    requests_ = kept * requests_ + work.requests;
+    missed_ = kept * missed_ + missed * requests;
+    estimate_above_ = kept * estimate_above_ + (all - missed) * requests;
+    requests_ = kept * requests_ + requests;
 
     // 1 means that the misses are exactly those allowed.
     const double misses =
-        late_ttft / capacity.late_share + late_itl / allowed_misses(config.itl_percentile, config);
+        late.ttft / capacity.late_share + late.itl / allowed_misses(config.itl_percentile, config);
     const double planned = capacity.engines_for(demand.forecast);
     // The result says something about the headroom only while the fleet is about as large as planned.
     const bool short_of_plan =

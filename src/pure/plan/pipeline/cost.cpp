@@ -68,7 +68,8 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     const auto time_of = [&](double tokens) {
         return fit({tokens, tokens * context, mix.decodes / mix.passes, mix.kv / mix.passes});
     };
-    best.ttft = prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
+    prompt_s = prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
+    best.ttft = prompt_s + elsewhere;
     per_token = time_of(largest) / largest;
     if (kind != EngineKind::prefill) return;
 
@@ -98,8 +99,10 @@ Cost::Limited Cost::limited(const Work& w, bool by_latency) const {
         return work / std::max(1.0 - fixed / pass, 2.0 * tuning::least_work_share);
     };
     consider(within(planned.pass), Bottleneck::itl);
-    if (kind == EngineKind::aggregated)
-        consider(within(std::max(planned.ttft / tuning::passes_per_ttft, 2.0 * best.pass)), Bottleneck::ttft);
+    // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
+    const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
+    if (kind == EngineKind::aggregated || (elsewhere > 0.0 && left > tuning::first_token_passes * best.pass))
+        consider(within(std::max(left / tuning::passes_per_ttft, 2.0 * best.pass)), Bottleneck::ttft);
     return most;
 }
 

@@ -54,6 +54,8 @@ struct Cost {
     double decode_passes = 0.0;   // per request
     double batch = 0.0;           // of an engine at its limit
     Bottleneck bottleneck = Bottleneck::compute;
+    double prompt_s = 0.0;   // on an idle engine; `best` adds `elsewhere` to it
+    double elsewhere = 0.0;  // seconds of the TTFT that pass outside these engines
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
     // reading.
@@ -78,6 +80,7 @@ struct Cost {
     void archive(Archive& a) {
         a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
+        a.added(prompt_s, elsewhere);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

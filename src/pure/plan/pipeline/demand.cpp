@@ -1,5 +1,6 @@
 #include "plan/pipeline/demand.hpp"
 
+#include <numeric>
 #include <utility>
 
 namespace dynaplan::plan::pipeline {
@@ -59,13 +60,18 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
 
     Arrivals arrivals{work};
     if (cost.known) {
-        const double queued = cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests;
+        work.rejected = arrivals.work.rejected = std::min(
+            work.rejected,
+            ratio(tuning::rejected_max_factor * tick.ready_engines() * work.elapsed, cost.per_waiting));
+        const double queued =
+            cost.requests_in(work.queued_tokens, work.queued_requests) + work.rejected + upstream_requests;
         arrivals.requests = coverage * (work.requests + queued);
         arrivals.load = coverage * (cost.load(work) +
                                     (queued + tuning::running_work_share * work.running) * cost.per_waiting);
         random_swing_ = cost.random_swing();
         served_ = cost.load(work) / work.elapsed;
         detect_saturation(work, cost, tick);
+        detect_level_load(work, cost, tick);
     }
     const double load =
         std::clamp(arrivals.load / work.elapsed, -tick.ready_engines(), tuning::most_replicas);
@@ -110,6 +116,30 @@ void DemandStage::detect_saturation(const Work& work, const Cost& cost, const Ro
     hidden_for_s_ = hidden ? horizon_s(tick) + tuning::level_window_s : hidden_for_s_ - work.elapsed;
 }
 
+// A router that admits requests by KV usage keeps that far more level than random arrivals do. Paced clients
+// look the same, so this only puts the attainment in doubt, and adds no demand.
+void DemandStage::detect_level_load(const Work& work, const Cost& cost, const RoleTick& tick) {
+    level_for_s_ -= work.elapsed;
+    const double pass = ratio(work.busy, work.passes);
+    kv_in_flight_.push_back(work.kv * pass / work.elapsed);
+    const std::size_t steps = series_.steps_in(tuning::level_span_s);
+    keep_last(kv_in_flight_, steps);
+    const double duration = cost.decode_passes * pass;
+    const double in_flight = work.decodes * pass / work.elapsed;
+    if (kv_in_flight_.size() < steps || tuning::level_turnovers * duration > tuning::level_span_s ||
+        in_flight < tuning::pinned_least || served_ < tuning::level_min_load * tick.ready_engines() ||
+        tick.survey.breach)
+        return;
+    const double mean =
+        std::accumulate(kv_in_flight_.begin(), kv_in_flight_.end(), 0.0) / static_cast<double>(steps);
+    double variance = 0.0;
+    for (const double kv : kv_in_flight_)
+        variance += (kv - mean) * (kv - mean) / static_cast<double>(steps - 1);
+    const double random = mean * mean / in_flight * std::min(1.0, duration / step_s_);
+    if (variance < tuning::level_swing_share * tuning::level_swing_share * random)
+        level_for_s_ = tuning::level_span_s;
+}
+
 void DemandStage::score_forecast(const RoleTick& tick, double quantile) {
     if (series_.size() < series_.steps_in(tuning::young_s)) return;
     const std::size_t lead = series_.steps_in(std::min(horizon_s(tick), tuning::error_window_s));
@@ -152,18 +182,20 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.horizon = Seconds{horizon_s(tick)};
     d.unheard_since = unheard_since_;
     d.served = served_;
+    d.capped = hidden_for_s_ > 0.0 || level_for_s_ > 0.0;
     d.measured = tick.survey.engines > 0 && blind_s_ <= 2.0 * step_s_ &&
                  static_cast<double>(series_.size()) >= tuning::first_steps;
     if (tick.survey.engines > 0 && idle_s_ < config.policy.averages_window.count() && series_.size() > 0)
         d.traffic.idle = false;
     if (traffic.disagrees) d.traffic.idle = false;
+    if (tick.wakes_by_other_means && !silent_ && idle_s_ >= idle_time(config).count()) d.traffic.idle = true;
+    if (tick.awaited && tick.standing > Replicas{0}) d.traffic.idle = false;
     if (traffic.floor) d.basis = DemandBasis::traffic;
     if (d.traffic.idle) d.basis = DemandBasis::idle;
     if (!d.measured) return d;
 
     d.basis = idle_s_ >= config.policy.averages_window.count() ? DemandBasis::idle : DemandBasis::measured;
-    if (d.traffic.idle || idle_s_ >= static_cast<double>(config.policy.idle_windows) *
-                                         config.throughput_adjustment_interval.count()) {
+    if (d.traffic.idle || idle_s_ >= idle_time(config).count()) {
         if (!recurring(0.0) && traffic.predicted_load <= tuning::negligible_load) {
             d.rps = 0.0;
             return d;  // no margin for load that has stopped
@@ -192,8 +224,11 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         d.basis = basis;
     };
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
-    if (tick.survey.pinned || saturated_s_ >= tuning::saturated_after_s)
+    if (tick.survey.held_back) {
+        d.basis = DemandBasis::unserved;
+    } else if (tick.survey.pinned || saturated_s_ >= tuning::saturated_after_s) {
         raise(tuning::saturated_growth * d.load, DemandBasis::saturation);
+    }
     // An order that cannot be topped up for a while assumes that a steep rise goes on.
     const double later = d.horizon.count() + tick.blocked.count();
     const double rise = extrapolated(d.horizon.count()) - d.load;

@@ -17,6 +17,7 @@ struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
     bool jumping = false;  // the next interval will show the size of a jump
+    bool capped = false;   // the engines have recently looked capped by a router
     double load = 0.0;
     double mean = 0.0;  // of the load over several minutes
     double served = 0.0;
@@ -35,8 +36,8 @@ class DemandStage {
 public:
     explicit DemandStage(double step_s) : step_s_{step_s}, series_{step_s} {}
 
-    // Takes one measuring interval. `upstream_requests` is the growth of the prefill queues in front of a
-    // decode role. Returns nothing if the engines were not heard.
+    // Takes one measuring interval. `upstream_requests` is what prefill queued or lost in front of a decode
+    // role. Returns nothing if the engines were not heard.
     std::optional<Arrivals> measure(Work, double upstream_requests, const Cost&, const RoleTick&,
                                     const PlannerConfig&);
     [[nodiscard]] Demand run(const RoleTick&, const TrafficAdvice&, const PlannerConfig&) const;
@@ -50,6 +51,7 @@ public:
         a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, random_swing_, hidden_for_s_,
           requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
           unheard_since_, silent_);
+        a.added(kv_in_flight_, level_for_s_);
     }
 
 private:
@@ -63,6 +65,7 @@ private:
     void skip(double seconds);
     void score_forecast(const RoleTick&, double quantile);
     void detect_saturation(const Work&, const Cost&, const RoleTick&);
+    void detect_level_load(const Work&, const Cost&, const RoleTick&);
 
     double step_s_;
     LoadSeries series_;
@@ -83,7 +86,9 @@ private:
     Work carried_;  // into the next interval
     bool ever_measured_ = false;
     std::optional<TimePoint> unheard_since_;
-    bool silent_ = false;  // no engine was heard in the last interval
+    bool silent_ = false;               // no engine was heard in the last interval
+    std::vector<double> kv_in_flight_;  // the means of the last intervals
+    double level_for_s_ = 0.0;          // until a level load no longer puts the attainment in doubt
 };
 
 }  // namespace dynaplan::plan::pipeline

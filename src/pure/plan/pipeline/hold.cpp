@@ -13,8 +13,7 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
         return Hold{tick.role, Reason::engines_missing, *demand.unheard_since, std::nullopt};
     if (const auto& since = demand.traffic.unreadable_since) {
         // If the source stays away, FPMs alone decide.
-        const TimePoint deadline =
-            *since + static_cast<double>(config.policy.idle_windows) * config.throughput_adjustment_interval;
+        const TimePoint deadline = *since + idle_time(config);
         if (!demand.measured) return Hold{tick.role, Reason::traffic_unknown, *since, std::nullopt};
         if (tick.now < deadline) return Hold{tick.role, Reason::traffic_unknown, *since, deadline};
     }

@@ -12,10 +12,10 @@ void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
     out.clamps.push_back(clamp);
 }
 
-// Only a traffic source can wake a role, so a minimum of 0 means 1 until that source reports idle.
+// A minimum of 0 means 1 while requests arrive, and while nothing could wake the role.
 Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
-    const bool may_sleep = config.policy.scale_to_zero == ScaleToZero::with_minimum_zero &&
+    const bool may_sleep = config.policy.scale_to_zero != ScaleToZero::never && in.can_wake.value_or(true) &&
                            (in.idle || tick.desired() == Replicas{0});
     return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
                      Replicas{may_sleep ? 0 : 1}});
@@ -42,6 +42,12 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
             clamp_to(out, minimum, ClampStage::minimum, Reason::minimum_applied);
         }
     }
+    const bool zero_wanted = config.policy.scale_to_zero != ScaleToZero::never &&
+                             config.minimum(tick.role) == Replicas{0} &&
+                             (in.resting || tick.desired() == Replicas{0});
+    if (zero_wanted && !in.can_wake.value_or(false) && out.result.replicas == Replicas{1} &&
+        (out.result.reason == Reason::minimum_applied || out.result.reason == Reason::no_change))
+        out.result.reason = Reason::wake_unavailable;
     out.without_budget = out.result.replicas;
     return out;
 }

@@ -13,6 +13,9 @@ struct LimitInput {
     std::optional<Replicas> needed;  // decides which role gets GPUs when the budget is short
     bool idle = false;               // traffic is known to have stopped
     std::optional<Gpus> gpus;
+    bool resting = false;  // the engines are idle
+    std::optional<bool>
+        can_wake;  // whether a request would bring the role back from zero; empty: no source says
 };
 
 struct Limited {

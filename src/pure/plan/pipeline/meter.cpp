@@ -45,7 +45,8 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     add_work(facts, seconds, seen.typical);
     limits_.observe(facts, queue, engines_[index].blocked);
     if (seen.refitted && mix_.passes <= 0.0) update_cost();  // a breach can come before the first tick
-    track_latency(report.engine, facts, seconds, queue);
+    track_latency(report.engine, facts, seconds);
+    track_first_tokens(engines_[index], facts, seconds, queue, now);
     return !seen.outlier;
 }
 
@@ -70,7 +71,7 @@ void Meter::add_work(const PassFacts& facts, double seconds, double predicted) {
     }
 }
 
-void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seconds, const Backlog& queue) {
+void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seconds) {
     Engine& e = engines_[number_of(index)];
     const model::PassShape& shape = facts.shape;
     if (const auto* modelled = model_.find(index)) e.slowdown = modelled->slowdown;
@@ -89,17 +90,46 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         e.decode_time += facts.weight * shape.batch * std::max(seconds, facts.seconds);
         e.decodes += facts.weight * shape.batch;
     }
-    if (!cost_.known || e.hot) return;  // more replicas do not relieve a hot engine
-    if (e.pass_recent > cost_.planned.pass) open_.late_decodes += facts.weight * shape.batch;
-    if (queue.empty()) return;
-    // Requests that arrived during this pass waited for half of it, and now wait for the queue.
-    const double own = ratio(queue.tokens, queue.prompts) * cost_.computed_share * cost_.per_token;
-    if (seconds / 2.0 + wait(queue, e) > tuning::ttft_wait_share * cost_.planned.ttft &&
-        own < cost_.planned.ttft) {
-        const double arrived =
-            facts.weight * facts.started + facts.queue_growth.prompts + facts.queue_growth.requests;
-        open_.late_requests += std::max(0.0, arrived);
+    if (cost_.known && e.pass_recent > cost_.planned.pass)
+        (e.hot ? open_.unavoidable_decodes : open_.late_decodes) += facts.weight * shape.batch;
+}
+
+// A request waits for the rest of the running pass, then for the queue, and then for its own pass.
+void Meter::track_first_tokens(Engine& e, const PassFacts& facts, double seconds, const Backlog& queue,
+                               TimePoint now) {
+    const double pause = (now - std::exchange(e.last_at, now)).count() - seconds * cost_.overhead;
+    const bool decoding = facts.shape.batch > (cost_.kind == EngineKind::decode ? facts.started : 0.0);
+    const double before = decoding || pause < tuning::back_to_back_share * seconds ? e.last_s : 0.0;
+    e.last_s = seconds;
+    const double allowed = cost_.known ? cost_.planned.ttft - cost_.elsewhere : HUGE_VAL;
+    // `alone` is the time that the request needs on an idle engine.
+    const auto count_late = [&](double requests, double running, double after, double alone) {
+        const double share =
+            std::clamp(ratio(running + after - allowed, running, after > allowed ? 1.0 : 0.0), 0.0, 1.0);
+        (e.hot || alone > allowed ? open_.unavoidable_requests : open_.late_requests) += requests * share;
+    };
+    if (facts.continued) {
+        if (e.prompt_s <= allowed && e.prompt_s + seconds > allowed)
+            open_.unavoidable_requests += facts.weight;
+        e.prompt_s += seconds;
     }
+
+    const double started = facts.weight * facts.started;
+    const double growth = facts.queue_growth.prompts + facts.queue_growth.requests;
+    const double arrived = std::max(0.0, started + growth);
+    const double unqueued = std::clamp(arrived - queue.prompts - queue.requests, 0.0, started);
+    if (started > 0.0) {
+        e.prompt_s = seconds;
+        // A prompt may go on after a full pass, and a mean pass is shorter than one with a prompt.
+        const double own = facts.full || facts.averaged ? std::max(seconds, cost_.prompt_s) : seconds;
+        open_.unqueued += unqueued;
+        open_.first_token_s += unqueued * (before / 2.0 + own);
+        if (cost_.kind != EngineKind::decode)
+            count_late(unqueued, before, own, own / std::max(1.0, facts.prompts));
+    }
+    if (queue.empty()) return;
+    count_late(arrived - unqueued, seconds, wait(queue, e),
+               ratio(queue.tokens, queue.prompts) * cost_.computed_share * cost_.per_token);
 }
 
 double Meter::wait(const Backlog& queue, const Engine& e) const {
@@ -111,7 +141,7 @@ double Meter::wait(const Backlog& queue, const Engine& e) const {
                     for_slots * cost_.per_waiting);
 }
 
-Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) const {
+Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, double share_waiting) const {
     Latency l;
     l.ttft = cost_.best.ttft;
     l.pass = cost_.best.pass;
@@ -122,11 +152,11 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) con
         l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
     }
     l.severe = pass > tuning::severe_itl_factor * cost_.planned.pass;
-    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty()) {
-        const double waiting = wait(queue, e);
+    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty() || share_waiting > 0.0) {
+        const double waiting = wait(queue, e) + share_waiting * cost_.per_waiting;
         const bool overflowing = queue.requests > std::max(facts.last.batch, tuning::overflow_least);
         l.ttft += waiting;
-        l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_waiting;
+        l.backlog = cost_.requests_in(queue.tokens, queue.requests + share_waiting) * cost_.per_waiting;
         l.breach = l.ttft > cost_.planned.ttft || overflowing;
         l.severe =
             l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, tuning::severe_wait_s);
@@ -141,8 +171,14 @@ bool Meter::in_breach(EngineIndex index) const {
            latency(*facts, engines_[number_of(index)]).breach;
 }
 
-Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) {
+Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now, double waiting,
+                     bool shedding) {
     Survey s;
+    const double share_waiting = ratio(waiting, static_cast<double>(reports.size()));
+    s.held_back = shedding || share_waiting * cost_.per_waiting > cost_.planned.ttft;
+    if (s.held_back && cost_.known) limits_.reached();
+    // What the running pass and a shared pass add to the TTFT of an idle engine.
+    const double busy = mix_.unqueued > 0.0 ? ratio(mix_.first_token_s, mix_.unqueued) - cost_.prompt_s : 0.0;
     std::int64_t breaching = 0;
     std::int64_t severe = 0;
     bool outliers = false;
@@ -172,8 +208,8 @@ Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) 
         }
         ++s.engines;
         if (!cost_.known) continue;
-        const Latency l = latency(*facts, e);
-        if (cost_.best.ttft > 0.0) s.ttft.add(l.ttft * cost_.overhead);
+        const Latency l = latency(*facts, e, share_waiting);
+        if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy) * cost_.overhead);
         if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
         s.backlog.add(l.backlog);
         e.breach = l.breach;
@@ -183,8 +219,8 @@ Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now) 
     }
     s.pinned = limits_.pinned();
     s.backlogged = severe;
-    s.breach = s.engines > 0 && breaching == s.engines;
-    s.severe = s.breach && severe == s.engines;
+    s.breach = s.engines > 0 && (breaching == s.engines || shedding);
+    s.severe = s.breach && (severe == s.engines || shedding);
     if (outliers) find_outliers(reports, breaching, now, s);
     return s;
 }
@@ -250,6 +286,7 @@ void Meter::set_card(const Capabilities& card) { limits_.set_card(card); }
 Cost Meter::predicted_cost(double isl, double osl) const {
     Cost cost;
     cost.kind = cost_.kind;
+    cost.elsewhere = cost_.elsewhere;
     cost.limits = limits_.limits(dialect_.largest_pass());
     const double prompt = std::max(1.0, isl * (1.0 - hit_rate_));
     cost.limits.pass_tokens = limits_.card().pass_tokens > 0.0 ? limits_.card().pass_tokens

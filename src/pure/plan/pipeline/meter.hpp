@@ -35,6 +35,7 @@ struct Survey {
     Spread ttft;
     Spread pass;
     Spread backlog;                  // engine-seconds of queued load
+    bool held_back = false;          // the breach is in front of the engines
     bool pinned = false;             // see BatchLimits
     bool breach = false;             // every engine misses a target
     bool severe = false;             // by more than chance explains
@@ -54,11 +55,23 @@ public:
     // Returns the factor by which the new targets change the load of the same work.
     double set_targets(const Targets&, double hit_rate, double tokens_per_pass);
 
+    // Sets the part of the TTFT that passes outside these engines. It takes effect with the next interval.
+    void set_elsewhere(double seconds) { cost_.elsewhere = seconds / cost_.overhead; }
+
     // Ends a measuring interval and returns its work.
     Work close(Seconds elapsed);
-    [[nodiscard]] Survey survey(std::span<const EngineObservation>, TimePoint now);
+    // `waiting` requests queue in front of the engines. `shedding`: others are rejected for this role.
+    [[nodiscard]] Survey survey(std::span<const EngineObservation>, TimePoint now, double waiting,
+                                bool shedding);
     [[nodiscard]] bool in_breach(EngineIndex) const;
 
+    // The recent mean time from a request's arrival at an engine without a queue to the end of its first
+    // pass.
+    [[nodiscard]] double first_token_s() const {
+        return cost_.overhead * ratio(mix_.first_token_s, mix_.unqueued);
+    }
+    // The time of a mean prompt on an idle engine.
+    [[nodiscard]] double idle_ttft_s() const { return cost_.overhead * cost_.prompt_s; }
     [[nodiscard]] const Cost& cost() const { return cost_; }
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
@@ -85,10 +98,14 @@ private:
         std::optional<TimePoint> alone_since;  // in breach while most engines are not
         bool breach = false;                   // at the last survey
         bool hot = false;
+        double last_s = 0.0;  // of the last pass, which ended at `last_at`
+        TimePoint last_at{};
+        double prompt_s = 0.0;  // spent on the newest prompt so far
         template <class Archive>
         void archive(Archive& a) {
             a(pass_now, before, pass_recent, decode_time, decodes, blocked, at_limit, slowdown, alone_since,
               breach, hot);
+            a.added(last_s, last_at, prompt_s);
         }
     };
     struct Latency {
@@ -98,10 +115,11 @@ private:
         bool breach = false;
         bool severe = false;
     };
-    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&) const;
+    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
     void add_work(const PassFacts&, double seconds, double predicted);
-    void track_latency(EngineIndex, const PassFacts&, double seconds, const Backlog& queue);
+    void track_latency(EngineIndex, const PassFacts&, double seconds);
+    void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
     void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now, Survey&);
     void update_cost();
 

@@ -20,7 +20,9 @@ Reason summary_of(const Course& c) {
     }
     if (count < c.tick.desired())
         return reason == Reason::budget_capped || reason == Reason::scale ? reason : Reason::scale_down;
-    return reason == Reason::latency_breach || reason == Reason::backlog ? Reason::scale_up : reason;
+    return reason == Reason::latency_breach || reason == Reason::backlog || reason == Reason::unserved_demand
+               ? Reason::scale_up
+               : reason;
 }
 
 // Where only the minimum or a traffic reading moved the role, the load reason still says what is missing.
@@ -39,7 +41,8 @@ int urgency_of(const Course& c) {
     return summary_of(c) == Reason::no_change ? 0 : 1;
 }
 
-Stages stages_of(const Course& c, const Cost& cost) {
+Stages stages_of(const Course& c, const Cost& cost, const Evidence& evidence,
+                 const std::optional<MeasuredOutcomes>& measured) {
     Stages s;
     s.demand.basis = c.recommended.from_traffic ? DemandBasis::traffic : c.demand.basis;
     s.demand.horizon = c.demand.horizon;
@@ -51,7 +54,16 @@ Stages stages_of(const Course& c, const Cost& cost) {
             s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
     }
     s.capacity.bottleneck = cost.bottleneck;
-    s.capacity.attainment = c.capacity.attainment;
+    s.demand.waiting = evidence.waiting(c.tick.role);
+    s.demand.rejected_rps = evidence.rejected_rps();
+    const bool hidden = c.demand.capped && !s.demand.waiting && !s.demand.rejected_rps;
+    if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.capacity.attainment;
+    if (measured && measured->attainment) {
+        s.capacity.attainment = measured->attainment;
+        s.capacity.attainment_source = AttainmentSource::measured;
+    } else if (hidden) {
+        s.capacity.attainment_source = AttainmentSource::unknown;
+    }
     s.recommend = c.recommended.result;
     s.stabilize = c.stabilized;
     s.hold = c.held.result;
@@ -78,13 +90,13 @@ void write_estimates(const Course& c, const Cost& cost, double tokens_per_pass, 
 
 }  // namespace
 
-void write_role(const Course& c, const Meter& meter, double tokens_per_pass, const PlannerConfig& config,
-                TickResult& out) {
+void write_role(const Course& c, const Meter& meter, const Evidence& evidence, double tokens_per_pass,
+                const PlannerConfig& config, TickResult& out) {
     const RoleTick& tick = c.tick;
     const Role role = tick.role;
     const TrafficAdvice& traffic = c.demand.traffic;
     RoleWhy& why = out.why.role[role].emplace();
-    why.stages = stages_of(c, meter.cost());
+    why.stages = stages_of(c, meter.cost(), evidence, out.measured);
     why.ready = tick.ready;
     why.expected = tick.expected;
     why.minimum = config.minimum(role);

@@ -18,7 +18,9 @@ struct Course {
     Limited limited;
 };
 
-void write_role(const Course&, const Meter&, double tokens_per_pass, const PlannerConfig&, TickResult&);
+// Call with TickResult::measured set.
+void write_role(const Course&, const Meter&, const Evidence&, double tokens_per_pass, const PlannerConfig&,
+                TickResult&);
 // Call after write_role() for each role of the mode.
 void write_decision(const PerRole<Course>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
 

@@ -19,12 +19,13 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     TickResult result;
     PerRole<Course> courses = measure(in);
     read_traffic(scheduled, in, courses, result);
+    const bool requested = in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
     bool ordering = false;
     for (const Role role : roles_) {
         RoleState& s = state(role);
         Course& c = courses[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
-        if (in.unmeasured_arrivals && c.tick.standing == Replicas{0}) c.demand.traffic.arrivals = true;
+        if (requested && c.tick.standing == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), config_);
         s.recommend.observe(c.demand, c.tick);
         c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
@@ -37,7 +38,13 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
-        wanted[role] = {&c.tick, c.held, claim_of(c), c.demand.traffic.idle, capabilities_[role].num_gpu};
+        wanted[role] = {&c.tick,
+                        c.held,
+                        claim_of(c),
+                        c.demand.traffic.idle,
+                        capabilities_[role].num_gpu,
+                        c.demand.basis == DemandBasis::idle,
+                        can_wake(c.tick)};
     }
     PerRole<Limited> limited = limit(wanted, config_);
     for (const Role role : roles_) courses[role].limited = std::move(limited[role]);
@@ -55,18 +62,25 @@ PerRole<Course> Pipeline::measure(const TickInput& in) {
     const bool whole = measured_at_ && !resumed_;
     const Seconds elapsed = measured_at_ ? in.now - *measured_at_ : Seconds{step_s_};
     const bool closes = elapsed.count() >= tuning::step_least_share * step_s_;
+    PerRole<Work> work;
+    if (closes) {
+        for (const Role role : roles_) work[role] = state(role).meter.close(elapsed);
+        evidence_.close(work, in.now, config_);
+        rejecting_ = busiest_role(work, in);
+    }
     PerRole<Course> courses;
     double upstream_requests = 0.0;
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        const Work work = closes ? s.meter.close(elapsed) : Work{};
         const RoleTick& tick = courses[role].tick = tick_of(role, in);
         if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
-        if (const auto arrivals = s.demand.measure(work, upstream_requests, s.meter.cost(), tick, config_)) {
+        if (const auto arrivals =
+                s.demand.measure(work[role], upstream_requests, s.meter.cost(), tick, config_)) {
             traffic_.add(role, *arrivals);
-            courses[role].work = work;
-            upstream_requests = s.meter.cost().requests_in(work.queued_tokens, 0.0);
+            courses[role].work = work[role];
+            upstream_requests = s.meter.cost().requests_in(
+                work[role].queued_tokens, work[role].queued_requests + arrivals->work.rejected);
         }
     }
     if (closes) {
@@ -93,7 +107,14 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::window_most_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.restraint = in.restraint[role];
-    tick.survey = s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now);
+    tick.survey =
+        s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
+                       role == rejecting_ && evidence_.shedding(config_));
+    // Nobody can use a role before its first replica is ready, so that time does not count as idle.
+    if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
+    tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);
+    tick.wakes_by_other_means =
+        config_.policy.scale_to_zero == ScaleToZero::always || evidence_.can_wake().value_or(false);
     return tick;
 }
 
@@ -120,12 +141,14 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
 }
 
 void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& scheduled, TickResult& result) {
+    result.measured = evidence_.measured(courses[roles_.front()].tick.now);
+    feed_back(courses);
+    estimate_elsewhere(courses, result.measured);
     for (const Role role : roles_) {
         RoleState& s = state(role);
         const Course& c = courses[role];
         const Survey& survey = c.tick.survey;
-        s.capacity.measure(c.work, c.demand, c.capacity, c.tick, config_);
-        write_role(c, s.meter, traffic_.tokens_per_pass(), config_, result);
+        write_role(c, s.meter, evidence_, traffic_.tokens_per_pass(), config_, result);
         result.scale_down_window =
             std::max(result.scale_down_window, std::optional{s.stabilize.window(c.tick, config_)});
         if (survey.ttft.count > 0.0) ttft_audit_.estimated(Seconds{survey.ttft.sum / survey.ttft.count});

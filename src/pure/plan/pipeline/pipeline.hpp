@@ -40,6 +40,10 @@ public:
     }
     void forget(Role role, EngineIndex engine) override { state(role).meter.forget(engine); }
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
+    void observe_latency(const LatencyObserved& e, TimePoint now) override {
+        evidence_.take(e, now, config_);
+    }
+    bool observe_unserved(const UnservedObserved&, TimePoint now) override;
     void resume() override;
     [[nodiscard]] bool in_breach(Role role, const EngineObservation& report, TimePoint) const override {
         return config_.enable_load_scaling && state(role).meter.in_breach(report.engine);
@@ -78,6 +82,10 @@ private:
 
     [[nodiscard]] PerRole<Course> measure(const TickInput&);
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
+    [[nodiscard]] Role busiest_role(const PerRole<Work>&, const TickInput&) const;
+    [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
+    void feed_back(const PerRole<Course>&);
+    void estimate_elsewhere(const PerRole<Course>&, const std::optional<MeasuredOutcomes>&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Course>&, TickResult&);
     void finish(const PerRole<Course>&, const ScheduledTick&, TickResult&);
     void apply_targets();
@@ -98,6 +106,11 @@ private:
     std::optional<Seconds> acknowledged_after_;
     LatencyAudit ttft_audit_;
     LatencyAudit itl_audit_;
+    Evidence evidence_;
+    Role rejecting_ = Role::decode;      // the role that rejections are held against
+    std::optional<TimePoint> empty_at_;  // the last tick at which a role had no ready replica
+    double calm_s_ = 0.0;                // without a breach
+    double unseen_ttft_s_ = 0.0;         // measured TTFT less the estimate from FPMs
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -71,6 +71,7 @@ void Pipeline::observe_traffic(const Reading<Traffic>& reading, Seconds window) 
 void Pipeline::resume() {
     resumed_ = true;
     ordered_at_.reset();
+    evidence_.resume();
     for (const Role role : roles_) {
         state(role).meter.resume();
         state(role).recommend.resume();
@@ -128,8 +129,9 @@ void Pipeline::archive(PolicySection section, Archive& a) {
         case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
         case PolicySection::forecasts: return a(traffic_.forecast());
         case PolicySection::policy:
-            return a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_,
-                     ordered_at_, acknowledged_after_, ttft_audit_, itl_audit_);
+            a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
+              acknowledged_after_, ttft_audit_, itl_audit_);
+            return a.added(evidence_, rejecting_, empty_at_, calm_s_, unseen_ttft_s_);
     }
 }
 

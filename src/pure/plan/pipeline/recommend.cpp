@@ -96,7 +96,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     if (demand.measured) result.replicas = for_demand(demand, capacity, tick, joining);
 
     // An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
-    const bool patient = tick.blocked.count() > 2.0 * tuning::step_s && !joining;
+    const bool patient = tick.blocked.count() > 2.0 * tuning::step_s && !joining && !tick.survey.held_back;
     if (demand.jumping && patient) result.replicas = std::min(result.replicas, tick.standing);
     if (r.needed) {
         result.reason = result.replicas > tick.standing                          ? Reason::scale_up
@@ -118,6 +118,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
             std::min({drain_engines(demand, tick), tuning::drain_most_share * base, tick.ready_engines()});
         raise(tick.replicas_for(base + extra - tick.ranks / 2.0), Reason::backlog);
     }
+    if (result.replicas > tick.standing && tick.survey.held_back) result.reason = Reason::unserved_demand;
     if (result.replicas > tick.standing) r.hold = growth_hold(tick);
     if (r.hold) result = {tick.standing, Reason::growth_ineffective};
 

@@ -12,6 +12,11 @@
 
 namespace dynaplan::plan::pipeline {
 
+// How long a role must be without requests before it goes to its minimum.
+inline Seconds idle_time(const PlannerConfig& config) {
+    return static_cast<double>(config.policy.idle_windows) * config.throughput_adjustment_interval;
+}
+
 struct RoleTick {
     Role role{};
     TimePoint now{};
@@ -26,6 +31,8 @@ struct RoleTick {
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     Survey survey;
+    bool wakes_by_other_means = false;  // than traffic readings
+    bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
 
     [[nodiscard]] Replicas desired() const { return standing + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }

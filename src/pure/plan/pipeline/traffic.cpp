@@ -87,13 +87,12 @@ void TrafficAdvisor::observe(const Reading<Traffic>& reading, Seconds window, co
     if (arrivals && t->accept_length) accept_length_ = t->accept_length;
     for (const Role role : all_roles) {
         roles_[role].advice.arrivals = arrivals;
-        roles_[role].advice.idle =
-            idle_for_ >= static_cast<double>(c.policy.idle_windows) * c.throughput_adjustment_interval;
+        roles_[role].advice.idle = idle_for_ >= idle_time(c);
     }
 }
 
 Traffic TrafficAdvisor::from_engines(const PerRole<RoleInput>& roles, const PlannerConfig& c) const {
-    const Role entry = has_prefill(c.mode) ? Role::prefill : Role::decode;
+    const Role entry = entry_role(c.mode);
     const Arrivals& window = roles_[entry].window;
     const Cost& cost = roles[entry].meter->cost();
     Traffic t;
@@ -114,7 +113,7 @@ bool TrafficAdvisor::predictor_counts(const PlannerConfig& c) const {
 
 void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleInput>& roles,
                            const PlannerConfig& c, TickResult& out) {
-    const Role entry = has_prefill(c.mode) ? Role::prefill : Role::decode;
+    const Role entry = entry_role(c.mode);
     const RoleTick& tick = *roles[entry].tick;
     const Seconds interval = c.throughput_adjustment_interval;
     const std::optional<Traffic> read = traffic_of(reading, interval);
@@ -249,7 +248,10 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     advice.disagrees = state.windows_since_probe > 1.0;
     if (advice.disagrees) return;
     size_by_lengths(in, {t.num_req, t.isl, t.osl}, t.duration, c);
-    if (advice.floor && t.ttft > c.ttft) advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
+    // A late first token is evidence against the first role that does not get all requests.
+    const bool first = tick.role == entry_role(c.mode) || !roles_.prefill.probed_at_load;
+    if (advice.floor && first && t.ttft > c.ttft)
+        advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
     if (!helped) cap_floor(tick.role, tick.standing);
     cap_floor(tick.role, tick.replicas_for(tuning::probe_growth * tick.ready_engines() + 1.0));
 }

@@ -67,6 +67,10 @@ public:
     void cap_floor(Role, Replicas most);
 
     [[nodiscard]] const TrafficAdvice& advice(Role role) const { return roles_[role].advice; }
+    // The last reading was usable.
+    [[nodiscard]] bool counts_requests() const {
+        return roles_.decode.advice.arrivals || idle_for_ > Seconds{0.0};
+    }
     [[nodiscard]] double hit_rate() const;
     [[nodiscard]] double tokens_per_pass() const;
     // ITL at the frontends over ITL by the FPMs, which leave out the scheduler's time on some engines.

@@ -34,13 +34,21 @@ constexpr double sampled_starts = 30.0;  // request starts must be seen before s
 constexpr double itl_span_share = 0.4;  // of the output length; a request's ITL is a mean over its passes
 constexpr double itl_span_least = 20.0;  // passes; a single long pass is no ITL miss
 constexpr double itl_span_most = 400.0;  // passes; keeps the estimate current with long outputs
-constexpr double ttft_wait_share = 0.9;  // of the target; the rest goes to routing and KV transfer
+constexpr double back_to_back_share = 0.15;  // of a pass; a shorter pause before it is scheduling and jitter
+constexpr double first_token_passes = 1.5;  // a decode engine finishes half a pass, and then runs the first one
 constexpr double severe_itl_factor = 1.15;  // times the target; one more request does not add this much
 constexpr double severe_wait_s = 3.0;  // a queue this long on every engine is not a chance cluster
 constexpr double overflow_least = 16.0;  // waiting decode requests; fewer can be one prefill batch
 constexpr double hot_after_s = 15.0;  // a balanced router evens out a queue faster than this
 constexpr double slow_engine_factor = 1.5;  // times a typical engine; healthy engines differ far less
 constexpr double stuck_hold_s = 600.0;  // clients have cancelled their requests by then
+
+// Outcomes and unserved demand
+constexpr double outcome_window_s = 60.0;  // of the measured attainment; short enough to show an incident
+constexpr double evidence_reports = 3.0;  // a source is gone after this many missing reports
+constexpr double overdue_samples = 8.0;  // per TTFT target; bounds the memory for a source that reports often
+constexpr double rejected_max_factor = 4.0;  // times the ready engines; retries and floods inflate rejections
+constexpr double unseen_ttft_max_share = 0.5;  // of the target; routing and KV transfer do not take longer
 
 // Demand
 constexpr double negligible_load = 0.01;  // below this, relative changes mean nothing
@@ -72,6 +80,10 @@ constexpr double peak_memory_s = 3600.0;  // the error margin stops at the highe
 constexpr double saturated_share = 0.96;  // of an engine's time or throughput
 constexpr double saturated_after_s = 15.0;  // a shorter busy spell is chance
 constexpr double saturated_growth = 1.5;  // saturation hides the demand, so the planner probes in steps
+constexpr double level_span_s = 30.0;  // over which the KV tokens in flight are compared
+constexpr double level_turnovers = 3.0;  // request durations within that span; fewer leave any load level
+constexpr double level_swing_share = 0.3;  // of the swing of random arrivals; chance gives this in 1% of the spans
+constexpr double level_min_load = 0.5;  // per engine; a router is not set to cap engines below this
 constexpr double burst_bucket_s = 20.0;  // finds periods from 4 minutes to 2 hours
 constexpr double daily_bucket_s = 300.0;  // finds periods from 1 to 30 hours
 constexpr std::size_t period_shortest = 12;  // buckets; fewer match by chance

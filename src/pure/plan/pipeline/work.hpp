@@ -31,15 +31,41 @@ struct Work {
     double running = 0.0;          // growth of the batches
     double late_requests = 0.0;    // of `requests`: estimated to have missed the TTFT target by waiting
     double late_decodes = 0.0;     // of `decodes`: served while the engine was above the ITL target
+    // Further misses, which more replicas would not prevent: a prompt that is too long, or one hot engine.
+    double unavoidable_requests = 0.0;
+    double unavoidable_decodes = 0.0;
+    double unqueued = 0.0;       // requests that started without showing in a queue,
+    double first_token_s = 0.0;  // and their time from arrival to the end of their first pass
+    double rejected = 0.0;       // in front of the engines
 
+    static constexpr std::size_t positional_members = 21;
     static constexpr auto members() {
-        return std::array{&Work::elapsed,      &Work::busy,          &Work::modelled,
-                          &Work::predicted,    &Work::reports,       &Work::passes,
-                          &Work::requests,     &Work::seen_starts,   &Work::untimed,
-                          &Work::tokens,       &Work::attention,     &Work::decodes,
-                          &Work::kv,           &Work::decode_time,   &Work::cached,
-                          &Work::cached_among, &Work::queued_tokens, &Work::queued_requests,
-                          &Work::running,      &Work::late_requests, &Work::late_decodes};
+        return std::array{&Work::elapsed,
+                          &Work::busy,
+                          &Work::modelled,
+                          &Work::predicted,
+                          &Work::reports,
+                          &Work::passes,
+                          &Work::requests,
+                          &Work::seen_starts,
+                          &Work::untimed,
+                          &Work::tokens,
+                          &Work::attention,
+                          &Work::decodes,
+                          &Work::kv,
+                          &Work::decode_time,
+                          &Work::cached,
+                          &Work::cached_among,
+                          &Work::queued_tokens,
+                          &Work::queued_requests,
+                          &Work::running,
+                          &Work::late_requests,
+                          &Work::late_decodes,
+                          &Work::unavoidable_requests,
+                          &Work::unavoidable_decodes,
+                          &Work::unqueued,
+                          &Work::first_token_s,
+                          &Work::rejected};
     }
     void add(const Work& other) {
         for (const auto member : members()) this->*member += other.*member;
@@ -49,7 +75,9 @@ struct Work {
     }
     template <class Archive>
     void archive(Archive& a) {
-        for (const auto member : members()) a(this->*member);
+        std::size_t i = 0;
+        for (const auto member : members())
+            i++ < positional_members ? a(this->*member) : a.added(this->*member);
     }
 };
 

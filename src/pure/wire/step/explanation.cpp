@@ -172,6 +172,10 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
         out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
                brief(*demand.forecast) + ", based on " + source_of(demand.basis);
     }
+    if (demand.waiting > 0.0)
+        out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
+    if (demand.rejected_rps > 0.0)
+        out += "; the frontend rejects " + brief(*demand.rejected_rps) + " requests/s";
     if (demand.traffic_disagrees) out += "; traffic metrics contradict the engines and are ignored";
     return out + ".";
 }
@@ -181,8 +185,31 @@ std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) 
     std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
     if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
-    if (capacity.attainment) out += ", estimated SLO attainment is " + percent(*capacity.attainment);
+    if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
+        out += ", estimated SLO attainment is " + percent(*capacity.attainment);
     if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
+    return out + ".";
+}
+
+std::string outcomes_sentence(const CapacityResult& capacity, const std::optional<MeasuredOutcomes>& m) {
+    if (capacity.attainment_source == AttainmentSource::unknown) {
+        return " Outcomes: SLO attainment is unknown, because a router may be holding requests back from the "
+               "engines. To measure it, set traffic.scrape_urls to the frontend's metrics page.";
+    }
+    if (!m || !m->attainment) return "";
+    std::string out = " Outcomes: measured SLO attainment is " + percent(*m->attainment) +
+                      " of the deployment's " + pluralized(std::llround(m->requests), "request") +
+                      " in the last " + brief(m->window.count()) + " s";
+    if (capacity.estimated_attainment)
+        out +=
+            " (the estimate for this role over 10 minutes: " + percent(*capacity.estimated_attainment) + ")";
+    if (m->ttft) out += ", mean TTFT is " + brief(*m->ttft);
+    if (m->itl) out += ", mean ITL is " + brief(*m->itl);
+    constexpr double wide_range = 0.1;
+    if (m->attainment_min && m->attainment_max > *m->attainment_min + wide_range) {
+        out += "; no TTFT bucket ends at the target, so the histogram allows " + percent(*m->attainment_min) +
+               " to " + percent(*m->attainment_max);
+    }
     return out + ".";
 }
 
@@ -207,12 +234,13 @@ std::string estimate_sentence(Role role, const RoleWhy& y) {
            brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
 }
 
-std::string stages_part(Role role, const RoleWhy& y, const Stages& s) {
-    std::string out = estimate_sentence(role, y) + demand_sentence(y, s.demand) +
-                      capacity_sentence(y, s.capacity) + stage_sentence("Recommend", s.recommend, nullptr) +
-                      stage_sentence("Stabilize", s.stabilize, &s.recommend) +
-                      stage_sentence("Hold", s.hold, &s.stabilize) +
-                      stage_sentence("Limit", s.limit, &s.hold);
+std::string stages_part(Role role, const RoleWhy& y, const Stages& s,
+                        const std::optional<MeasuredOutcomes>& measured) {
+    std::string out =
+        estimate_sentence(role, y) + demand_sentence(y, s.demand) + capacity_sentence(y, s.capacity) +
+        outcomes_sentence(s.capacity, measured) + stage_sentence("Recommend", s.recommend, nullptr) +
+        stage_sentence("Stabilize", s.stabilize, &s.recommend) +
+        stage_sentence("Hold", s.hold, &s.stabilize) + stage_sentence("Limit", s.limit, &s.hold);
     for (const std::string& finding : engine_findings(s)) out += " " + finding;
     return out;
 }
@@ -280,7 +308,8 @@ std::vector<std::string> engine_findings(const Stages& s) {
 std::string explanation_of(Role role, const DiagnosticsReport& report) {
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return "";
-    if (y->stages) return counts(*y) + stages_part(role, *y, *y->stages) + holds_part(role, report);
+    if (y->stages)
+        return counts(*y) + stages_part(role, *y, *y->stages, report.measured) + holds_part(role, report);
     return counts(*y) + load_part(role, *y) + throughput_part(*y) + bounds_part(*y) +
            holds_part(role, report);
 }
@@ -317,6 +346,7 @@ std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report,
     lines.back() += estimate_sentence(role, *y);
     add(demand_sentence(*y, s.demand));
     add(capacity_sentence(*y, s.capacity));
+    add(outcomes_sentence(s.capacity, report.measured));
     // The later stages do not show a hold if the stabilize stage has already kept the count.
     add(stage_sentence("Recommend", s.recommend, nullptr) +
         (s.recommend.replicas != s.hold.replicas ? holds_part(role, report) : ""));

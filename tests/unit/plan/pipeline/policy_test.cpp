@@ -148,3 +148,36 @@ TEST_CASE("pipeline: only rule switches select the classic policy, with a warnin
     CHECK(warnings[0].field == "slo_attainment");
     CHECK(warnings[1].field == "policy.load_step");
 }
+
+TEST_CASE("pipeline: the attainment is unknown while a router admits requests by KV usage") {
+    const auto share_unknown = [](double rps, std::int64_t admitted_kv) {
+        PlannerConfig config = advisory(Mode::decode);
+        config.itl = Millis{140};
+        Rig rig{config};
+        std::mt19937_64 random{5};
+        std::exponential_distribution<double> gap{rps};
+        std::vector<std::pair<std::int64_t, std::int64_t>> running;  // KV tokens now and at the end
+        double next = 0.0;
+        double unknown = 0.0;
+        while (rig.now < 1800.0) {
+            std::erase_if(running, [](const auto& r) { return r.first == r.second; });
+            std::int64_t kv = 0;
+            for (auto& request : running) kv += ++request.first;
+            while (next <= rig.now) {
+                next += gap(random);
+                if (kv >= admitted_kv) continue;
+                const auto isl = static_cast<std::int64_t>(200 + random() % 1600);
+                running.emplace_back(isl, isl + 10 + static_cast<std::int64_t>(random() % 80));
+                kv += isl;
+            }
+            const double seconds = 0.06 + 7e-6 * static_cast<double>(kv);
+            rig.now += seconds;
+            rig.pass(Role::decode, 0, seconds, {0, 0, 0.0, 0, std::ssize(running), kv});
+            if (rig.now > 60.0 && !rig.why(Role::decode).stages.value().capacity.attainment)
+                unknown += seconds;
+        }
+        return unknown / rig.now;
+    };
+    CHECK(share_unknown(3.0, 6500) > 0.9);
+    CHECK(share_unknown(1.0, 1'000'000) < 0.05);
+}

@@ -1,0 +1,175 @@
+#include "plan/pipeline/evidence.hpp"
+
+#include "plan/pipeline/risk.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double max_count = 1e12;  // keeps sums finite
+
+double bounded_count(double count) { return count > 0.0 ? std::min(count, max_count) : 0.0; }
+
+TimePoint expiry(TimePoint now, Seconds window) {
+    return now + Seconds{tuning::evidence_reports *
+                         std::clamp(window.count(), tuning::step_s, tuning::outcome_window_s)};
+}
+
+}  // namespace
+
+// Requests that were pending one target ago, and that the first tokens since then cannot account for.
+double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
+    while (arrived_.size() > 1 && arrived_[1].first <= now - target) arrived_.erase(arrived_.begin());
+    if (arrived_.empty() || now - arrived_.back().first >= target / tuning::overdue_samples)
+        arrived_.emplace_back(now, first_tokens_ + pending);
+    const auto& [at, arrived] = arrived_.front();
+    return at <= now - target ? std::clamp(arrived - first_tokens_, 0.0, pending) : 0.0;
+}
+
+void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig& config) {
+    if (!e.ttft && !e.itl) return;
+    latency_until_ = expiry(now, e.window);
+    if (e.itl) {
+        open_.tokens += bounded_count(count_of(*e.itl));
+        open_.itl_ms += bounded_count(e.itl->sum_ms);
+        open_.slow_tokens += bounded_count(count_above(*e.itl, config.itl).max);
+    }
+    if (!e.ttft) return;
+    const double served = bounded_count(count_of(*e.ttft));
+    const Bounded late = count_above(*e.ttft, config.ttft);
+    open_.first_tokens += served;
+    open_.ttft_ms += bounded_count(e.ttft->sum_ms);
+    first_tokens_ += served;
+    const double pending = e.pending.value_or(waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0));
+    const double overdue = count_overdue(bounded_count(pending), now, config.ttft);
+    // An overdue request that is cancelled stays counted as missed.
+    const double more = std::max(overdue - std::exchange(overdue_, overdue), -bounded_count(late.max));
+    open_.requests += served + more;
+    for (const auto bound : {&Bounded::min, &Bounded::likely, &Bounded::max})
+        open_.late.*bound += std::max(0.0, bounded_count(late.*bound) + more);
+}
+
+void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
+    if (e.can_wake && std::exchange(can_wake_, e.can_wake) != e.can_wake) can_wake_since_ = now;
+    PerRole<std::optional<double>> waiting = e.waiting;
+    if (mode == Mode::agg && waiting.prefill)
+        waiting = {std::nullopt, *waiting.prefill + waiting.decode.value_or(0.0)};
+    double seen = e.rejected.value_or(0.0) + e.unrouted.value_or(0.0);
+    for (const Role role : all_roles) {
+        std::optional<double> count;
+        if (waiting[role] && has_role(mode, role)) count = bounded_count(*waiting[role]);
+        // What the first report holds arrived at an unknown time.
+        if (count && waiting_[role]) growth_[role] += *count - *waiting_[role];
+        waiting_[role] = count;
+        seen += count.value_or(0.0);
+    }
+    if (seen > 0.0) unserved_at_ = now;
+    open_.rejected += bounded_count(e.rejected.value_or(0.0));
+    rejected_rps_ = e.rejected ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
+    unserved_s_ += e.window.count();
+    unserved_until_ = expiry(now, e.window);
+}
+
+void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& config) {
+    if (unserved_until_ < now) {
+        waiting_ = {};
+        growth_per_s_ = {};
+        rejected_rps_.reset();
+    } else if (unserved_s_ > 0.0) {
+        for (const Role role : all_roles) growth_per_s_[role] = ratio(growth_[role], unserved_s_);
+        if (rejected_rps_) rejected_rps_ = ratio(open_.rejected, unserved_s_);
+    }
+    growth_ = {};
+    unserved_s_ = 0.0;
+    if (latency_until_ < now) {
+        latency_until_.reset();
+        arrived_.clear();
+        overdue_ = 0.0;
+    }
+    for (const Role role : all_roles) work[role].queued_requests += growth_per_s_[role] * work[role].elapsed;
+    Work& entry = work[entry_role(config.mode)];
+    entry.rejected = rejected_rps_.value_or(0.0) * entry.elapsed;
+
+    // The histogram counts tokens, but the target applies to a request's mean. The mean of all tokens shows a
+    // slow fleet, and the FPMs show how many requests share a slow engine.
+    const Work& decode = work.decode;
+    if (open_.slow_tokens > 0.0) {
+        open_.slow_share = open_.itl_ms > config.itl.count() * open_.tokens
+                               ? 1.0
+                               : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
+    }
+    open_.admitted = entry.requests;
+    open_.end = now;
+    if (latency_until_ || rejected_rps_) closed_.push_back(open_);
+    open_ = {};
+    std::erase_if(closed_,
+                  [&](const Interval& i) { return now - i.end >= Seconds{tuning::outcome_window_s}; });
+}
+
+void Evidence::resume() {
+    const Evidence before = std::exchange(*this, {});
+    can_wake_ = before.can_wake_;
+    can_wake_since_ = before.can_wake_since_;
+}
+
+std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
+    const bool latency = latency_until_ >= now;
+    if (!latency && !rejected_rps_ && !waiting_.prefill && !waiting_.decode) return std::nullopt;
+    Interval sum;
+    Bounded good;
+    for (const Interval& i : closed_) {
+        for (const auto member : {&Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
+                                  &Interval::tokens, &Interval::itl_ms, &Interval::rejected})
+            sum.*member += i.*member;
+        const auto in_time = [&](double late) {
+            return std::max(0.0, i.requests - late) * (1.0 - i.slow_share);
+        };
+        good = {good.min + in_time(i.late.max), good.likely + in_time(i.late.likely),
+                good.max + in_time(i.late.min)};
+    }
+    MeasuredOutcomes m;
+    m.window = Seconds{tuning::outcome_window_s};
+    m.requests = sum.requests + sum.rejected;
+    m.rejected_rps = rejected_rps_;
+    if (waiting_.prefill || waiting_.decode)
+        m.waiting = waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0);
+    if (!latency) return m;
+    if (sum.first_tokens > 0.0) m.ttft = Millis{sum.ttft_ms / sum.first_tokens};
+    if (sum.tokens > 0.0) m.itl = Millis{sum.itl_ms / sum.tokens};
+    // Without a TTFT histogram, nothing counts the requests that were served.
+    if (m.requests > 0.0 && !arrived_.empty()) {
+        m.attainment = good.likely / m.requests;
+        m.attainment_min = good.min / m.requests;
+        m.attainment_max = good.max / m.requests;
+    }
+    return m;
+}
+
+bool Evidence::shedding(const PlannerConfig& config) const {
+    double rejected = 0.0;
+    double admitted = 0.0;
+    for (const Interval& i : closed_) {
+        rejected += i.rejected;
+        admitted += i.admitted;
+    }
+    return rejected_rps_ > 0.0 &&
+           rejected > 1.0 + allowed_misses(config.ttft_percentile, config) * (admitted + rejected);
+}
+
+// Within a bucket, the estimate decides: a guess that is slightly too high would add replicas for ever.
+Misses Evidence::corrected(Misses m, const Work& work) const {
+    if (!latency_until_) return m;
+    const auto latest =
+        std::find_if(closed_.rbegin(), closed_.rend(), [](const Interval& i) { return i.requests > 0.0; });
+    if (latest == closed_.rend()) return m;
+    const auto share = [&](double late) {
+        return (late + latest->rejected) / (latest->requests + latest->rejected);
+    };
+    const double unavoidable = ratio(work.unavoidable_requests, work.requests);
+    m.ttft = std::min(std::max(m.ttft, share(latest->late.min) - unavoidable), share(latest->late.max));
+    if (latest->tokens > 0.0)
+        m.itl = std::max(0.0, latest->slow_share - ratio(work.unavoidable_decodes, work.decodes));
+    return m;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,155 @@
+#include "plan/pipeline/evidence.hpp"
+
+#include <random>
+
+#include <doctest/doctest.h>
+
+using namespace dynaplan;
+using namespace dynaplan::plan::pipeline;
+
+namespace {
+
+LatencyHistogram histogram_of(const std::vector<double>& values_ms) {
+    LatencyHistogram h{{100, 220, 470, 1000, 2200, 4700, HUGE_VAL}, std::vector<double>(7), 0.0};
+    for (const double value : values_ms) {
+        h.counts.at(static_cast<std::size_t>(std::ranges::lower_bound(h.up_to_ms, value) -
+                                             h.up_to_ms.begin())) += 1.0;
+        h.sum_ms += value;
+    }
+    return h;
+}
+
+// A source that reports every second, and an interval that ends every 5 s.
+struct Source {
+    Source() {
+        config.mode = Mode::agg;
+        config.ttft = Millis{1000};
+        config.itl = Millis{100};
+    }
+    void run(int seconds, const std::optional<LatencyObserved>& latency,
+             const std::optional<UnservedObserved>& unserved = {}) {
+        for (int i = 0; i < seconds; ++i) {
+            const TimePoint at = at_seconds(++now);
+            if (latency) evidence.take(*latency, at, config);
+            if (unserved) evidence.take(*unserved, at, config.mode);
+            if (now % 5 != 0) continue;
+            work = {engines, engines};
+            evidence.close(work, at, config);
+        }
+    }
+    [[nodiscard]] MeasuredOutcomes measured() const { return evidence.measured(at_seconds(now)).value(); }
+    [[nodiscard]] double attainment() const { return measured().attainment.value(); }
+
+    PlannerConfig config;
+    Evidence evidence;
+    Work engines{.elapsed = 5.0, .requests = 10.0, .decodes = 100.0};
+    PerRole<Work> work;
+    int now = 0;
+};
+
+constexpr Seconds one_second{1.0};
+
+LatencyObserved served(const std::vector<double>& ttft_ms, double pending = 0.0) {
+    return {one_second, histogram_of(ttft_ms), std::nullopt, pending};
+}
+
+}  // namespace
+
+TEST_CASE("histogram: the share above a target inside a bucket is within 8 points") {
+    std::mt19937_64 random{3};
+    for (const double target : {300.0, 600.0, 2000.0}) {
+        for (const double scale : {0.1, 0.3, 0.8}) {
+            for (const std::size_t per_report : {1U, 4U, 100U}) {
+                std::exponential_distribution<double> wait{1.0 / (scale * target)};
+                double error = 0.0;
+                for (std::size_t n = 0; n < 2000; n += per_report) {
+                    std::vector<double> values(per_report);
+                    for (double& value : values) value = 0.6 * target + wait(random);
+                    const auto late = static_cast<double>(
+                        std::ranges::count_if(values, [&](double v) { return v > target; }));
+                    const Bounded above = count_above(histogram_of(values), Millis{target});
+                    REQUIRE((above.min <= late && late <= above.max));
+                    error += (above.likely - late) / 2000.0;
+                }
+                INFO(target, " ", scale, " ", per_report);
+                CHECK(std::abs(error) < 0.08);
+            }
+        }
+    }
+}
+
+TEST_CASE("histogram: a target beyond the last bound is judged by the sum, and the range says so") {
+    const Bounded above = count_above(histogram_of({5000, 5200}), Millis{60'000});
+    CHECK((above.min == 0.0 && above.likely == 0.0 && above.max == 2.0));
+    CHECK(count_above(histogram_of({900'000}), Millis{60'000}).likely == doctest::Approx(1.0));
+    // A sum that contradicts the buckets stays within them.
+    for (const double sum : {0.0, 1e300}) {
+        const Bounded odd = count_above({{470, 1000}, {5, 5}, sum}, Millis{600});
+        CHECK((odd.likely >= 0.0 && odd.likely <= 5.0));
+    }
+}
+
+TEST_CASE("evidence: late and rejected requests count as missed, for one minute") {
+    Source s;
+    s.run(60, served({200, 3000}), UnservedObserved{one_second, {}, 2.0});
+    CHECK(s.attainment() == doctest::Approx(0.25));
+    CHECK(s.measured().ttft == Millis{1600});
+    CHECK(s.work.decode.rejected == doctest::Approx(10.0));
+    CHECK(s.evidence.shedding(s.config));
+    s.run(60, served({200, 200}), UnservedObserved{one_second, {}, 0.0});
+    CHECK(s.attainment() == doctest::Approx(1.0));
+    CHECK_FALSE(s.evidence.shedding(s.config));
+}
+
+TEST_CASE("evidence: an overdue request counts once, whether it is served later or cancelled") {
+    for (const bool cancelled : {false, true}) {
+        Source s;
+        s.run(10, served({200}));
+        s.run(10, served({}, 10.0));
+        CHECK(s.attainment() == doctest::Approx(0.5));
+        s.run(1, served(std::vector<double>(cancelled ? 0 : 10, 10'000.0)));
+        s.run(4, served({}));
+        CHECK(s.measured().requests == doctest::Approx(20.0));
+        CHECK(s.attainment() == doctest::Approx(0.5));
+    }
+}
+
+TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a request's mean") {
+    Source s;
+    LatencyObserved latency = served({200});
+    latency.itl = histogram_of({50, 50, 50, 50, 50, 50, 50, 300});
+    s.run(60, latency);
+    CHECK(s.attainment() == doctest::Approx(1.0));
+    s.engines.late_decodes = 30.0;  // one slow engine
+    s.run(60, latency);
+    CHECK(s.attainment() == doctest::Approx(0.7));
+    latency.itl = histogram_of({150, 150});
+    s.run(60, latency);
+    CHECK(s.attainment() == doctest::Approx(0.0));
+}
+
+TEST_CASE("evidence: rare reports give an even rate, and expire") {
+    Source s;
+    for (const double waiting : {0.0, 60.0}) {
+        s.run(1, std::nullopt, UnservedObserved{Seconds{30}, {std::nullopt, waiting}, 90.0, 0.0, false});
+        s.run(29, std::nullopt);
+    }
+    CHECK(s.work.decode.queued_requests == doctest::Approx(10.0));
+    CHECK(s.work.decode.rejected == doctest::Approx(15.0));
+    CHECK_FALSE(s.measured().attainment);
+    s.run(70, std::nullopt);
+    CHECK_FALSE(s.evidence.measured(at_seconds(s.now)));
+    CHECK(s.work.decode.queued_requests + s.work.decode.rejected == 0.0);
+    CHECK(s.evidence.can_wake() == false);
+}
+
+TEST_CASE("evidence: outcomes correct the estimate only as far as the buckets prove") {
+    Source s;
+    s.config.ttft = Millis{600};
+    s.run(10, served({200, 550, 550, 3000}));
+    CHECK(s.evidence.corrected({0.0, 0.0}, s.engines).ttft == doctest::Approx(0.25));
+    CHECK(s.evidence.corrected({0.5, 0.0}, s.engines).ttft == doctest::Approx(0.5));
+    CHECK(s.evidence.corrected({1.0, 0.0}, s.engines).ttft == doctest::Approx(0.75));
+    s.engines.unavoidable_requests = 2.5;
+    CHECK(s.evidence.corrected({0.0, 0.0}, s.engines).ttft == doctest::Approx(0.0));
+}
