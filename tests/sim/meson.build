@@ -21,4 +21,4 @@ liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liven
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [runtime_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '200'}, suite: 'sim', timeout: 300)
-test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 1800)
+test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)

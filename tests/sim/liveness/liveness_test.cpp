@@ -24,7 +24,10 @@ TEST_CASE("the planner makes progress under any mix of faults, and converges aft
     const std::uint64_t seeds = setting("LIVENESS_SEEDS", 200);
     std::set<Reason> refusals;
     std::int64_t overloaded_s = 0;
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+    std::set<std::uint64_t> chosen;
+    if (first == 0) chosen = {218, 629, 756};  // these have found faults that are rare
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) chosen.insert(seed);
+    for (const std::uint64_t seed : chosen) {
         liveness::Outcome faulty;
         liveness::Outcome calm;
         std::int64_t apart = 0;

@@ -386,7 +386,11 @@ private:
                 return h.reason == Reason::store_unavailable || h.reason == Reason::fleet_not_ready ||
                        h.reason == Reason::decision_refused;
             });
-            require(store_.refusal || t_ <= failed_at_ + reaction_s, "a working store takes every proposal");
+            // The planner cannot count a role that is silent, and may repeat its last order.
+            const bool silent =
+                std::ranges::any_of(roles_, [this](Role role) { return pools_[role].ready() == 0; });
+            require(store_.refusal || silent || t_ <= failed_at_ + reaction_s,
+                    "a working store takes every proposal");
             require(hold != holds.end() || leader_->open() != nullptr, "a refused proposal is a hold");
             if (hold != holds.end()) out_.refusals.insert(hold->reason);
         }

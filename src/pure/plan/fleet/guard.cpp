@@ -14,6 +14,7 @@ namespace {
 // Engines with their weights on the node take half a minute to five. What is ordered too early by this guess
 // is less than what is missing where it is too short: the first measured start corrects it.
 constexpr Seconds startup_unmeasured{180.0};
+constexpr Seconds first_reports{3.0};  // an engine reports after each pass, and every second while idle
 constexpr Seconds asked_again_after{60.0};
 constexpr double late_startups = 4.0;
 constexpr Seconds acknowledgement_wait{1800.0};
@@ -178,7 +179,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     const auto close = [&](Reason reason, TimePoint since, TimePoint deadline) {
         if (now >= deadline) return;  // a hold ends by itself
         r.closed = reason;
-        r.frozen = reason == Reason::decision_pending;
+        r.frozen = reason != Reason::scaling_in_progress;
         r.since = since;
         r.deadline = deadline;
     };
@@ -191,6 +192,12 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     } else if (const auto since = s.fleet.changing_since()) {
         close(Reason::scaling_in_progress, *since, *since + s.fleet.deadline());
     }
+    // A decision names every role, so it would cut one that has no known count to the engines heard so far.
+    const bool uncounted = std::ranges::any_of(all_roles, [&](Role each) {
+        return has_role(mode_, each) && !fleet(each).desired() && ready_unknown(fleet(each).inventory(), now);
+    });
+    if (pipeline_ && concluded_ && uncounted && !listed() && !r.frozen)
+        close(Reason::engines_missing, settled_at_, settled_at_ + first_reports);
     r.ready_unknown = ready_unknown(inventory, now);
     // If no worker is heard, the fault is more likely on the way to the planner.
     if (inventory.ready || (counted(role, now) && s.ready > Replicas{0})) {
@@ -253,7 +260,7 @@ std::vector<Hold> Guard::holds(TimePoint now, std::optional<TimePoint> next_tick
         const Restraint r = restraint(role, now);
         // The retry of a refused proposal is no pending decision.
         const bool retry = refusal_ && r.closed == Reason::decision_pending && !open_.front().decision;
-        if (r.closed && !retry) {
+        if (r.closed && !retry && r.closed != Reason::engines_missing) {
             list.push_back({role, *r.closed, *r.since, r.deadline});
         } else if (r.load_growth_blocked && s.wants_growth) {
             list.push_back({role, *r.load_growth_blocked, *s.grown_at, *s.grown_at + drain_time(s)});

@@ -98,6 +98,14 @@ PerRole<Limited> limit(const PerRole<LimitInput>& in, const PlannerConfig& confi
         }
         clamp_to(out[role], allowed, ClampStage::budget, Reason::budget_capped);
     }
+    // A role does not give up GPUs that the other one cannot use.
+    for (const Role role : all_roles) {
+        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
+        if (in[role].tick == nullptr || in[other].tick == nullptr) continue;
+        Replicas& count = out[role].result.replicas;
+        const Replicas kept = std::min(wanted[role], in[role].tick->desired());
+        if (count < kept) count = budget_beside(budget, role, kept, count, out[other].result.replicas);
+    }
     return out;
 }
 

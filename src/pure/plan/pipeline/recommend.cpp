@@ -36,6 +36,8 @@ void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
         sudden_ = tick.survey.severe;
     }
     const bool steady = tick.now - steady_->second >= Seconds{tuning::assess_after_s};
+    if (tick.restraint.closed == Reason::standby)
+        return attempt_.reset();  // the leader's growth is not ours to judge
     if (steady && !tick.restraint.load_growth_blocked) assess_growth(demand, tick);
 }
 

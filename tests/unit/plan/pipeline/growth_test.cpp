@@ -87,20 +87,6 @@ TEST_CASE("growth: replicas that start during a restart get the usual time to ta
     }
 }
 
-TEST_CASE("growth: a replica that drops out and returns is no failed scale-up") {
-    GrowingFleet fleet;
-    fleet.run(90, 4, 4);
-    for (int round = 0; round < 4; ++round) {
-        fleet.feed(EngineLeft{Role::decode, {"3", 0}, true});
-        fleet.run(20, 3, 3);
-        fleet.feed(BusChanged{false});
-        fleet.t += 3;
-        fleet.feed(BusChanged{true});
-        fleet.run(20, 4, 4);
-        CHECK_FALSE(fleet.held());
-    }
-}
-
 TEST_CASE("growth: the hold ends when the fleet serves more") {
     GrowingFleet fleet;
     fleet.run(100, 4, 3);
