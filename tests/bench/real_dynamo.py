@@ -91,8 +91,8 @@ MEASUREMENTS = {
                                                   Shape(isl=4000, osl=2, spread=0.6), prefill=1, frontend=QUEUEING_ROUTER),
     "reaction-rejects": lambda deployment: reaction(deployment, "dynamo_frontend_model_rejection_total", 2.5,
                                                     Shape(spread=0.8), frontend=REJECTING_ROUTER),
-    "attainment-agg": lambda deployment: attainment(deployment, (0.8, 2.2, 4), decode=2),
-    "attainment-disagg": lambda deployment: attainment(deployment, (1, 2.6, 4), prefill=1, decode=2),
+    "attainment-agg": lambda deployment: attainment(deployment, (0.8, 2.1, 3), decode=2),
+    "attainment-disagg": lambda deployment: attainment(deployment, (1, 3.5, 4.5), prefill=1, decode=2),
     "estimate-agg": lambda deployment: estimate(deployment, 1.4, decode=2),
     "estimate-disagg": lambda deployment: estimate(deployment, 1.4, prefill=1),
 }

@@ -32,6 +32,8 @@ def up_and_down(rig: Rig, *, prefill: int, rate: float, **config: object) -> Non
 
     reads = wait_for(lambda: rig.planner.state()["frontend"]["state"] == "ok", 60)
     rig.expect("finds every series on the frontend's page", reads, rig.planner.state()["frontend"])
+    measures = rig.load.run_until(lambda: (rig.planner.state()["measured"] or {}).get("attainment") is not None, 0.5, 60)
+    rig.expect("measures an attainment", measures, rig.planner.state()["measured"])
 
     shrank = wait_for(lambda: rig.fleet.total() == start and is_settled(rig), LIMIT_S)
     rig.snapshot("end")
