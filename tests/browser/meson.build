@@ -3,3 +3,5 @@ test('report in a browser', find_program('python3'), suite: 'integration', timeo
   args: [files('report_test.py'), dynaplan, make_journal, make_recording, meson.project_build_root() / 'pictures'])
 test('dashboard in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: [dynaplan, live_load],
   args: [files('dashboard_test.py'), dynaplan, live_load, meson.project_build_root() / 'pictures'])
+test('outcomes in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('outcomes_test.py'), dynaplan, meson.project_build_root() / 'pictures'])

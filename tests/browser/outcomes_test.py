@@ -1,0 +1,162 @@
+#!/usr/bin/env python3
+"""Measured, estimated and unknown outcomes in the report, the dashboard, /v1/state and /metrics.
+Usage: outcomes_test.py DYNAPLAN PICTURES"""
+
+import http.server
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from typing import Iterator
+
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live", "support")]
+
+import case_runner  # noqa: E402
+from browser import NAMES, Browser, find_browser  # noqa: E402
+from fake_vllm import FakeVllm  # noqa: E402
+from processes import Planner  # noqa: E402
+
+DYNAPLAN, PICTURES = sys.argv[1], pathlib.Path(sys.argv[2])
+del sys.argv[1:3]
+
+TILES = """Object.fromEntries([...document.querySelectorAll('#figures dl')].map(({children: [name, value, about], dataset}) =>
+    [name.textContent, {value: value.textContent, about: about.textContent, level: dataset.level}]))"""
+NOW = "document.getElementById('now').innerText"
+
+
+def capped_engine(seconds: int) -> Iterator[dict]:
+    """A prefill engine behind a router: it runs about 3 passes per second back to back, and never has a queue."""
+    t, count = 0.0, 0
+    while t < seconds:
+        tokens = 2400 + 200 * (count % 5)
+        wall_time = 0.02 + 1e-4 * tokens
+        t, count = t + wall_time, count + 1
+        yield {"t": t, "event": "fpm", "role": "prefill",
+               "fpm": {"worker_id": "1", "counter_id": count, "wall_time": wall_time,
+                       "scheduled_requests": {"num_prefill_requests": 1, "sum_prefill_tokens": tokens}}}
+
+
+def rejecting_frontend(start: int, end: int) -> Iterator[dict]:
+    """Serves 3 requests per second in 400 ms, rejects 9, and has 2 waiting."""
+    for t in range(start, end):
+        yield {"t": t, "event": "latency", "window_s": 1, "ttft": {"up_to_ms": [100, 1000], "counts": [0, 3], "sum_ms": 1200}}
+        yield {"t": t, "event": "unserved", "window_s": 1, "waiting_prefill": 2, "rejected": 9}
+
+
+class Frontend(http.server.BaseHTTPRequestHandler):
+    """Between two scrapes, it serves 1 request with a TTFT of 250 ms and an ITL of 20 ms, and rejects 3. Seven requests wait."""
+
+    def do_GET(self) -> None:
+        if self.server.failing:
+            return self.send_error(500)
+        n = self.server.scrapes = self.server.scrapes + 1
+        lines = ['model_ready{model="m"} 1', 'router_queue_pending_requests{model="m",worker_type="decode"} 7',
+                 f'requests_total{{model="m",status="error",error_type="overload"}} {3 * n}', f'model_rejection_total{{model="m"}} {3 * n}']
+        for name, count, each, bound in (("time_to_first_token", n, 0.25, 0.5), ("inter_token_latency", 10 * n, 0.02, 0.025)):
+            lines += [f'{name}_seconds_bucket{{model="m",le="{le}"}} {count}' for le in (bound, "+Inf")]
+            lines += [f'{name}_seconds_sum{{model="m"}} {count * each}', f'{name}_seconds_count{{model="m"}} {count}']
+        self.send_response(200)
+        self.send_header("Content-Type", "text/plain; version=0.0.4")
+        self.end_headers()
+        self.wfile.write("".join(f"dynamo_frontend_{line}\n" for line in lines).encode())
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+class Outcomes(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.browser = self.enterContext(Browser())
+
+    def tearDown(self) -> None:
+        self.assertEqual(self.browser.complaints, [])
+
+    def test_the_report_of_a_journal_shades_the_unknown_and_draws_the_measured(self) -> None:
+        events, journal, page = (self.folder / name for name in ("events.jsonl", "run.journal", "report.html"))
+        run = sorted([*capped_engine(360), *rejecting_frontend(180, 360)], key=lambda event: event["t"])
+        events.write_text("".join(json.dumps(event) + "\n" for event in run))
+        config = json.dumps({"mode": "prefill", "ttft": 1000, "prefill_engine_num_gpu": 1, "advisory": True})
+        for words in (["replay", events, "--config", config, "--journal", journal], ["report", journal, "--out", page]):
+            subprocess.run([DYNAPLAN, *words], check=True, stdout=subprocess.DEVNULL)
+        browser = self.browser
+        browser.open(page)
+        drawn = browser.draw_all()
+        browser.picture(PICTURES / "report-outcomes.png", whole_page=True)
+        self.assertEqual({drawn[name] for name in ("ttft", "attainment", "unserved", "rejected")}, {"yes"})
+
+        def lines(panel: str) -> dict[str, list]:
+            traces = browser.ask(f"document.querySelector('#{panel} .chart').data")
+            return {trace["name"]: [(x, y) for x, y in zip(trace["x"], trace["y"]) if y is not None] for trace in traces}
+
+        attainment = lines("attainment")
+        self.assertAlmostEqual(attainment["measured"][-1][1], 25, delta=1)
+        for panel, name, last in (("ttft", "measured mean", 400), ("unserved", "waiting", 2), ("rejected", "rejected", 9)):
+            self.assertEqual(lines(panel)[name][-1][1], last)
+        [shaded] = browser.ask("document.querySelector('#attainment .chart').layout.shapes")
+        in_shade = [name for name, points in attainment.items() if any(shaded["x0"] <= x <= shaded["x1"] for x, _ in points)]
+        self.assertEqual(in_shade, ["target"])
+        self.assertRegex(browser.text("#attainment"), r"(?s)estimated and measured.*it is unknown.*traffic\.scrape_urls")
+        tiles = browser.ask(TILES)
+        self.assertEqual((tiles["SLO attainment"]["value"], tiles["SLO attainment (measured)"]["value"]), ("Unknown", "25%"))
+
+    def serve(self, *settings: str) -> Planner:
+        engine = FakeVllm(3)
+        self.addCleanup(engine.close)
+        planner = self.enterContext(Planner(DYNAPLAN, self.folder, [], "mode=agg", "ttft=500", "itl=50", "load_adjustment_interval=1",
+                                            "advisory=true", f'scrape.targets=["{engine.url}"]', "scrape.interval_s=0.1", *settings))
+        self.browser.visit(f"http://{planner.url}/")
+        return planner
+
+    def test_rejections_and_a_measured_miss_are_on_every_live_surface(self) -> None:
+        frontend = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Frontend))
+        frontend.scrapes, frontend.failing = 0, False
+        threading.Thread(target=frontend.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(frontend.shutdown)
+        planner = self.serve(f'traffic.scrape_urls=["http://127.0.0.1:{frontend.server_port}/metrics"]', "traffic.scrape_interval_s=0.2")
+        self.browser.until(NOW, lambda text: "The frontend rejects" in text and "The SLO is missed: the measured attainment is" in text)
+        compared = ("TTFT (measured)", "SLO attainment (measured)")
+        tiles = self.browser.until(TILES, lambda tiles: all("estimated" in tiles[name]["about"] for name in compared))
+        self.browser.draw_all()
+        self.browser.picture(PICTURES / "dashboard-outcomes.png", whole_page=True)
+        for name, value, level in (("TTFT", "250 ms", "good"), ("ITL", "20 ms", "good"), ("Waiting requests", "7", "bad")):
+            self.assertEqual([tiles[f"{name} (measured)"][key] for key in ("value", "level")], [value, level])
+        self.assertEqual(tiles["SLO attainment (measured)"]["level"], "bad")
+        state = planner.call("GET", "/v1/state")[1]
+        self.assertEqual((state["attainment"]["decode"]["source"], state["attainment"]["decode"]["value"]),
+                         ("measured", state["measured"]["attainment"]))
+        self.assertAlmostEqual(state["measured"]["attainment"], 0.25, delta=0.05)
+        self.assertAlmostEqual(planner.metric("dynaplan_measured_attainment_ratio"), 0.25, delta=0.05)
+        self.assertEqual(planner.metric("dynaplan_waiting_requests"), 7)
+        frontend.failing = True
+        self.browser.until(NOW, lambda text: "Frontend metrics: " in text and "500" in text)
+
+    def test_without_a_frontend_the_dashboard_shows_an_estimate_or_says_unknown(self) -> None:
+        planner = self.serve()
+        self.browser.until(TILES, lambda tiles: tiles.get("SLO attainment (estimated)", {}).get("value", "").endswith("%"))
+        state = planner.call("GET", "/v1/state")[1]
+        self.assertEqual((state["measured"], state["attainment"]["decode"]["source"]), (None, "estimated"))
+        self.assertNotRegex(planner.call("GET", "/metrics")[1], r"(?m)^dynaplan_(measured|waiting|rejected)")
+        # The same page with the summary of a capped fleet.
+        self.browser.ask("""{
+            const original = writeStatus;
+            const attainment = {decode: {source: 'unknown', value: null, estimated: null}};
+            writeStatus = (state, ...rest) => original({...state, attainment}, ...rest);
+            true;
+        }""")
+        self.browser.until(NOW, lambda text: "SLO attainment is unknown" in text and "traffic.scrape_urls" in text)
+        self.browser.picture(PICTURES / "dashboard-unknown.png")
+        tiles = self.browser.ask(TILES)
+        self.assertEqual([tile["value"] for name, tile in tiles.items() if "attainment" in name], ["Unknown"])
+        self.assertNotEqual(tiles["TTFT (estimated)"]["level"], "good")
+
+
+if __name__ == "__main__":
+    if not find_browser():
+        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
+        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+    case_runner.run()
