@@ -188,7 +188,7 @@ class Dashboard(unittest.TestCase):
         engines.started()
         browser = self.enter(Browser())
         browser.visit(f"http://{planner.url}/")
-        browser.until(NOW, lambda text: "Live, 1 warning" in text and "Traffic metrics unavailable" in text and "dynamo_frontend" in text)
+        browser.until(NOW, lambda text: "Live, 2 warnings" in text and "Traffic metrics unavailable" in text and "dynamo_frontend" in text)
         self.assertEqual(browser.ask("document.querySelector('#connection p').dataset.level"), "warn")
         browser.picture(PICTURES / "dashboard-warning.png")
         self.assertEqual(browser.complaints, [])

@@ -50,15 +50,11 @@ std::vector<std::string> warnings_of(const Service& service, const Surroundings&
         if (view.remarks.size() > max_remarks)
             warn(subject, fmt::format("{} more in /v1/state", view.remarks.size() - max_remarks));
     }
-    const auto& last = service.traffic().last;
-    if (last && last->answer.traffic.is_unknown()) {
-        warn("Traffic metrics unavailable", last->answer.reason);
-    } else if (around.frontend) {  // the same source, but read far more often
-        warn("Frontend metrics", around.frontend().reason);
-    }
-    if (last) {
+    if (const auto& last = service.traffic().last) {
+        if (last->answer.traffic.is_unknown()) warn("Traffic metrics unavailable", last->answer.reason);
         for (const std::string& remark : last->answer.remarks) warn("Traffic metrics", remark);
     }
+    if (around.frontend) warn("Frontend metrics", around.frontend().reason);
     if (service.store_reason) warn("Decision store", service.store_reason());
     return warnings;
 }

@@ -23,7 +23,7 @@ function keyFigures(run) {
     ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
      hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, budget ${budget}`)],
     ...(totals.measured_requests > 0 ? [['SLO attainment (measured)', percentText(totals.measured_met / totals.measured_requests),
-                                         `of about ${grouped.format(Math.round(totals.measured_requests))} requests; target ${run.data.run.slo_attainment}%`]] : []),
+                                         `share of requests; target ${run.data.run.slo_attainment}%`]] : []),
     ...(totals.attainment_unknown_s > 0 ? [['SLO attainment', 'Unknown', `for ${duration(totals.attainment_unknown_s)}: engines capped by a router`, 'warn']] : []),
     ['Time within targets (estimated)', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'No data',
      `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
