@@ -26,7 +26,7 @@ class Attached(LiveCase):
 
     def serve(self, *more: str):
         # No address of the engines: the later --set wins.
-        return self.planner("tcp://127.0.0.1:9", "--set", "bus.endpoints=[]", *more)
+        return self.planner("tcp://127.0.0.1:9", "--set", "bus.endpoints=[]", "--set", "traffic.discover_frontend=false", *more)
 
     def publish(self, *more: str) -> Program:
         return self.start(Program(self.dynaplan, "publish", self.recording, "--speed", "20", *more))

@@ -155,7 +155,7 @@ class DynamoConfig(LiveCase):
 
     def virtual_planner(self, etcd: Etcd, *more: str) -> Program:
         return self.serve("--config", str(CONFIGS / "user-virtual-rollouts.json"), "--namespace=dynamo", "--itl=40",
-                          "--max-gpu-budget=16", "--set", "http.listen=127.0.0.1:0", *more,
+                          "--max-gpu-budget=16", "--set", "http.listen=127.0.0.1:0", "--set", "traffic.discover_frontend=false", *more,
                           env={"ETCD_ENDPOINTS": etcd.url})
 
     def test_a_virtual_environment_publishes_decisions_in_etcd(self) -> None:
