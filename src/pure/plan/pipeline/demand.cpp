@@ -80,6 +80,9 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     requests_ = kept * requests_ + arrivals.requests;
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
+    served_all_s_ = tick.survey.held_back ? 0.0 : served_all_s_ + work.elapsed;
+    const bool episode = tick.survey.held_back || (held_back_s_ > 0.0 && served_all_s_ < tuning::swing_s);
+    held_back_s_ = episode ? held_back_s_ + work.elapsed : 0.0;
     bursts_.add(load, work.elapsed);
     days_.add(load, work.elapsed);
     for (std::size_t i = series_.steps_in(std::min(work.elapsed, tuning::trend_longest_s)); i > 0; --i) {
@@ -202,6 +205,9 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         }
     }
     d.load = series_.level();
+    // Requests that are held back prove a change of level that noise would hide for a while.
+    if (held_back_s_ > 0.0 && held_back_s_ < tuning::level_window_s)
+        d.load = std::max(d.load, series_.mean(series_.steps_in(held_back_s_)));
     d.mean = series_.mean(series_.steps_in(tuning::noise_window_s));
     d.noise = series_.swing(d.load);
     d.swing = series_.swing(1.0);
@@ -215,7 +221,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     const auto with_margin = [&](double load) {
         return std::max(load + unforeseen, std::min(load + margin_, peak));
     };
-    const double likely = expected(d.horizon.count());
+    const double likely = std::max(d.load, expected(d.horizon.count()));
     d.forecast = with_margin(likely);
     if (recurring(d.horizon.count()) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
     const auto raise = [&](double load, DemandBasis basis) {
@@ -231,7 +237,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     }
     // An order that cannot be topped up for a while assumes that a steep rise goes on.
     const double later = d.horizon.count() + tick.blocked.count();
-    const double rise = extrapolated(d.horizon.count()) - d.load;
+    const double rise = std::max(0.0, extrapolated(d.horizon.count()) - d.load);
     const double further =
         (tuning::rise_gain * rise +
          tuning::steep_rise_gain * std::max(0.0, rise - tuning::steep_rise_share * d.load)) *

@@ -51,7 +51,7 @@ public:
         a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, random_swing_, hidden_for_s_,
           requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
           unheard_since_, silent_);
-        a.added(kv_in_flight_, level_for_s_);
+        a.added(kv_in_flight_, level_for_s_, held_back_s_, served_all_s_);
     }
 
 private:
@@ -87,6 +87,8 @@ private:
     bool ever_measured_ = false;
     std::optional<TimePoint> unheard_since_;
     bool silent_ = false;               // no engine was heard in the last interval
+    double held_back_s_ = 0.0;          // since requests began to be held back; 0 once that has ended
+    double served_all_s_ = 0.0;         // since that was last seen
     std::vector<double> kv_in_flight_;  // the means of the last intervals
     double level_for_s_ = 0.0;          // until a level load no longer puts the attainment in doubt
 };

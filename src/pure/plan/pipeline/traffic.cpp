@@ -248,9 +248,8 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     advice.disagrees = state.windows_since_probe > 1.0;
     if (advice.disagrees) return;
     size_by_lengths(in, {t.num_req, t.isl, t.osl}, t.duration, c);
-    // A late first token is evidence against the first role that does not get all requests.
-    const bool first = tick.role == entry_role(c.mode) || !roles_.prefill.probed_at_load;
-    if (advice.floor && first && t.ttft > c.ttft)
+    // If decode delays first tokens, its own queue shows that.
+    if (advice.floor && tick.role == entry_role(c.mode) && t.ttft > c.ttft)
         advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
     if (!helped) cap_floor(tick.role, tick.standing);
     cap_floor(tick.role, tick.replicas_for(tuning::probe_growth * tick.ready_engines() + 1.0));
