@@ -56,7 +56,10 @@ void Planner::apply_limits(const TickInput& input, TickResult& result) {
         if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
             hold = Reason::budget_capped;
         guard_.limited(role, hold, now_);
-        if (refused && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
+        for (const Role each : all_roles) {  // the other role's lost replicas hold GPUs too
+            if (refused && plans[each].counted && (each == role || pipeline_))
+                guard_.fleet(each).write_off_unavailable(now_);
+        }
         if (!plan.limited_by) continue;
         limited = true;
         target[role] = stays && config().policy.equal_decision == EqualDecision::suppress
