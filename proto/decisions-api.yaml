@@ -562,7 +562,7 @@ components:
             utilization: {type: number, description: "Planned load of each replica, 0 to 1."}
             attainment: {type: number, description: "Recent SLO attainment, 0 to 1."}
             attainment_source: {$ref: '#/components/schemas/AttainmentSource'}
-            estimated_attainment: {type: number, description: "The estimate from FPMs, also while `attainment` is measured."}
+            estimated_attainment: {type: number, description: "The estimate from FPMs and unserved demand, also while `attainment` is measured."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}
@@ -583,7 +583,7 @@ components:
         properties:
           source: {$ref: '#/components/schemas/AttainmentSource'}
           value: {type: number, nullable: true, description: "From `source`, 0 to 1. Null if that is unknown, or without requests."}
-          estimated: {type: number, nullable: true, description: "From FPMs, 0 to 1. Null in the same cases."}
+          estimated: {type: number, nullable: true, description: "From FPMs and unserved demand, 0 to 1. Null in the same cases."}
     Measured:
       type: object
       nullable: true

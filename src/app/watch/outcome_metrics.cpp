@@ -34,8 +34,9 @@ void add_outcome_metrics(observe::Exposition& out, const std::optional<Diagnosti
     out.sample(config.slo_attainment / 100.0);
     PerRole<std::optional<wire::RoleAttainment>> of;
     for (const Role role : all_roles) of[role] = report ? wire::attainment_of(*report, role) : std::nullopt;
-    out.gauge("dynaplan_estimated_attainment_ratio",
-              "Share of recent requests that met the role's targets, estimated from FPMs.");
+    out.gauge(
+        "dynaplan_estimated_attainment_ratio",
+        "Share of recent requests that met the role's targets, estimated from FPMs and unserved demand.");
     for (const Role role : all_roles) {
         if (of[role] && of[role]->estimated) out.sample(*of[role]->estimated, {{"role", to_string(role)}});
     }

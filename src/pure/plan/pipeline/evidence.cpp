@@ -90,16 +90,18 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     Work& entry = work[entry_role(config.mode)];
     entry.rejected = rejected_rps_.value_or(0.0) * entry.elapsed;
 
-    // The histogram counts tokens, but the target applies to a request's mean. The mean of all tokens shows a
-    // slow fleet, and the FPMs show how many requests share a slow engine.
+    // The histogram counts tokens, but the target applies to a request's mean. The FPMs show how many
+    // requests share a slow engine, unless the measured mean proves them too optimistic.
     const Work& decode = work.decode;
     if (open_.slow_tokens > 0.0) {
-        open_.slow_share = open_.itl_ms > config.itl.count() * open_.tokens
+        const Seconds explained{tuning::correction_least * ratio(decode.decode_time, decode.decodes)};
+        open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
                                ? 1.0
                                : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
     }
     open_.admitted = entry.requests;
     open_.end = now;
+    open_.seconds = entry.elapsed;
     if (latency_until_ || rejected_rps_) closed_.push_back(open_);
     open_ = {};
     std::erase_if(closed_,
@@ -118,17 +120,29 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     Interval sum;
     Bounded good;
     for (const Interval& i : closed_) {
-        for (const auto member : {&Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
-                                  &Interval::tokens, &Interval::itl_ms, &Interval::rejected})
+        for (const auto member :
+             {&Interval::seconds, &Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
+              &Interval::tokens, &Interval::itl_ms, &Interval::rejected})
             sum.*member += i.*member;
+    }
+    // A request counts at its first token, and gets the ITL of the time after that.
+    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{tuning::step_s};
+    for (auto first = closed_.begin(); first != closed_.end(); ++first) {
+        double tokens = 0.0;
+        double slow = 0.0;
+        for (auto later = first; later != closed_.end() && later->end - first->end <= decoding; ++later) {
+            tokens += later->tokens;
+            slow += later->tokens * later->slow_share;
+        }
+        const Interval& i = *first;
         const auto in_time = [&](double late) {
-            return std::max(0.0, i.requests - late) * (1.0 - i.slow_share);
+            return std::max(0.0, i.requests - late) * (1.0 - ratio(slow, tokens));
         };
         good = {good.min + in_time(i.late.max), good.likely + in_time(i.late.likely),
                 good.max + in_time(i.late.min)};
     }
     MeasuredOutcomes m;
-    m.window = Seconds{tuning::outcome_window_s};
+    m.window = Seconds{std::min(tuning::outcome_window_s, std::round(sum.seconds))};
     m.requests = sum.requests + sum.rejected;
     m.rejected_rps = rejected_rps_;
     if (waiting_.prefill || waiting_.decode)

@@ -50,6 +50,7 @@ private:
     // One measuring interval. A request counts once: at its first token, or as soon as it is overdue.
     struct Interval {
         TimePoint end{};
+        double seconds = 0.0;
         double requests = 0.0;
         Bounded late;  // of `requests`
         double first_tokens = 0.0;
@@ -62,8 +63,8 @@ private:
         double admitted = 0.0;  // by the FPMs
         template <class Archive>
         void archive(Archive& a) {
-            a(end, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share, rejected,
-              admitted);
+            a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
+              rejected, admitted);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);

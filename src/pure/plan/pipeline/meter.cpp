@@ -90,8 +90,9 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         e.decode_time += facts.weight * shape.batch * std::max(seconds, facts.seconds);
         e.decodes += facts.weight * shape.batch;
     }
-    if (cost_.known && e.pass_recent > cost_.planned.pass)
-        (e.hot ? open_.unavoidable_decodes : open_.late_decodes) += facts.weight * shape.batch;
+    if (!cost_.known || e.pass_recent <= cost_.configured.pass) return;
+    const bool avoidable = !e.hot && e.pass_recent > cost_.planned.pass;
+    (avoidable ? open_.late_decodes : open_.unavoidable_decodes) += facts.weight * shape.batch;
 }
 
 // A request waits for the rest of the running pass, then for the queue, and then for its own pass.

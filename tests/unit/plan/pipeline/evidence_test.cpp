@@ -126,6 +126,9 @@ TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a reques
     latency.itl = histogram_of({150, 150});
     s.run(60, latency);
     CHECK(s.attainment() == doctest::Approx(0.0));
+    s.engines.decode_time = 15.0;  // the slow engine explains the mean
+    s.run(60, latency);
+    CHECK(s.attainment() == doctest::Approx(0.7));
 }
 
 TEST_CASE("evidence: rare reports give an even rate, and expire") {

@@ -81,7 +81,8 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
     wire::append_explanation_json(json, at_seconds(5.0), report);
     CHECK(json.find(R"("stages":{"demand":{"basis":"recurrence","load":2.5,"forecast":4.5,"horizon_s":120,)"
                     R"("traffic_disagrees":false},"capacity":{"bottleneck":"itl","utilization":0.8,)"
-                    R"("attainment":0.99},"recommend":{"replicas":6,"reason":"scale_up"},)"
+                    R"("attainment":0.99,"attainment_source":"estimated"},)"
+                    R"("recommend":{"replicas":6,"reason":"scale_up"},)"
                     R"("stabilize":{"replicas":6,"reason":"scale_up"},)"
                     R"("hold":{"replicas":6,"reason":"no_change"},)"
                     R"("limit":{"replicas":5,"reason":"budget_capped"},)"
