@@ -60,12 +60,17 @@ void BatchLimits::close(const Work& work) {
     pinned_s_ = !steady || benchmark ? 0.0 : pinned_s_ + (admissions_ > 0.0 ? work.elapsed : 0.0);
     passes_at_most_ = admissions_ = 0.0;
     learned_age_s_ += work.elapsed;
-    if (pinned()) reached();
+    if (pinned()) {
+        learned_age_s_ = 0.0;
+        learned_.sequences = peak_.sequences;
+    }
     if (learned_age_s_ > tuning::learned_limit_s) learned_ = {};
 }
 
+// A short incident may have had another cause, so the limit lasts in proportion to the evidence.
 void BatchLimits::reached() {
-    learned_age_s_ = 0.0;
+    if (learned_.sequences <= 0.0 && learned_.kv_tokens <= 0.0) learned_age_s_ = tuning::learned_limit_s;
+    learned_age_s_ = std::max(0.0, learned_age_s_ - tuning::held_back_limit_s);
     learned_.sequences = peak_.sequences;
 }
 

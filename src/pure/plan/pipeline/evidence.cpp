@@ -75,6 +75,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
         waiting_ = {};
         growth_per_s_ = {};
         rejected_rps_.reset();
+        if (can_wake_.value_or(false)) take(UnservedObserved{.can_wake = false}, now, config.mode);
     } else if (unserved_s_ > 0.0) {
         for (const Role role : all_roles) growth_per_s_[role] = ratio(growth_[role], unserved_s_);
         if (rejected_rps_) rejected_rps_ = ratio(open_.rejected, unserved_s_);
@@ -93,7 +94,8 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     // The histogram counts tokens, but the target applies to a request's mean. The FPMs show how many
     // requests share a slow engine, unless the measured mean proves them too optimistic.
     const Work& decode = work.decode;
-    if (open_.slow_tokens > 0.0) {
+    open_.decodes = decode.decodes > 0.0 ? decode.decodes : open_.tokens;
+    if (open_.slow_tokens > 0.0 || open_.tokens <= 0.0) {
         const Seconds explained{tuning::correction_least * ratio(decode.decode_time, decode.decodes)};
         open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
                                ? 1.0
@@ -131,8 +133,8 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
         double tokens = 0.0;
         double slow = 0.0;
         for (auto later = first; later != closed_.end() && later->end - first->end <= decoding; ++later) {
-            tokens += later->tokens;
-            slow += later->tokens * later->slow_share;
+            tokens += later->decodes;
+            slow += later->decodes * later->slow_share;
         }
         const Interval& i = *first;
         const auto in_time = [&](double late) {

@@ -59,12 +59,13 @@ private:
         double itl_ms = 0.0;  // sum
         double slow_tokens = 0.0;
         double slow_share = 0.0;  // of the requests, those with a mean ITL above the target
+        double decodes = 0.0;     // the weight of that share
         double rejected = 0.0;
         double admitted = 0.0;  // by the FPMs
         template <class Archive>
         void archive(Archive& a) {
             a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
-              rejected, admitted);
+              rejected, admitted, decodes);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);

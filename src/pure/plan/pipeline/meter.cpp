@@ -245,9 +245,10 @@ void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64
 
 Work Meter::close(Seconds elapsed) {
     const double kept = std::exp(-elapsed / policy_.averages_window);
+    const double itl_kept = retained(elapsed.count(), policy_.averages_window.count(), worked_s_);
     for (Engine& e : engines_) {
-        e.decode_time *= kept;
-        e.decodes *= kept;
+        e.decode_time *= itl_kept;
+        e.decodes *= itl_kept;
     }
     // Stalls count as work, but spread out so that one of them does not look like a burst.
     const double stalls = open_.passes > 0.0 ? stalled_ * (1.0 - kept) : 0.0;

@@ -56,7 +56,7 @@ Stages stages_of(const Course& c, const Cost& cost, const Evidence& evidence,
     s.capacity.bottleneck = cost.bottleneck;
     s.demand.waiting = evidence.waiting(c.tick.role);
     s.demand.rejected_rps = evidence.rejected_rps();
-    const bool hidden = c.demand.capped && !s.demand.waiting && !s.demand.rejected_rps;
+    const bool hidden = c.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
     if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.capacity.attainment;
     if (measured && measured->attainment) {
         s.capacity.attainment = measured->attainment;

@@ -110,6 +110,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.survey =
         s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
                        role == rejecting_ && evidence_.shedding(config_));
+    if (const auto measured = evidence_.measured(in.now))
+        tick.mostly_missed = measured->attainment_max.value_or(1.0) < tuning::shrink_min_attainment;
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
     tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);

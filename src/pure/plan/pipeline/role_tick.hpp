@@ -31,6 +31,7 @@ struct RoleTick {
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     Survey survey;
+    bool mostly_missed = false;         // by the measured outcomes
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
 

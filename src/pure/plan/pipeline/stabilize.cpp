@@ -84,6 +84,8 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     };
     keep(Replicas{1}, in.reason);
     keep(enough, Reason::scale_down_refused_consolidation);
+    if (tick.mostly_missed && !capacity.unreachable)
+        keep(tick.standing, Reason::scale_down_refused_consolidation);
     // Engines that still work off a backlog cannot take over the load of others.
     const auto backlogged = static_cast<double>(tick.survey.backlogged);
     if (backlogged > 0.0)

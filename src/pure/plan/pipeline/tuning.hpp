@@ -48,6 +48,8 @@ constexpr double outcome_window_s = 60.0;  // of the measured attainment; short 
 constexpr double evidence_reports = 3.0;  // a source is gone after this many missing reports
 constexpr double overdue_samples = 8.0;  // per TTFT target; bounds the memory for a source that reports often
 constexpr double rejected_max_factor = 4.0;  // times the ready engines; retries and floods inflate rejections
+constexpr double held_back_limit_s = 180.0;  // per tick with requests held back; 10 minutes of that last 6 hours
+constexpr double shrink_min_attainment = 0.5;  // below this, long prompts and chance do not explain the misses
 constexpr double unseen_ttft_max_share = 0.5;  // of the target; routing and KV transfer do not take longer
 
 // Demand

@@ -117,6 +117,10 @@ TEST_CASE("evidence: an overdue request counts once, whether it is served later 
 TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a request's mean") {
     Source s;
     LatencyObserved latency = served({200});
+    s.engines.late_decodes = 60.0;
+    s.run(60, latency);  // without an ITL histogram, the FPMs decide
+    CHECK(s.attainment() == doctest::Approx(0.4));
+    s.engines.late_decodes = 0.0;
     latency.itl = histogram_of({50, 50, 50, 50, 50, 50, 50, 300});
     s.run(60, latency);
     CHECK(s.attainment() == doctest::Approx(1.0));
@@ -134,7 +138,7 @@ TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a reques
 TEST_CASE("evidence: rare reports give an even rate, and expire") {
     Source s;
     for (const double waiting : {0.0, 60.0}) {
-        s.run(1, std::nullopt, UnservedObserved{Seconds{30}, {std::nullopt, waiting}, 90.0, 0.0, false});
+        s.run(1, std::nullopt, UnservedObserved{Seconds{30}, {std::nullopt, waiting}, 90.0, 0.0, true});
         s.run(29, std::nullopt);
     }
     CHECK(s.work.decode.queued_requests == doctest::Approx(10.0));
