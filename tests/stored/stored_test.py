@@ -74,8 +74,11 @@ PACKED = {
     "v10-pipeline-2/fpm-prefill": Learned(428, 148, 3, {"prefill": 167}, {"prefill": 5.0}),
     "v10-pipeline-2/scraped-agg": Learned(210, 151, 3, {"decode": 166}, {"decode": 4.99}),
     "v10-pipeline-2/scraped-disagg": Learned(302, 105, 3, {"prefill": 134, "decode": 162}, {"prefill": 5.0, "decode": 5.0}),
+    "v10-prefixed/classic-disagg": Learned(1462, 159, 5, {"prefill": 64, "decode": 64}, {"prefill": 5.0, "decode": 5.0}),
+    "v10-prefixed/fpm-disagg": Learned(983, 161, 3, {"prefill": 165, "decode": 196}, {"prefill": 5.0, "decode": 5.0}),
 }
 PACKED_SHA256 = {
+    "v10-prefixed": "ba11418e085b6b131742bcb0921bebb454585ca896c71f8712695d7045d4f6b6"
     "v10-pipeline-2": "1a00b398677be5ec8d75f569bc17ea4a17df9a2f1bc15b84999bfa52a7b57c97",
 }
 DECISION_FIELDS = ("decision_id", "prefill", "decode", "reason", "state")
