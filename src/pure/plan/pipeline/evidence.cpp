@@ -106,8 +106,10 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     open_.seconds = entry.elapsed;
     if (latency_until_ || rejected_rps_) closed_.push_back(open_);
     open_ = {};
-    std::erase_if(closed_,
-                  [&](const Interval& i) { return now - i.end >= Seconds{tuning::outcome_window_s}; });
+    // By their middle, so that jitter of the ticks does not decide.
+    std::erase_if(closed_, [&](const Interval& i) {
+        return (now - i.end).count() + i.seconds / 2.0 >= tuning::outcome_window_s;
+    });
 }
 
 void Evidence::resume() {

@@ -75,7 +75,14 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
     Engine& e = engines_[number_of(index)];
     const model::PassShape& shape = facts.shape;
     if (const auto* modelled = model_.find(index)) e.slowdown = modelled->slowdown;
+    if (shape.batch <= 0.0 && cost_.kind == EngineKind::aggregated) {
+        e.paused_s += facts.weight * seconds;
+        e.joining += facts.weight * facts.started;
+    }
     if (shape.batch > 0.0) {
+        // An engine that runs prefill in passes of its own pauses the requests that were decoding.
+        const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
+                              std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
         e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
         // Three slow passes in a row are believed, whatever the model says.
         if (cost_.kind == EngineKind::decode)
@@ -86,8 +93,8 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         const double span = std::clamp(cost_.decode_passes * tuning::itl_span_share, tuning::itl_span_least,
                                        tuning::itl_span_most);
         if (e.decodes <= 0.0) e.pass_recent = e.pass_now;
-        e.pass_recent += std::min(1.0, facts.weight / span) * (seconds - e.pass_recent);
-        e.decode_time += facts.weight * shape.batch * std::max(seconds, facts.seconds);
+        e.pass_recent += std::min(1.0, facts.weight / span) * (seconds + paused - e.pass_recent);
+        e.decode_time += facts.weight * shape.batch * (std::max(seconds, facts.seconds) + paused);
         e.decodes += facts.weight * shape.batch;
     }
     if (!cost_.known || e.pass_recent <= cost_.configured.pass) return;
@@ -152,6 +159,7 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, dou
         pass = mixed ? std::max(e.pass_now, e.pass_recent) : e.pass_now;
         l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
     }
+    if (e.paused_s > 0.0 && !facts.last.empty()) l.pass = std::max(l.pass, ratio(e.decode_time, e.decodes));
     l.severe = pass > tuning::severe_itl_factor * cost_.planned.pass;
     if (const Backlog queue = dialect_.queue_of(facts); !queue.empty() || share_waiting > 0.0) {
         const double waiting = wait(queue, e) + share_waiting * cost_.per_waiting;

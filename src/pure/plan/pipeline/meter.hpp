@@ -101,11 +101,13 @@ private:
         double last_s = 0.0;  // of the last pass, which ended at `last_at`
         TimePoint last_at{};
         double prompt_s = 0.0;  // spent on the newest prompt so far
+        double paused_s = 0.0;  // in passes with prefill only, since the last decode pass
+        double joining = 0.0;   // requests that started in them
         template <class Archive>
         void archive(Archive& a) {
             a(pass_now, before, pass_recent, decode_time, decodes, blocked, at_limit, slowdown, alone_since,
               breach, hot);
-            a.added(last_s, last_at, prompt_s);
+            a.added(last_s, last_at, prompt_s, paused_s, joining);
         }
     };
     struct Latency {
