@@ -78,7 +78,7 @@ PACKED = {
     "v10-prefixed/fpm-disagg": Learned(983, 161, 3, {"prefill": 165, "decode": 196}, {"prefill": 5.0, "decode": 5.0}),
 }
 PACKED_SHA256 = {
-    "v10-prefixed": "ba11418e085b6b131742bcb0921bebb454585ca896c71f8712695d7045d4f6b6"
+    "v10-prefixed": "ba11418e085b6b131742bcb0921bebb454585ca896c71f8712695d7045d4f6b6",
     "v10-pipeline-2": "1a00b398677be5ec8d75f569bc17ea4a17df9a2f1bc15b84999bfa52a7b57c97",
 }
 DECISION_FIELDS = ("decision_id", "prefill", "decode", "reason", "state")
