@@ -4,6 +4,7 @@ Usage: scale_requests_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
 
 import json
 import pathlib
+import socket
 import sys
 
 ROOT = pathlib.Path(sys.argv[3])
@@ -34,7 +35,6 @@ class Owner(Planner):
                     "scale_requests.pools": json.dumps(POOLS)}
         Program.__init__(self, dynaplan, "serve", *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
         self.url = self.err.until(r"(http://[0-9.]+:[0-9]+)")
-        self.listen = self.url.removeprefix("http://")
 
 
 class ScaleRequests(LiveCase):
@@ -94,8 +94,12 @@ class ScaleRequests(LiveCase):
         self.assertEqual(planner.stop(), 0)
 
     def test_an_owner_that_is_away_holds_decisions_and_nothing_else(self) -> None:
-        owner = self.owner(16)
-        listen = owner.listen
+        holder = socket.socket()  # keeps the port from other processes while the owner is away
+        self.addCleanup(holder.close)
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        listen = f"127.0.0.1:{holder.getsockname()[1]}"
+        owner = self.owner(16, listen=listen)
         self.assertEqual(owner.stop(), 0)
         planner = self.client(owner)
         until(lambda: 'verdict="failed"' in planner.call("GET", "/metrics")[1], "nobody answers")
