@@ -82,7 +82,7 @@ Result<std::vector<NamedValue>> read_config(const json* config) {
         if (std::ranges::none_of(fields, [&](const UpdatableField& f) { return f.name == name; }))
             return failure("config." + printable(name) +
                            ": is not in supported_fields of GET /engine/planner/config");
-        auto value = read_value(*find_field(name), item.value());
+        auto value = read_value(*dynaplan::find_field(name), item.value());
         if (!value) return failure("config." + name + ": " + value.error().message);
         values.emplace_back(name, std::move(*value));
     }
