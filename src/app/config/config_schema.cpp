@@ -42,8 +42,8 @@ Json type_of(const FieldInfo& f) {
         case FieldType::integer:
         case FieldType::number: add_numeric(out, f); break;
     }
-    if (!f.zero_word.empty()) return Json{{"anyOf", {out, {{"const", f.zero_word}}}}};
     if (f.nullable) out["type"] = {out["type"], "null"};
+    if (!f.zero_word.empty()) return Json{{"anyOf", {out, {{"const", f.zero_word}}}}};
     return out;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "core/units.hpp"
 
@@ -43,6 +44,9 @@ enum class ScaleToZero : std::uint8_t { never, with_minimum_zero, always };
 enum class EqualDecision : std::uint8_t { reference, suppress };
 enum class EstimateFloor : std::uint8_t { reference, fit_range };
 
+// The step limit without decision_step_max. The pipeline allows more in a large fleet.
+inline constexpr std::int64_t default_step_max = 8;
+
 // The initialisers are those of `preset: dynaplan`; dynamo_policy() gives the reference's.
 struct Policy {
     Algorithm algorithm = Algorithm::choose;
@@ -66,7 +70,7 @@ struct Policy {
     Trigger trigger = Trigger::event;
     Seconds reaction_min_interval{0.25};
     LoadStep load_step = LoadStep::queue;
-    std::int64_t decision_step_max = 8;  // replicas per role and decision; 0 = none
+    std::optional<std::int64_t> decision_step_max;  // replicas per role and decision; 0 = none
     TrafficUnknown traffic_unknown = TrafficUnknown::hold;
     TrafficIdle traffic_idle = TrafficIdle::carry_lengths;
     std::int64_t idle_windows = 3;  // throughput windows

@@ -23,7 +23,9 @@ struct Compatible {
 
 Compatible compare(const Planner& old, const Planner& next) {
     std::vector<NamedValue> changes = changes_between(old.config(), next.config());
-    std::erase_if(changes, [](const NamedValue& change) { return change.first == "policy.algorithm"; });
+    std::erase_if(changes, [](const NamedValue& change) {
+        return change.first == "policy.algorithm" || change.first == "policy.decision_step_max";
+    });
     const auto unchanged = [&changes](std::initializer_list<std::string_view> prefixes) {
         for (const NamedValue& change : changes) {
             for (const std::string_view prefix : prefixes) {

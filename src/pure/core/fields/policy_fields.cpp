@@ -132,8 +132,9 @@ std::vector<Field> knowledge_rules() {
                                         seconds(0, true, hour_s)),
         rule<&P::load_step>("load_step", "Scale up by one replica, or by as many as the queue requires."),
         rule<&P::decision_step_max>("decision_step_max",
-                                    "Maximum change in a role's replicas per decision. Minimum replicas and "
-                                    "the GPU budget take precedence.",
+                                    "Maximum change in a role's replicas per decision. null: by 8 replicas "
+                                    "or by a factor of 3, whichever allows more; by 8 under the classic "
+                                    "policy. Minimum replicas and the GPU budget take precedence.",
                                     {.unit = "replicas", .minimum = 0, .maximum = 1e9, .zero_word = "none"}),
     };
 }

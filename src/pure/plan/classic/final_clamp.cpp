@@ -16,7 +16,7 @@ FinalClamp::FinalClamp(const PlannerConfig& c)
       throughput_{c.enable_throughput_scaling},
       load_{c.enable_load_scaling},
       follows_arrivals_{c.follows_arrivals()},
-      step_max_{c.policy.decision_step_max},
+      step_max_{c.policy.decision_step_max.value_or(default_step_max)},
       zero_allowed_{c.policy.scale_to_zero != ScaleToZero::never},
       suppress_equal_{c.policy.equal_decision == EqualDecision::suppress},
       shrink_only_{c.policy.budget_clamp == BudgetClamp::shrink_only},

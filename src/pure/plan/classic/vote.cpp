@@ -13,7 +13,7 @@ Voting::Voting(const PlannerConfig& c)
       ttft_{c.ttft},
       itl_{c.itl},
       sensitivity_{static_cast<double>(c.load_scaling_down_sensitivity) / 100.0},
-      step_max_{c.policy.decision_step_max},
+      step_max_{c.policy.decision_step_max.value_or(default_step_max)},
       ignore_unreachable_{c.policy.unreachable_sla == UnreachableSla::ignore},
       check_survivors_{c.policy.scale_down_check == ScaleDownCheck::consolidation},
       survive_{check_survivors_ ? survive_consolidation : survive_always},

@@ -25,7 +25,7 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
     Limited out{in.held.result, in.held.result.replicas, {}};
     if (in.held.frozen) return out;
-    if (const Replicas step{config.policy.decision_step_max}; step > Replicas{0}) {
+    if (const Replicas step{config.policy.decision_step_max.value_or(default_step_max)}; step > Replicas{0}) {
         const Replicas known =
             std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
         clamp_to(out, std::clamp(out.result.replicas, tick.desired() - step, known + step), ClampStage::step,
