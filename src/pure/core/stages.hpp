@@ -41,6 +41,7 @@ struct DemandResult {
     bool traffic_disagrees = false;   // the last traffic reading contradicts the engines and is not used
     std::optional<double> waiting{};  // requests in front of the engines; empty without a source
     std::optional<double> rejected_rps{};
+    std::optional<double> margin{};  // the part of `forecast` that covers past rises and lost replicas
 };
 
 struct CapacityResult {
@@ -63,8 +64,9 @@ struct Stages {
     StageResult stabilize;
     StageResult hold;
     StageResult limit;
-    std::optional<EngineKey> hot_engine;   // overloaded while most others are not
-    std::optional<EngineKey> slow_engine;  // needs much longer than the others for the same pass
+    std::optional<EngineKey> hot_engine;       // overloaded while most others are not
+    std::optional<EngineKey> slow_engine;      // needs much longer than the others for the same pass
+    std::optional<TimePoint> scale_down_at{};  // if the role waits for it, and the load stays as it is
 };
 
 }  // namespace dynaplan

@@ -28,6 +28,7 @@ void write_stages(JsonWriter& w, const Stages& s) {
     w.key("stages").begin_object();
     w.key("demand").begin_object().member("basis", to_string(s.demand.basis));
     w.member_if("load", s.demand.load).member_if("forecast", s.demand.forecast);
+    w.member_if("margin", s.demand.margin);
     w.member("horizon_s", s.demand.horizon.count());
     w.member("traffic_disagrees", s.demand.traffic_disagrees);
     w.member_if("waiting", s.demand.waiting).member_if("rejected_rps", s.demand.rejected_rps).end_object();
@@ -42,6 +43,7 @@ void write_stages(JsonWriter& w, const Stages& s) {
     write_stage(w, "limit", s.limit);
     write_engine(w, "hot_engine", s.hot_engine);
     write_engine(w, "slow_engine", s.slow_engine);
+    if (s.scale_down_at) w.member("scale_down_at", seconds_of(*s.scale_down_at));
     w.end_object();
 }
 
