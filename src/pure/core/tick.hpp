@@ -126,8 +126,6 @@ struct TickResult {
     PerRole<std::optional<Replicas>> asked;  // what each role would get if nothing restrained it
     // What each would get if GPUs were unlimited, everything else as it is.
     PerRole<std::optional<Replicas>> without_budget;
-    // What each needs for its present load. Decides which role gets GPUs when the budget is short.
-    PerRole<std::optional<Replicas>> claim;
     // What the forecast needs, with a margin; empty without a throughput pass that decided.
     PerRole<std::optional<Replicas>> needed_with_margin;
     PerRole<std::optional<Room>> room;  // empty: the load pass did not run, or knows nothing
