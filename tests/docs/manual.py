@@ -16,6 +16,7 @@ FIRST_DECISION = "docs/guides/quickstart.md#get-a-first-decision"
 # Pages and sections whose commands need more than a planner, and the test that runs them.
 TESTED_BY = {
     FIRST_DECISION: "tests/docs/quickstart_test.py",
+    "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "docs/guides/install.md": "tests/install/installation.py",
     "docs/guides/kubernetes.md": "tests/integration/kubernetes/guide_test.py",

@@ -5,3 +5,7 @@ foreach version : ['1.6.1', '1.5.1', '1.1.1']
   test('dynamo ' + version, find_program('python3'), suite: 'long', timeout: 3600, is_parallel: false, depends: [dynaplan],
     args: dynamo_args + ['--long', '--dynamo', version, '--jobs', '4'])
 endforeach
+test('planner comparison', find_program('python3'), suite: 'unit', timeout: 120, depends: [dynaplan],
+  args: [files('comparison_test.py'), 'Report', 'Cache'], env: {'DYNAPLAN': dynaplan.full_path()})
+test('planner comparison replay', find_program('python3'), suite: 'long', timeout: 1800, depends: [dynaplan],
+  args: [files('comparison_test.py'), 'Replay'], env: {'DYNAPLAN': dynaplan.full_path()})

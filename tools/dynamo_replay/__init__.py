@@ -1,0 +1,1 @@
+"""Dynaplan against Dynamo's planner in Dynamo's offline replay. tools/compare_planners.py runs it."""
