@@ -115,6 +115,14 @@ TEST_CASE("carry over: fleet, start-up time, models and forecasts survive a chan
     }
 }
 
+TEST_CASE("carry over: a stored step limit of 8 gives way to the default without a loss") {
+    PlannerConfig config = trained::config_for(Algorithm::classic);
+    config.policy.decision_step_max = 8;
+    Planner old{config};
+    config.policy.decision_step_max.reset();
+    CHECK(StoredState::carry_over(old, config).lost.empty());
+}
+
 TEST_CASE("carry over: another interval keeps the request rate") {
     Planner old = trained::planner(Algorithm::classic);
     for (const double interval : {10.0, 30.0, 600.0}) {

@@ -25,12 +25,12 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
     Limited out{in.held.result, in.held.result.replicas, {}};
     if (in.held.frozen) return out;
-    if (const Replicas step{config.policy.decision_step_max.value_or(default_step_max)}; step > Replicas{0}) {
-        const Replicas known =
-            std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
-        clamp_to(out, std::clamp(out.result.replicas, tick.desired() - step, known + step), ClampStage::step,
-                 Reason::step_capped);
-    }
+    const Replicas known =
+        std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
+    clamp_to(out,
+             std::clamp(out.result.replicas, step_range(tick.desired(), config).first,
+                        step_range(known, config).second),
+             ClampStage::step, Reason::step_capped);
     // More replicas than desired may be ready, such as those of another leader. An overloaded role keeps
     // them.
     if (tick.survey.breach && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
@@ -74,6 +74,14 @@ PerRole<Replicas> protected_counts(const PerRole<LimitInput>& in, const Budget& 
 }
 
 }  // namespace
+
+std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
+    const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};
+    if (step == Replicas{0}) return {Replicas{0}, Replicas{INT64_MAX}};
+    const std::int64_t factor = config.policy.decision_step_max ? 1 : tuning::step_factor;
+    return {std::min(from - step, Replicas{(from.count() + factor - 1) / factor}),
+            std::max(from + step, Replicas{from.count() * factor})};
+}
 
 PerRole<Limited> limit(const PerRole<LimitInput>& in, const PlannerConfig& config) {
     PerRole<Limited> out;

@@ -24,6 +24,8 @@ struct Limited {
     std::vector<ClampStage> clamps;
 };
 
+// The lowest and highest count that one decision may set.
+[[nodiscard]] std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig&);
 [[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -157,10 +157,7 @@ void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& sched
         if (survey.pass.count > 0.0)
             itl_audit_.estimated(Seconds{survey.pass.sum / survey.pass.count / traffic_.tokens_per_pass()});
         if (c.limited.result.replicas > c.tick.desired()) ordered_at_ = c.tick.now;
-        if (scheduled.run_throughput && config_.policy.decision_step_max != 0)
-            traffic_.cap_floor(
-                role,
-                c.tick.standing + Replicas{config_.policy.decision_step_max.value_or(default_step_max)});
+        if (scheduled.run_throughput) traffic_.cap_floor(role, step_range(c.tick.standing, config_).second);
     }
     write_decision(courses, scheduled, config_, result);
 }

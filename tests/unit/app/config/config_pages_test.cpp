@@ -124,6 +124,7 @@ TEST_CASE("pages: the schema accepts what show writes and refuses what check ref
         CHECK_FALSE(load(wrong).ok());
     }
     CHECK(accepts(schema, Json::parse(R"({"ttft_ms": 300, "policy": {"decision_step_max": "none"}})")));
+    CHECK(accepts(schema, Json::parse(R"({"policy": {"decision_step_max": null}})")));
 }
 
 TEST_CASE("show: what it prints loads again to the same configuration") {
