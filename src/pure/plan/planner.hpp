@@ -141,7 +141,8 @@ private:
     void want_studies(TimePoint now);
     void want_last_traffic(TimePoint now);
     void propose(const TickResult&, DiagnosticsReport&);
-    void apply_limits(const TickInput&, TickResult&);
+    [[nodiscard]] RolePlan plan_of(Role, const Restraint&) const;
+    void record_limits(const PerRole<RolePlan>&, TickResult&);
     void report(const TickResult&, const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
 

@@ -1,8 +1,7 @@
-// Applies the limits of the whole deployment to a policy's result, and to its explanation.
+// Describes the fleet to the allocator, and writes its answer into the result, the explanation and the guard.
 #include <algorithm>
 
 #include "plan/planner.hpp"
-#include "plan/sizing/fleet_limits.hpp"
 
 namespace dynaplan::plan {
 
@@ -21,32 +20,25 @@ void explain(Role role, const RolePlan& plan, Reason reason, TickResult& result)
 
 }  // namespace
 
-void Planner::apply_limits(const TickInput& input, TickResult& result) {
-    ScalingTarget target = result.scale_to.value_or(ScalingTarget{});
-    PerRole<RolePlan> plans;
-    for (const Role role : all_roles) {
-        if (!has_role(config().mode, role)) continue;
-        const RoleFleet& replicas = fleet(role);
-        const Restraint& restraint = input.restraint[role];
-        RolePlan& plan = plans[role];
-        plan.current = guard_.expected(role).value_or(replicas.ready());
-        plan.ready = replicas.ready();
-        plan.overdue = restraint.overdue + std::min(restraint.lost, replicas.long_lost(now_));
-        plan.minimum = std::max(config().minimum(role), std::min(plan.current, Replicas{1}));
-        plan.target = config().paused[role] ? plan.current : target[role].value_or(plan.current);
-        plan.counted = guard_.counted(role, now_);
-        plan.wish =
-            !restraint.ready_unknown ? result.without_budget[role].value_or(plan.target) : plan.target;
-        plan.frozen = restraint.frozen && plan.target == plan.current;
-        plan.ordering =
-            plan.frozen && restraint.closed == Reason::decision_pending && plan.current > plan.ready;
-        plan.rolling = replicas.inventory().rolling;
-        plan.gpus = policy_->capabilities()[role].num_gpu;
-        plan.watts = replicas.watts();
-        if (auto& why = result.why.role[role]) why->unavailable = restraint.lost + restraint.overdue;
-    }
-    limit_fleet(plans, config());
+RolePlan Planner::plan_of(Role role, const Restraint& restraint) const {
+    const RoleFleet& replicas = fleet(role);
+    RolePlan plan;
+    plan.current = guard_.expected(role).value_or(replicas.ready());
+    plan.ready = replicas.ready();
+    plan.overdue = restraint.overdue + std::min(restraint.lost, replicas.long_lost(now_));
+    plan.minimum = std::max(config().minimum(role), std::min(plan.current, Replicas{1}));
+    plan.counted = guard_.counted(role, now_);
+    plan.frozen = restraint.frozen;
+    plan.may_yield = !restraint.closed && !restraint.shrink_blocked;
+    plan.ordering = restraint.closed == Reason::decision_pending && plan.current > plan.ready;
+    plan.rolling = replicas.inventory().rolling;
+    plan.gpus = policy_->capabilities()[role].num_gpu;
+    plan.watts = replicas.watts();
+    return plan;
+}
 
+void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) {
+    ScalingTarget target = result.scale_to.value_or(ScalingTarget{});
     bool limited = false;
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];

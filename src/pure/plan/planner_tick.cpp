@@ -81,9 +81,11 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     input.worker_counts = counts();
     if (due.load || pipeline_)
         input.fpm = FpmSnapshot{tracker_.reported(Role::prefill), tracker_.reported(Role::decode)};
+    PerRole<RolePlan> plans;
     for (const Role role : all_roles) {
         input.restraint[role] = guard_.restraint(role, now);
         if (!has_role(config().mode, role)) continue;
+        plans[role] = plan_of(role, input.restraint[role]);
         input.startup = std::max(input.startup, guard_.startup(role));
         input.startup_expected = std::max(input.startup_expected, guard_.startup_expected(role, now));
         input.starting_for[role] = guard_.starting_for(role, now);
@@ -93,14 +95,16 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         }
     }
 
-    TickResult result = policy_->on_tick(tick, input);
+    TickResult result = policy_->on_tick(tick, input, plans);
     for (const Role role : all_roles) {
+        if (auto& why = result.why.role[role])
+            why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
         if (const auto& at = result.hot_engine[role])
             result.why.role[role]->stages->hot_engine = tracker_.key_of(role, *at);
         if (const auto& at = result.slow_engine[role])
             result.why.role[role]->stages->slow_engine = tracker_.key_of(role, *at);
     }
-    apply_limits(input, result);
+    record_limits(plans, result);
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
     guard_.asked(result, due.throughput, config().enable_throughput_scaling, now);

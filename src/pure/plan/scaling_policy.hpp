@@ -12,6 +12,7 @@
 #include "core/pass_totals.hpp"
 #include "core/result.hpp"
 #include "core/tick.hpp"
+#include "plan/sizing/fleet_limits.hpp"
 #include "profile/sweep.hpp"
 
 namespace dynaplan::plan {
@@ -74,7 +75,8 @@ public:
     // Signals a gap in the events, such as a restart.
     virtual void resume() = 0;
 
-    virtual TickResult on_tick(const ScheduledTick&, const TickInput&) = 0;
+    // `plans` describe the fleet. The policy adds what it wants, and has the budgets applied to them.
+    virtual TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>& plans) = 0;
     // Whether the engine misses a latency target now. A breach on every engine triggers an early tick.
     [[nodiscard]] virtual bool in_breach(Role, const EngineObservation&, TimePoint now) const = 0;
     // Whether the last traffic reading counted a request.

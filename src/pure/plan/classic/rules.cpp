@@ -188,6 +188,18 @@ TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
     return result;
 }
 
+TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in, PerRole<RolePlan>& plans) {
+    TickResult result = on_tick(tick, in);
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        const bool decided = result.scale_to && has_role(config_.mode, role) && !config_.paused[role];
+        plan.wish = plan.target = decided ? (*result.scale_to)[role].value_or(plan.current) : plan.current;
+        if (!in.restraint[role].ready_unknown) plan.wish = result.without_budget[role].value_or(plan.target);
+    }
+    limit_fleet(plans, config_, Division::done);
+    return result;
+}
+
 ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTick& tick, TickResult& result) {
     const Reading<Traffic> reading = in.traffic.value_or(Reading<Traffic>::unknown());
     const Seconds window =

@@ -44,7 +44,8 @@ public:
                              const std::optional<profile::DecodeSweep>&) override;
 
     ScheduledTick initial_tick(TimePoint start);
-    TickResult on_tick(const ScheduledTick&, const TickInput&) override;
+    TickResult on_tick(const ScheduledTick&, const TickInput&);
+    TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     // fpm_sampling: every. A report as it arrives; false if it was set aside as a warm-up outlier.
     bool observe(Role, EngineIndex, const ForwardPass&, TimePoint now);

@@ -1,7 +1,5 @@
 #include "plan/pipeline/limit.hpp"
 
-#include "plan/sizing/budget.hpp"
-
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -23,14 +21,13 @@ Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
 
 Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
-    Limited out{in.held.result, in.held.result.replicas, {}};
+    Limited out{in.held.result, {}, {}};
     if (in.held.frozen) return out;
     const Replicas known =
         std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
-    clamp_to(out,
-             std::clamp(out.result.replicas, step_range(tick.desired(), config).first,
-                        step_range(known, config).second),
-             ClampStage::step, Reason::step_capped);
+    const Replicas lowest = step_range(tick.desired(), config).first;
+    const Replicas highest = step_range(known, config).second;
+    clamp_to(out, std::clamp(out.result.replicas, lowest, highest), ClampStage::step, Reason::step_capped);
     // More replicas than desired may be ready, such as those of another leader. An overloaded role keeps
     // them.
     if (tick.survey.breach && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
@@ -48,29 +45,7 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     if (zero_wanted && !in.can_wake.value_or(false) && out.result.replicas == Replicas{1} &&
         (out.result.reason == Reason::minimum_applied || out.result.reason == Reason::no_change))
         out.result.reason = Reason::wake_unavailable;
-    out.without_budget = out.result.replicas;
     return out;
-}
-
-// The replicas that the other role's growth may not take: all that stand, unless that role is clearly below
-// its share of the budget.
-PerRole<Replicas> protected_counts(const PerRole<LimitInput>& in, const Budget& budget) {
-    PerRole<Replicas> kept{in.prefill.tick->desired(), in.decode.tick->desired()};
-    if (budget_pair_shrink_only(budget, kept, kept) != kept)
-        kept = {in.prefill.tick->ready, in.decode.tick->ready};
-    if (!in.prefill.needed || !in.decode.needed) return kept;
-    const PerRole<Replicas> fair = budget_pair_reference(
-        budget, {std::max(*in.prefill.needed, Replicas{1}), std::max(*in.decode.needed, Replicas{1})});
-    for (const Role role : all_roles) {
-        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
-        const bool short_of_share =
-            static_cast<double>(fair[other].count()) >
-            tuning::short_factor * static_cast<double>(in[other].tick->desired().count());
-        const Restraint& restraint = in[role].tick->restraint;
-        if (short_of_share && !restraint.closed && !restraint.shrink_blocked)
-            kept[role] = std::min(kept[role], fair[role]);
-    }
-    return kept;
 }
 
 }  // namespace
@@ -83,37 +58,18 @@ std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& con
             std::max(from + step, Replicas{from.count() * factor})};
 }
 
-PerRole<Limited> limit(const PerRole<LimitInput>& in, const PlannerConfig& config) {
+PerRole<Limited> limit(const PerRole<LimitInput>& in, PerRole<RolePlan>& plans, const PlannerConfig& config) {
     PerRole<Limited> out;
-    PerRole<Replicas> wanted;
     for (const Role role : all_roles) {
-        if (in[role].tick != nullptr) out[role] = limit_role(in[role], config);
-        wanted[role] = out[role].result.replicas;
+        if (in[role].tick == nullptr) continue;
+        out[role] = limit_role(in[role], config);
+        plans[role].wish = plans[role].target = out[role].without_budget = out[role].result.replicas;
+        plans[role].claim = in[role].needed;
     }
-    const Budget budget{Gpus{config.max_gpu_budget},
-                        {config.minimum(Role::prefill), config.minimum(Role::decode)},
-                        {in.prefill.gpus, in.decode.gpus}};
-    for (const Role role : all_roles) {
-        if (in[role].tick == nullptr || in[role].held.frozen) continue;
-        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
-        Replicas allowed;
-        if (in[other].tick == nullptr) {
-            allowed = budget_single_shrink_only(budget, role, wanted[role], in[role].tick->ready);
-        } else if (in[other].held.frozen) {
-            allowed = budget_beside(budget, role, wanted[role], in[role].tick->desired(), wanted[other]);
-        } else {
-            allowed = budget_pair_shrink_only(budget, wanted, protected_counts(in, budget))[role];
-        }
-        clamp_to(out[role], allowed, ClampStage::budget, Reason::budget_capped);
-    }
-    // A role does not give up GPUs that the other one cannot use.
-    for (const Role role : all_roles) {
-        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
-        if (in[role].tick == nullptr || in[other].tick == nullptr) continue;
-        Replicas& count = out[role].result.replicas;
-        const Replicas kept = std::min(wanted[role], in[role].tick->desired());
-        if (count < kept) count = budget_beside(budget, role, kept, count, out[other].result.replicas);
-    }
+    limit_fleet(plans, config, Division::pending);
+    for (const Role role : all_roles)
+        clamp_to(out[role], plans[role].target, ClampStage::budget,
+                 plans[role].limited_by.value_or(Reason::budget_capped));
     return out;
 }
 

@@ -1,9 +1,10 @@
-// Stage 6: what do the step size, the minimum and the GPU budget allow?
+// Stage 6: what do the step size, the minimum and the budgets allow?
 #pragma once
 
 #include <vector>
 
 #include "plan/pipeline/hold.hpp"
+#include "plan/sizing/fleet_limits.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -12,10 +13,8 @@ struct LimitInput {
     Held held;
     std::optional<Replicas> needed;  // decides which role gets GPUs when the budget is short
     bool idle = false;               // traffic is known to have stopped
-    std::optional<Gpus> gpus;
-    bool resting = false;  // the engines are idle
-    std::optional<bool>
-        can_wake;  // whether a request would bring the role back from zero; empty: no source says
+    bool resting = false;            // the engines are idle
+    std::optional<bool> can_wake;    // a request would bring the role back from zero; empty: no source says
 };
 
 struct Limited {
@@ -26,6 +25,6 @@ struct Limited {
 
 // The lowest and highest count that one decision may set.
 [[nodiscard]] std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig&);
-[[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, const PlannerConfig&);
+[[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, PerRole<RolePlan>&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

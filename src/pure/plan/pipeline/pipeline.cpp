@@ -15,7 +15,7 @@ std::optional<Replicas> claim_of(const Course& c) {
 
 }  // namespace
 
-TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in) {
+TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in, PerRole<RolePlan>& plans) {
     TickResult result;
     PerRole<Course> courses = measure(in);
     read_traffic(scheduled, in, courses, result);
@@ -38,15 +38,11 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
-        wanted[role] = {&c.tick,
-                        c.held,
-                        claim_of(c),
-                        c.demand.traffic.idle,
-                        capabilities_[role].num_gpu,
-                        c.demand.basis == DemandBasis::idle,
-                        can_wake(c.tick)};
+        wanted[role] = {
+            &c.tick,         c.held, claim_of(c), c.demand.traffic.idle, c.demand.basis == DemandBasis::idle,
+            can_wake(c.tick)};
     }
-    PerRole<Limited> limited = limit(wanted, config_);
+    PerRole<Limited> limited = limit(wanted, plans, config_);
     for (const Role role : roles_) courses[role].limited = std::move(limited[role]);
     finish(courses, scheduled, result);
     return result;

@@ -16,7 +16,7 @@ public:
     explicit Pipeline(const PlannerConfig&);
 
     [[nodiscard]] std::uint32_t revision() const override { return 3; }
-    TickResult on_tick(const ScheduledTick&, const TickInput&) override;
+    TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
     void reconfigure(const PlannerConfig&) override;

@@ -147,9 +147,8 @@ constexpr double too_few_s = 10800.0;  // a count that failed at this load is no
 constexpr double heard_share = 0.7;  // of the engines must report before the role scales down
 
 // Limit
-constexpr int step_factor = 3;  // by default, one decision may triple a role or cut it to a third
+constexpr int step_factor = 3;         // by default, one decision may triple a role or cut it to a third
 constexpr double most_replicas = 1e6;  // keeps absurd inputs far from integer overflow
-constexpr double short_factor = 1.15;  // a role this far below its share of the budget takes GPUs over
 // clang-format on
 
 // At most this many unavailable replicas are replaced, or as many as are ready. More point to a full cluster,

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <limits>
 
+#include "plan/sizing/budget.hpp"
+
 namespace dynaplan::plan {
 
 namespace {
@@ -25,6 +27,9 @@ struct Resource {
     [[nodiscard]] double of(Role role, Replicas n) const {
         return each[role] * static_cast<double>(n.count());
     }
+    [[nodiscard]] bool fit(const PerRole<Replicas>& n) const {
+        return of(Role::prefill, n.prefill) + of(Role::decode, n.decode) <= limit;
+    }
     [[nodiscard]] double total(const Plans& plans, Replicas RolePlan::*count) const {
         return of(Role::prefill, plans.prefill.*count) + of(Role::decode, plans.decode.*count);
     }
@@ -35,7 +40,7 @@ struct Resource {
     }
 };
 
-void set(RolePlan& plan, Replicas target, Reason reason) {
+void set(RolePlan& plan, Replicas target, std::optional<Reason> reason) {
     if (plan.frozen || target == plan.target) return;
     plan.target = target;
     plan.limited_by = reason;
@@ -45,7 +50,8 @@ void set(RolePlan& plan, Replicas target, Reason reason) {
 Replicas kept(const RolePlan& plan) { return std::min(plan.current, plan.target); }
 
 // Lowers the targets in proportion until they fit, but not below `least`.
-void lower(Plans& plans, const Resource& resource, const PerRole<Replicas>& least, Reason reason) {
+void lower(Plans& plans, const Resource& resource, const PerRole<Replicas>& least,
+           std::optional<Reason> reason) {
     const double total = resource.total(plans, &RolePlan::target);
     if (total <= resource.limit) return;
     Replicas prefill = plans.prefill.target;
@@ -58,8 +64,33 @@ void lower(Plans& plans, const Resource& resource, const PerRole<Replicas>& leas
     }
 }
 
-void lower_growth(Plans& plans, const Resource& resource, Reason reason) {
+void lower_growth(Plans& plans, const Resource& resource, std::optional<Reason> reason) {
     lower(plans, resource, {kept(plans.prefill), kept(plans.decode)}, reason);
+}
+
+// Growth gives way first. A role loses replicas only if they exceed the budget, or if the other role is
+// clearly below its share.
+void divide(Plans& plans, const Resource& gpus, const PlannerConfig& config) {
+    constexpr double short_factor = 1.15;  // chance moves a share by less
+    const PerRole<Replicas> minimum{config.minimum(Role::prefill), config.minimum(Role::decode)};
+    const auto fixed = [&](Role role) { return plans[role].frozen && gpus.each[role] > 0.0; };
+    if (std::ranges::any_of(all_roles, fixed) || !gpus.fit(minimum)) return lower_growth(plans, gpus, {});
+    const auto claim = [&](Role role) { return *std::max(plans[role].claim, std::optional{Replicas{1}}); };
+    const Budget budget{Gpus{config.max_gpu_budget}, minimum, {plans.prefill.gpus, plans.decode.gpus}};
+    const auto share = budget_pair_reference(budget, {claim(Role::prefill), claim(Role::decode)});
+    PerRole<Replicas> least;
+    for (const Role role : all_roles) {
+        const RolePlan& plan = plans[role];
+        const RolePlan& other = plans[other_of(role)];
+        Replicas stays = gpus.total(plans, &RolePlan::current) <= gpus.limit ? plan.current : plan.ready;
+        const double due = static_cast<double>(share[other_of(role)].count()) / short_factor;
+        if (plan.may_yield && plan.claim && other.claim && static_cast<double>(other.current.count()) < due)
+            stays = std::min(stays, share[role]);
+        least[role] = std::max(std::min(stays, plan.target), minimum[role]);
+    }
+    lower(plans, gpus, gpus.fit(least) ? least : minimum, {});
+    RolePlan& decode = plans.decode;  // gives up no GPUs that prefill cannot use
+    decode.target = std::clamp(gpus.room(Role::decode, plans.prefill.target), decode.target, decode.wish);
 }
 
 // Raises the targets in proportion until they use `floor` GPUs, but not above `most` or the upper bound.
@@ -164,12 +195,16 @@ void keep_power_budget(Plans& plans, double limit) {
 
 }  // namespace
 
-void limit_fleet(Plans& plans, const PlannerConfig& config) {
+void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
+    for (const Role role : all_roles) {  // a policy may take a pending change back
+        if (plans[role].target != plans[role].current) plans[role].frozen = plans[role].ordering = false;
+    }
     const Resource gpus{{static_cast<double>(plans.prefill.gpus.value_or(Gpus{1}).count()),
                          static_cast<double>(plans.decode.gpus.value_or(Gpus{1}).count())},
                         config.max_gpu_budget < 0 ? std::numeric_limits<double>::infinity()
                                                   : static_cast<double>(config.max_gpu_budget)};
     if (plans.prefill.gpus && plans.decode.gpus && config.policy.scaling_guard == ScalingGuard::always) {
+        if (division == Division::pending) divide(plans, gpus, config);
         release_overdue(plans, gpus, &RolePlan::wish, Reason::budget_capped);
         // A policy does not count replicas that it cannot hear.
         lower_growth(plans, gpus, Reason::budget_capped);

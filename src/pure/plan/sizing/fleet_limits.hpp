@@ -1,5 +1,4 @@
-// Limits on the whole deployment that apply after either policy: GPUs reserved by overdue replicas, the lower
-// GPU bound and the power budget.
+// The allocator: divides the GPU and power budgets between the roles, and keeps the lower GPU bound.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +15,20 @@ struct RolePlan {
     Replicas ready{};
     Replicas overdue{};  // or lost for as long
     Replicas minimum{};
-    Replicas wish{};    // the policy's count without a GPU budget
-    Replicas target{};  // the policy's count; limit_fleet() updates it
+    Replicas wish{};                // the policy's count without a GPU budget
+    Replicas target{};              // the policy's count; the allocator updates it
+    std::optional<Replicas> claim;  // what the present load needs; sets the role's share of a short budget
     bool frozen = true;
-    bool ordering = false;  // `current` is an unacknowledged scale-up
-    bool counted = true;    // false while more replicas than `current` may run
+    bool may_yield = false;  // the other role may take GPUs from it
+    bool ordering = false;   // `current` is an unacknowledged scale-up
+    bool counted = true;     // false while more replicas than `current` may run
     bool rolling = false;
     std::optional<Gpus> gpus = Gpus{0};
     std::optional<std::int64_t> watts = 0;
-    std::optional<Reason> limited_by{};
+    std::optional<Reason> limited_by{};  // not set by the division of max_gpu_budget alone
 };
 
-void limit_fleet(PerRole<RolePlan>&, const PlannerConfig&);
+enum class Division : std::uint8_t { pending, done };  // the classic policy divides max_gpu_budget itself
+void limit_fleet(PerRole<RolePlan>&, const PlannerConfig&, Division);
 
 }  // namespace dynaplan::plan

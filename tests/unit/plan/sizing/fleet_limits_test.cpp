@@ -38,11 +38,46 @@ PlannerConfig bounds(std::int64_t least, std::int64_t most, std::optional<std::i
 }
 
 Counts limited(PerRole<RolePlan> plans, const PlannerConfig& config) {
-    limit_fleet(plans, config);
+    limit_fleet(plans, config, Division::done);
+    return {plans.prefill.target.count(), plans.decode.target.count()};
+}
+
+Counts allocated(PerRole<RolePlan> plans, const PlannerConfig& config) {
+    limit_fleet(plans, config, Division::pending);
     return {plans.prefill.target.count(), plans.decode.target.count()};
 }
 
 }  // namespace
+
+TEST_CASE("allocator: growth gives way first, and a fleet above the budget shrinks in proportion") {
+    CHECK(allocated(plans_of({2, 2}, {4, 12}), bounds(-1, 8)) == Counts{2, 6});
+    CHECK(allocated(plans_of({5, 2}, {5, 12}), bounds(-1, 8)) == Counts{5, 3});
+    CHECK(allocated(plans_of({4, 12}, {4, 12}), bounds(-1, 8)) == Counts{2, 6});
+    CHECK(allocated({{}, role_plan(6, 6, 2)}, bounds(-1, 9)) == Counts{0, 4});
+    CHECK(allocated(plans_of({2, 2}, {3, 3}, {4, 4}), bounds(-1, 7)) == Counts{2, 2});  // no minimum fits
+}
+
+TEST_CASE("allocator: a role gives up no GPU that the other cannot use") {
+    PerRole<RolePlan> plans = plans_of({5, 7}, {11, 7}, {2, 1});
+    plans.decode.may_yield = true;
+    plans.prefill.claim = plans.decode.claim = Replicas{6};
+    CHECK(allocated(plans, bounds(-1, 19)) == Counts{6, 7});
+}
+
+TEST_CASE("allocator: a role that is clearly below its share takes GPUs from the other") {
+    PerRole<RolePlan> plans = plans_of({8, 8}, {8, 24});
+    plans.prefill.may_yield = true;
+    plans.prefill.claim = Replicas{4};
+    plans.decode.claim = Replicas{12};
+    SUBCASE("swap") { CHECK(allocated(plans, bounds(-1, 16)) == Counts{4, 12}); }
+    SUBCASE("no swap") {
+        SUBCASE("nearly at its share") { plans.decode.claim = Replicas{9}; }
+        SUBCASE("unknown load") { plans.prefill.claim.reset(); }
+        SUBCASE("held") { plans.prefill.may_yield = false; }
+        SUBCASE("frozen") { plans.prefill.frozen = true; }
+        CHECK(allocated(plans, bounds(-1, 16)) == Counts{8, 8});
+    }
+}
 
 TEST_CASE("fleet limits: a fixed budget allows swaps only") {
     const PlannerConfig fixed = bounds(16, 16);
@@ -95,7 +130,7 @@ TEST_CASE("fleet limits: the power budget cuts growth first, and stages a swap")
 TEST_CASE("fleet limits: growth never exceeds a budget, and a frozen role never changes") {
     std::mt19937 engine{7};
     const auto up_to = [&](std::int64_t n) { return 1 + static_cast<std::int64_t>(engine()) % n; };
-    for (int i = 0; i < 5000; ++i) {
+    for (int i = 0; i < 10'000; ++i) {
         const Counts current{up_to(8), up_to(8)};
         const Counts gpus{up_to(4), up_to(4)};
         PerRole<RolePlan> plans = plans_of(current, {up_to(12), up_to(12)}, gpus);
@@ -105,7 +140,12 @@ TEST_CASE("fleet limits: growth never exceeds a budget, and a frozen role never 
         if (odd.frozen) odd.target = odd.wish = odd.current;
         const std::int64_t most = up_to(40);
         const std::int64_t powered = up_to(60);
-        limit_fleet(plans, bounds(std::min(most, up_to(40) - 10), most, 500 * powered));
+        for (const Role role : all_roles) {
+            plans[role].claim = Replicas{up_to(12)};
+            plans[role].may_yield = up_to(2) == 1;
+        }
+        limit_fleet(plans, bounds(std::min(most, up_to(40) - 10), most, 500 * powered),
+                    i % 2 == 0 ? Division::pending : Division::done);
         const Counts result{plans.prefill.target.count(), plans.decode.target.count()};
         CAPTURE(i);
         REQUIRE(std::min(result.first, result.second) >= 1);
