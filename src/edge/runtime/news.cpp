@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "core/algorithm_choice.hpp"
+#include "plan/classic/patience.hpp"
 #include "plan/demand/forecast_span.hpp"
 #include "runtime/findings.hpp"
 #include "wire/step/explanation.hpp"
@@ -178,7 +179,7 @@ void News::look_at_interval(std::vector<NewsLine>& lines) {
              "throughput_adjustment_interval is {:g} s. Starting replicas are not requested twice; the fleet "
              "is sized for the next {:.0f} s and scales down only after {:.0f} s of lower demand; {}",
              startup.count(), window.count(), plan::forecast_span(planner.config(), startup).count(),
-             plan::Guard::shrink_after(startup).count(), advice)});
+             plan::shrink_after(startup).count(), advice)});
 }
 
 // They serve, and count; but what they do nobody can tell.

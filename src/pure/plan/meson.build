@@ -7,7 +7,7 @@ plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 
 
 plan_sources += files('sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
 
-plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp',
+plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp', 'classic/patience.cpp',
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
 

@@ -1,6 +1,7 @@
 // The tick half of the planner: what a due tick is given, and what its answer becomes.
 #include <algorithm>
 
+#include "plan/classic/patience.hpp"
 #include "plan/planner.hpp"
 
 namespace dynaplan::plan {
@@ -28,7 +29,8 @@ WorkerCounts Planner::counts() {
         if (!has_role(config().mode, role)) continue;
         // Lists that never change say who may run, discovery who does.
         const std::int64_t joined = guard_.listed() ? tracker_.workers_joined(role, TimePoint::max()) : 0;
-        guard_.look(role, {running(role, now_), Replicas{tracker_.workers(role)}, Replicas{joined}}, now_);
+        const WorkerCensus workers{running(role, now_), Replicas{tracker_.workers(role)}, Replicas{joined}};
+        if (guard_.look(role, workers, now_) && pipeline_) guard_.history(role).grown_at = now_;
         counts.ready[role] = ready(role);
         counts.expected[role] = guard_.expected(role);
     }
@@ -85,10 +87,10 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     for (const Role role : all_roles) {
         input.restraint[role] = guard_.restraint(role, now);
         if (!has_role(config().mode, role)) continue;
+        if (pipeline_) guard_.await_counts(input.restraint[role], now);
+        if (!pipeline_) add_patience(role, guard_, config(), input);
         plans[role] = plan_of(role, input.restraint[role]);
         input.startup = std::max(input.startup, guard_.startup(role));
-        input.startup_expected = std::max(input.startup_expected, guard_.startup_expected(role, now));
-        input.starting_for[role] = guard_.starting_for(role, now);
         if (const std::int64_t workers = tracker_.workers(role); workers > 0) {
             const auto engines = static_cast<double>(tracker_.reported(role).size());
             input.ranks[role] = engines / static_cast<double>(workers);
@@ -107,16 +109,17 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     record_limits(plans, result);
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
-    guard_.asked(result, due.throughput, config().enable_throughput_scaling, now);
+    guard_.asked(result);
     DiagnosticsReport diagnostics;
     for (const Role role : all_roles) {
         if (!has_role(config().mode, role)) continue;
+        if (!pipeline_) remember_tick(role, guard_, config(), tick, result);
         diagnostics.ready[role] = input.worker_counts->ready[role];
         diagnostics.expected[role] = input.worker_counts->expected[role];
     }
     diagnostics.startup = input.startup;
     if (input.startup)
-        diagnostics.shrink_after = result.scale_down_window.value_or(Guard::shrink_after(input.startup));
+        diagnostics.shrink_after = result.scale_down_window.value_or(shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);
     report(result, due, std::move(diagnostics));
     if (due.throughput || result.diagnostics.predicted_num_req) want_studies(now);

@@ -7,9 +7,6 @@
 // that. While the set of engines is not complete (after a start, a take-over, the end of a bus outage, or
 // when a ready worker does not report) nothing shrinks.
 //
-// It remembers as well what the last ten minutes said against shrinking (ADR 8): ticks at which the survivors
-// would have had no room, and forecasts that needed more.
-//
 // Under `scaling_guard: reference` there is no restraint, and what is expected is what the inventory says.
 #pragma once
 
@@ -39,6 +36,19 @@ struct OpenDecision {
     }
 };
 
+// How a role's ready count has moved, and what classic/patience has noted against a scale-down.
+struct RoleHistory {
+    Replicas ready{};
+    std::optional<TimePoint> grown_at;    // the ready count
+    std::optional<TimePoint> changed_at;  // either way
+    std::int64_t lower_windows = 0;
+    std::optional<TimePoint> lower_since;
+    // When the ready count changed, or the survivors of a scale-down last had no room, and no ample room.
+    std::optional<TimePoint> no_room_at;
+    std::optional<TimePoint> not_ample_at;
+    RecentPeak needed;  // of the forecasts, with their margin
+};
+
 class Guard {
 public:
     explicit Guard(const PlannerConfig&);
@@ -57,7 +67,10 @@ public:
     [[nodiscard]] bool unlisted() const { return listed_ == false; }
 
     // What the ready count and the inventory say now; call before expected() and restraint() of a tick.
-    void look(Role, const WorkerCensus&, TimePoint now);
+    // Returns true if ordered replicas have become ready, even if others may still run unheard.
+    bool look(Role, const WorkerCensus&, TimePoint now);
+    [[nodiscard]] RoleHistory& history(Role role) { return roles_[role]; }
+    [[nodiscard]] const RoleHistory& history(Role role) const { return roles_[role]; }
     [[nodiscard]] RoleFleet& fleet(Role role) { return roles_[role].fleet; }
     [[nodiscard]] const RoleFleet& fleet(Role role) const { return roles_[role].fleet; }
     // False while more replicas may run than the planner can see.
@@ -66,11 +79,12 @@ public:
     [[nodiscard]] std::optional<Replicas> observed(Role, TimePoint now) const;
     [[nodiscard]] std::optional<Replicas> expected(Role) const;
     [[nodiscard]] Restraint restraint(Role, TimePoint now) const;
+    void await_counts(Restraint&, TimePoint now) const;  // freezes a role until every role is heard
     // A refused change is tried again at `next_tick`.
     [[nodiscard]] std::vector<Hold> holds(TimePoint now, std::optional<TimePoint> next_tick = {}) const;
 
     // What the tick asked for, and what it decided.
-    void asked(const TickResult&, bool throughput_tick, bool throughput_scaling, TimePoint now);
+    void asked(const TickResult&);
     // Records the budget that kept the role from changing, if any.
     void limited(Role role, std::optional<Reason> by, TimePoint now) { note(roles_[role].limit, by, now); }
     void proposed(ProposalId, const ScalingTarget&, TimePoint now);
@@ -91,36 +105,17 @@ public:
 
     // Measured start-up time of the role.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return fleet(role).startup().measured(); }
-    // What capacity that is ordered now has to be expected to take: as measured, or doubled as often as an
-    // order has been waiting for longer already.
-    [[nodiscard]] Seconds startup_expected(Role role, TimePoint now) const;
-    [[nodiscard]] Seconds starting_for(Role role, TimePoint now) const {
-        return fleet(role).startup().waiting(now);
-    }
-    // For how long everything must have spoken for less before a role shrinks: ten minutes, or the start-up
-    // time where that is longer, up to an hour.
-    [[nodiscard]] static Seconds shrink_after(std::optional<Seconds> startup);
 
 private:
     using Cause = std::optional<std::pair<Reason, TimePoint>>;  // of a hold, and since when
-    struct RoleState {
+    struct RoleState : RoleHistory {
         RoleFleet fleet;
-        Replicas ready{};
         std::optional<TimePoint> missing_since;  // a ready worker does not report
         WorkerCensus workers;
         Cause limit;
         bool looked = false;
-        std::optional<TimePoint> grown_at;    // the ready count
-        std::optional<TimePoint> changed_at;  // either way
         TimePoint paused_at{};
-        std::int64_t lower_windows = 0;
-        std::optional<TimePoint> lower_since;
         bool wants_growth = false;  // as the last tick asked
-        // When a load tick last saw the survivors of a scale-down without room, and without ample room; or
-        // when the ready count changed. Never: nothing speaks against them.
-        std::optional<TimePoint> no_room_at;
-        std::optional<TimePoint> not_ample_at;
-        RecentPeak needed;  // of the forecasts, with their margin
         template <class Archive>
         void archive(Archive& a) {
             a(fleet, ready, missing_since, workers, limit, looked, grown_at, changed_at, paused_at,
@@ -132,7 +127,6 @@ private:
     [[nodiscard]] bool ready_unknown(const Inventory& inventory, TimePoint now) const {
         return tolerant_ && (!connected_ || unlisted() || settling(now)) && !inventory.ready;
     }
-    [[nodiscard]] TimePoint may_shrink_at(const RoleState&) const;
     [[nodiscard]] Seconds drain_time(const RoleState&) const;
     static void note(Cause&, std::optional<Reason>, TimePoint now);
     static void inherit(const OpenDecision& from, OpenDecision& to);
@@ -144,7 +138,6 @@ private:
     Seconds engine_silent_;
     Seconds averages_window_;
     bool tolerant_;
-    bool pipeline_;
     PerRole<bool> paused_;
     PerRole<RoleState> roles_;
     std::vector<OpenDecision> open_;       // oldest first
