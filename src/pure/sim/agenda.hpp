@@ -15,12 +15,14 @@ namespace dynaplan::sim {
 
 enum class Kind : std::uint8_t {
     arrival,
-    pass_end,       // index: engine
-    step_end,       // index: replica whose ranks move in step
-    heartbeat,      // index: engine, epoch: of its idleness
-    handover,       // index: request in transfer
-    replica_ready,  // index: replica
-    fault,          // index: fault that begins or ends
+    client_timeout,  // index: request
+    pass_end,        // index: engine
+    step_end,        // index: replica whose ranks move in step
+    heartbeat,       // index: engine, epoch: of its idleness
+    handover,        // index: request in transfer
+    replica_ready,   // index: replica
+    fault,           // index: fault that begins or ends
+    reclaim,
     inventory,
     acknowledge,  // index: acknowledgement
     traffic,      // index: question

@@ -1,5 +1,6 @@
 #include "sim/config.hpp"
 
+#include <algorithm>
 #include <string>
 
 namespace dynaplan::sim {
@@ -14,6 +15,14 @@ void role_problems(const RoleConfig& r, Role role, std::vector<std::string>& fou
     for (const std::string& p : problems(r.engine)) found.push_back(name + ": " + p);
     if (r.replicas < 0 || r.replicas > 100'000)
         found.push_back(name + ": replicas must be between 0 and 100,000");
+    const auto usable = [](const Variant& v) {
+        return v.slowness > 0.0 && v.slowness <= 1e6 && v.max_kv_tokens.value_or(2) >= 2;
+    };
+    if (r.variants.empty() || !std::ranges::all_of(r.variants, usable)) {
+        found.push_back(name +
+                        ": requires at least 1 variant, each with a slowness above 0 and at most 1e6, and at "
+                        "least 2 KV tokens");
+    }
     if (!duration(r.startup.typical) || !(r.startup.spread >= 0.0 && r.startup.spread <= 3.0) ||
         !probability(r.startup.never)) {
         found.push_back(name +
@@ -32,7 +41,7 @@ std::vector<std::string> problems(const FleetConfig& c) {
             found.emplace_back("router skew: the share must be between 0 and 1, and the start at least 0 s");
     }
     for (const Seconds s : {c.handover, c.inventory_interval, c.traffic_delay, c.crash_noticed,
-                            c.acknowledge.delay, c.channel.lateness}) {
+                            c.acknowledge.delay, c.channel.lateness, c.clients.timeout}) {
         if (!duration(s)) found.emplace_back("fleet: delays must be finite and not negative");
     }
     if (!(c.heartbeat.count() > 0.0)) found.emplace_back("fleet: heartbeat must be above 0 s");
@@ -48,6 +57,14 @@ std::vector<std::string> problems(const FleetConfig& c) {
                 "fault: requires a role that exists in this mode, replica >= 0, 0 <= from <= until and "
                 "factor > 0");
         }
+    }
+    if (!probability(c.reclaims.share) || !(c.reclaims.interval.count() > 0.0))
+        found.emplace_back("reclaims: the share must be between 0 and 1, and the interval above 0 s");
+    if (c.clients.retries < 0) found.emplace_back("clients: retries must not be negative");
+    if (c.clients.concurrency) {
+        TrafficConfig counts;
+        counts.load = *c.clients.concurrency;
+        for (const std::string& p : problems(counts)) found.push_back("clients: concurrency, read as " + p);
     }
     if (!(c.dialect.wall_time_share > 0.0 && c.dialect.wall_time_share <= 1.0))
         found.emplace_back("dialect: wall_time_share must be above 0 and at most 1");

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,10 +21,17 @@ struct Startup {
     double never = 0.0;     // probability that a new replica does not get there at all
 };
 
+// How a replica differs from the engine of its role. Its model card states its own KV cache.
+struct Variant {
+    double slowness = 1.0;                        // factor on its pass times
+    std::optional<std::int64_t> max_kv_tokens{};  // empty: as the role's engine
+};
+
 struct RoleConfig {
     EngineConfig engine;
     std::int64_t replicas = 1;  // serving at the start
     Startup startup;
+    std::vector<Variant> variants{Variant{}};  // replicas take them in turn, in order of creation
 };
 
 // What becomes of the requests of a replica that is taken away.
@@ -33,7 +41,7 @@ enum class Departure : std::uint8_t {
     abrupt,   // they fail
 };
 
-enum class Routing : std::uint8_t { least_backlog, round_robin };
+enum class Routing : std::uint8_t { least_backlog, round_robin, least_requests };
 
 // From `from` on, the router sends `share` of a role's requests to its oldest engine and balances the rest.
 struct RouterSkew {
@@ -73,6 +81,22 @@ struct Fault {
     double factor = 3.0;
 };
 
+// At random times, `interval` apart on average, each serving replica crashes with probability `share`.
+struct Reclaims {
+    double share = 0.0;
+    Seconds interval{600.0};
+};
+
+struct Clients {
+    // A request that is not finished after `timeout` is sent again, up to `retries` times. The engines still
+    // work on the abandoned attempts, and each attempt is scored as a request.
+    Seconds timeout{30.0};
+    std::int64_t retries = 0;
+    // The number of clients over time, in place of a rate. Each has at most one request in flight, so an
+    // arrival of the traffic takes place only while a client is free. Empty: any number of clients.
+    std::optional<Load> concurrency{};
+};
+
 // A time during which traffic cannot be read.
 struct Outage {
     Seconds from{0.0};
@@ -84,6 +108,7 @@ struct FleetConfig {
     TimePoint start{};
     PerRole<RoleConfig> role;
     TrafficConfig traffic;
+    Clients clients;
     Routing routing = Routing::least_backlog;
     PerRole<RouterSkew> router_skew;
     Dialect dialect;
@@ -98,6 +123,7 @@ struct FleetConfig {
     Acknowledge acknowledge;
     Channel channel;
     std::vector<Fault> faults;
+    Reclaims reclaims;
     bool traffic_source = true;  // else traffic queries get no answer
     std::vector<Outage> traffic_outages;
     double traffic_counted = 1.0;  // what readings tell of the number of requests, over what came

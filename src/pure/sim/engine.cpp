@@ -12,7 +12,9 @@
 namespace dynaplan::sim {
 
 Capabilities EngineConfig::capabilities() const {
-    return {Gpus{num_gpu}, max_num_batched_tokens, max_num_seqs, context_length, max_kv_tokens};
+    return {Gpus{num_gpu}, max_num_batched_tokens,
+            max_num_seqs,  context_length,
+            max_kv_tokens, speculative_nextn > 0 ? std::optional{speculative_nextn} : std::nullopt};
 }
 
 std::vector<std::string> problems(const EngineConfig& e) {
@@ -31,6 +33,8 @@ std::vector<std::string> problems(const EngineConfig& e) {
         found.emplace_back(
             "engine: warmup_passes must not be negative, and warmup_factor must be above 0 and at most 1e6");
     }
+    if (!(e.accept_length >= 1.0 && e.accept_length <= static_cast<double>(e.speculative_nextn) + 1.0))
+        found.emplace_back("engine: accept_length must be between 1 and speculative_nextn + 1");
     return found;
 }
 
@@ -44,9 +48,9 @@ void Engine::Spread::remove(std::int64_t x) {
     sum -= x;
     squares -= static_cast<__int128>(x) * x;
 }
-void Engine::Spread::each_grows_by_one() {
-    squares += 2 * static_cast<__int128>(sum) + n;
-    sum += n;
+void Engine::Spread::each_grows_by(std::int64_t x) {
+    squares += (2 * static_cast<__int128>(sum) + static_cast<__int128>(n) * x) * x;
+    sum += n * x;
 }
 // (n x sum of squares - square of the sum) / n^2: exact until the division.
 double Engine::Spread::variance() const {
@@ -152,6 +156,15 @@ void Engine::admit_waiting(std::int64_t& budget) {
     }
 }
 
+// Rounds the accept length at random. Drafts get only the KV cache that the batch leaves free.
+void Engine::speculate() {
+    stride_ = 1;
+    if (config_.accept_length <= 1.0 || steady_.n == 0) return;
+    const auto drafts = static_cast<std::int64_t>(config_.accept_length - 1.0 + noise_.uniform());
+    stride_ += std::min(drafts, (config_.max_kv_tokens - kv_tokens_) / steady_.n);
+    kv_tokens_ += (stride_ - 1) * steady_.n;
+}
+
 void Engine::write_scheduled() {
     Spread prompts;
     Spread contexts = steady_;
@@ -200,6 +213,7 @@ Seconds Engine::begin_pass(double slowness) {
     // What was just taken away is not given back in the same pass.
     if (!preempted_now_) admit_waiting(budget);
     DYNAPLAN_ASSERT(!running_.empty());
+    speculate();
 
     write_scheduled();
     write_queued(report_.queued);
@@ -224,6 +238,7 @@ void Engine::end_steady(TimePoint now, std::vector<Request>& finished) {
         Request& r = running_[i];
         if (i < steady && r.generated + steps_ >= r.osl) {
             r = up_to_date(r);
+            r.generated = r.osl;  // drafts beyond the end are dropped
             r.last_token = now;
             steady_.remove(r.computed);
             kv_tokens_ -= r.computed;
@@ -241,8 +256,8 @@ ForwardPass Engine::end_pass(TimePoint now, std::vector<Request>& handed_over,
                              std::vector<Request>& finished) {
     DYNAPLAN_ASSERT(in_pass_);
     in_pass_ = false;
-    ++steps_;
-    steady_.each_grows_by_one();
+    steps_ += stride_;
+    steady_.each_grows_by(stride_);
     if (steady_.n > 0 && steps_ >= next_end_) end_steady(now, finished);
 
     const auto first = static_cast<std::size_t>(steady_.n);

@@ -4,8 +4,8 @@
 // request admitted last gives up its KV and goes back to the head of the queue, to compute it again. Time is
 // told from outside: the fleet begins a pass, and ends it when its duration has gone by.
 //
-// Requests that only decode advance together, one token each pass, and are looked at again when one of them
-// ends: a pass costs what changes in it, not what it holds.
+// Requests that only decode advance together, by the same number of tokens, and are looked at again when one
+// of them ends: a pass costs what changes in it, not what it holds.
 #pragma once
 
 #include <cstddef>
@@ -34,6 +34,9 @@ struct EngineConfig {
     double noise = 0.02;                   // deviation of the logarithm of a pass time
     std::int64_t warmup_passes = 0;        // the first passes of an engine that starts during the run,
     double warmup_factor = 1.0;            // and how much longer they take
+    // Speculative decoding: the tokens drafted per request and pass, and the mean number that a pass yields.
+    std::int64_t speculative_nextn = 0;
+    double accept_length = 1.0;
     [[nodiscard]] Capabilities capabilities() const;
 };
 std::vector<std::string> problems(const EngineConfig&);
@@ -103,7 +106,7 @@ private:
         __int128 squares = 0;
         void add(std::int64_t x);
         void remove(std::int64_t x);
-        void each_grows_by_one();
+        void each_grows_by(std::int64_t x);
         [[nodiscard]] double variance() const;
     };
     [[nodiscard]] bool waits_as_prompt(const Request& r) const {
@@ -116,6 +119,7 @@ private:
     void preempt_last();
     void continue_running(std::int64_t& budget);
     void admit_waiting(std::int64_t& budget);
+    void speculate();
     void end_steady(TimePoint now, std::vector<Request>& finished);
     void write_scheduled();
     void write_queued(QueuedRequests& block) const;
@@ -128,7 +132,8 @@ private:
     // behind by steps_. The others are those that joined in this pass, or a prompt that is not done.
     std::vector<Request> running_;
     Spread steady_;                    // over their contexts
-    std::int64_t steps_ = 0;           // passes so far
+    std::int64_t steps_ = 0;           // tokens that a steady request would have got so far
+    std::int64_t stride_ = 1;          // and gets in this pass
     std::int64_t next_end_ = 0;        // no steady request ends before so many steps
     std::vector<std::int64_t> chunk_;  // tokens of this pass, beside the others
     std::int64_t kv_tokens_ = 0;       // held by running requests, those of this pass included

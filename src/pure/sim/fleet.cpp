@@ -17,6 +17,7 @@ constexpr std::uint64_t stream_channel = 2;
 constexpr std::uint64_t stream_startup = 3;
 constexpr std::uint64_t stream_arrivals = 4;
 constexpr std::uint64_t stream_router = 5;
+constexpr std::uint64_t stream_reclaims = 6;
 
 }  // namespace
 
@@ -34,6 +35,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
       channel_{Random{seed}.fork(stream_channel)},
       startup_{Random{seed}.fork(stream_startup)},
       router_{Random{seed}.fork(stream_router)},
+      reclaims_{Random{seed}.fork(stream_reclaims)},
       arrivals_{config_.traffic, config_.start, Random{seed}.fork(stream_arrivals)},
       book_{config_.ttft, config_.itl} {
     DYNAPLAN_ASSERT(problems(config_).empty());
@@ -59,6 +61,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
     if (config_.inventory_interval.count() > 0.0) {
         agenda_.put(now_ + config_.inventory_interval, Kind::inventory);
     }
+    schedule_reclaim();
     schedule_arrival();
 }
 
@@ -83,6 +86,7 @@ void Fleet::run_until(TimePoint t, std::vector<Event>& out) {
 void Fleet::happen(const AgendaItem& item) {
     switch (item.kind) {
         case Kind::arrival: on_arrival(); break;
+        case Kind::client_timeout: on_client_timeout(item.index); break;
         case Kind::pass_end: on_pass_end(item.index); break;
         case Kind::step_end: on_step_end(item.index); break;
         case Kind::heartbeat: on_heartbeat(item.index, item.epoch); break;
@@ -93,6 +97,7 @@ void Fleet::happen(const AgendaItem& item) {
             counts_changed(replicas_[item.index].role);
             break;
         case Kind::fault: on_fault(config_.faults[item.index]); break;
+        case Kind::reclaim: on_reclaim(); break;
         case Kind::inventory:
             for (const Role role : all_roles) {
                 if (has_role(config_.mode, role)) read_inventory(role);

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -73,6 +74,7 @@ private:
         State state = State::starting;
         TimePoint since{};
         std::vector<std::uint32_t> engines;
+        Variant variant;
         Seconds step{0.0};  // duration of the pass that its ranks run together, or 0
     };
     struct Slot {
@@ -82,6 +84,10 @@ private:
         std::uint32_t epoch = 0;  // counts passes begun: a heartbeat of an older idleness is void
         bool alive = true;
         TimePoint reported{};  // time of its last FPM
+    };
+    struct Retry {
+        Arrival arrival;
+        std::int64_t attempt = 0;
     };
     struct Question {
         Seconds window{0.0};
@@ -94,6 +100,8 @@ private:
     // Requests (fleet_requests.cpp).
     void schedule_arrival();
     void on_arrival();
+    void send(const Arrival& arrival, std::int64_t attempt);
+    void on_client_timeout(std::int64_t request);
     void route(Request r, Role role);
     void kick(std::uint32_t engine);
     void on_pass_end(std::uint32_t engine);
@@ -117,6 +125,8 @@ private:
     void end(std::uint32_t replica);
     std::vector<Request> orphans_of(std::uint32_t replica);
     void crash(std::uint32_t replica);
+    void schedule_reclaim();
+    void on_reclaim();
     void set_target(Role role, std::int64_t target);
     void fill(Role role);
     void leave_discovery(const Replica& r, Seconds delay);
@@ -136,6 +146,7 @@ private:
     Random channel_;
     Random startup_;
     Random router_;
+    Random reclaims_;
     Arrivals arrivals_;
     std::optional<Arrival> next_arrival_;
 
@@ -148,6 +159,7 @@ private:
     PerRole<std::int64_t> created_;
     PerRole<std::size_t> turn_;  // round robin
 
+    std::map<std::int64_t, Retry> retries_;  // by the unfinished request that they would follow
     Places<Request> in_transfer_;
     Places<Event> held_back_;
     Places<Question> questions_;

@@ -15,7 +15,10 @@ std::uint32_t Fleet::add_replica(Role role) {
     r.number = created_[role]++;
     r.worker_id = std::to_string(index + 1);
     r.since = now_;
-    const EngineConfig& config = config_.role[role].engine;
+    const std::vector<Variant>& variants = config_.role[role].variants;
+    r.variant = variants[static_cast<std::size_t>(r.number) % variants.size()];
+    EngineConfig config = config_.role[role].engine;
+    config.max_kv_tokens = r.variant.max_kv_tokens.value_or(config.max_kv_tokens);
     for (std::int64_t rank = 0; rank < config.dp_ranks; ++rank) {
         const auto slot = static_cast<std::uint32_t>(slots_.size());
         r.engines.push_back(slot);
@@ -42,6 +45,7 @@ void Fleet::serve(std::uint32_t replica) {
     ++serving_[role];
     const EngineConfig& config = config_.role[role].engine;
     Capabilities card = config.capabilities();
+    card.max_kv_tokens = r.variant.max_kv_tokens.value_or(config.max_kv_tokens);
     card.max_num_batched_tokens =
         std::max(config.max_num_batched_tokens, config_.dialect.card_batched_tokens);
     for (const std::uint32_t engine : r.engines) {
@@ -117,6 +121,20 @@ void Fleet::crash(std::uint32_t replica) {
     fill(role);
     counts_changed(role);
     for (Request& r : orphans) route(std::move(r), entry_role());
+}
+
+void Fleet::schedule_reclaim() {
+    if (config_.reclaims.share > 0.0)
+        agenda_.put(now_ + config_.reclaims.interval * reclaims_.exponential(), Kind::reclaim);
+}
+
+// The times of the reclaims do not depend on the size of the fleet.
+void Fleet::on_reclaim() {
+    Random victims{reclaims_.bits()};
+    for (std::uint32_t i = 0; i < replicas_.size(); ++i) {
+        if (replicas_[i].state == State::serving && victims.chance(config_.reclaims.share)) crash(i);
+    }
+    schedule_reclaim();
 }
 
 void Fleet::set_target(Role role, std::int64_t target) {
@@ -203,7 +221,7 @@ bool Fleet::faulty(const Replica& r, Fault::Kind kind) const {
 }
 
 double Fleet::slowness(const Replica& r) const {
-    double factor = 1.0;
+    double factor = r.variant.slowness;
     for (const Fault& f : config_.faults) {
         const bool active = now_ >= config_.start + f.from && now_ < config_.start + f.until;
         if (f.kind == Fault::Kind::slow && f.role == r.role && f.replica == r.number && active)

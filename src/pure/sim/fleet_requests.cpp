@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/assert.hpp"
 #include "sim/fleet.hpp"
 
 namespace dynaplan::sim {
@@ -15,22 +16,39 @@ void Fleet::schedule_arrival() {
 }
 
 void Fleet::on_arrival() {
+    DYNAPLAN_ASSERT(next_arrival_.has_value());
+    const Arrival arrival = *next_arrival_;
+    schedule_arrival();
+    const std::optional<Load>& clients = config_.clients.concurrency;
+    if (!clients || static_cast<double>(inside_) < clients->rate_at(now_ - config_.start)) send(arrival, 0);
+}
+
+void Fleet::on_client_timeout(std::int64_t request) {
+    if (const auto retry = retries_.extract(request)) send(retry.mapped().arrival, retry.mapped().attempt);
+}
+
+void Fleet::send(const Arrival& arrival, std::int64_t attempt) {
     Request r;
     r.id = next_request_++;
-    r.arrived = next_arrival_->at;
+    r.arrived = now_;
+    if (attempt < config_.clients.retries) {
+        retries_[r.id] = {arrival, attempt + 1};
+        agenda_.put(now_ + config_.clients.timeout, Kind::client_timeout, static_cast<std::uint32_t>(r.id));
+    }
     // What no engine of the fleet can hold is cut, as a frontend with a context limit would refuse or cut it.
-    std::int64_t most = next_arrival_->isl + next_arrival_->osl;
+    std::int64_t most = arrival.isl + arrival.osl;
     for (const Role role : all_roles) {
         if (!has_role(config_.mode, role)) continue;
         const EngineConfig& e = config_.role[role].engine;
         most = std::min({most, e.context_length, e.max_kv_tokens});
+        for (const Variant& v : config_.role[role].variants)
+            most = std::min(most, v.max_kv_tokens.value_or(most));
     }
-    if (most < next_arrival_->isl + next_arrival_->osl) book_.cut();
-    r.isl = std::min(next_arrival_->isl, most - 1);
-    r.osl = std::min(next_arrival_->osl, most - r.isl);
+    if (most < arrival.isl + arrival.osl) book_.cut();
+    r.isl = std::min(arrival.isl, most - 1);
+    r.osl = std::min(arrival.osl, most - r.isl);
     r.cached = std::min(static_cast<std::int64_t>(config_.traffic.kv_hit_rate * static_cast<double>(r.isl)),
                         r.isl - 1);
-    schedule_arrival();
     log_.arrived(r);
     book_.arrived(r.arrived);
     if (inside_ >= config_.queued_most) {
@@ -65,10 +83,15 @@ void Fleet::route(Request r, Role role) {
     const RouterSkew& skew = config_.router_skew[role];
     if (skew.share > 0.0 && now_ >= config_.start + skew.from && router_.chance(skew.share)) {
         chosen = engines.front();
-    } else if (config_.routing == Routing::least_backlog) {
+    } else if (config_.routing != Routing::round_robin) {
+        const auto load = [&](std::uint32_t engine) {
+            const Engine& e = slots_[engine].engine;
+            return config_.routing == Routing::least_backlog ? e.backlog()
+                                                             : e.num_running() + e.num_waiting();
+        };
         for (std::size_t i = 1; i < engines.size(); ++i) {
             const std::uint32_t other = engines[(first + i) % engines.size()];
-            if (slots_[other].engine.backlog() < slots_[chosen].engine.backlog()) chosen = other;
+            if (load(other) < load(chosen)) chosen = other;
         }
     }
     slots_[chosen].engine.take(std::move(r));
@@ -163,6 +186,7 @@ void Fleet::on_heartbeat_timer(std::uint32_t engine) {
 
 void Fleet::finish(const Request& r) {
     --inside_;
+    retries_.erase(r.id);
     log_.finished(r);
     book_.finished(r);
 }
