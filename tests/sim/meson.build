@@ -2,10 +2,14 @@ default_preset_test = executable('default_preset_test', 'default_preset_faults_t
   dependencies: [trial_dep, test_dep])
 pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', include_directories: include_directories('..'),
   dependencies: [trial_dep, wire_dep, test_dep])
+field_test = executable('field_test', 'field_test.cpp', dependencies: [trial_dep, test_dep])
+rules_test = executable('rules_test', 'rules/rules_test.cpp', 'rules/windup_test.cpp', dependencies: [plan_dep, test_dep])
 # A sanitized build is about 30 times slower. It runs a sample of the closed loops, and all of them in suite long.
 sanitized = get_option('b_sanitize') != 'none'
 foreach loops : [['default preset', default_preset_test, '*never start*,*a crash*,*changes hands*'],
-                 ['pipeline', pipeline_test, '*long passes*,*no queue*,*slots*,*hot engine*']]
+                 ['pipeline', pipeline_test, '*long passes*,*no queue*,*slots*,*hot engine*'],
+                 ['field', field_test, '*equal replicas*,*90-second peak*'],
+                 ['rules', rules_test, '*longer passes*,*decision_step_max*']]
   test(loops[0], loops[1], suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 600)
   if sanitized
     test(loops[0] + ', sample', loops[1], args: '--test-case=' + loops[2], suite: 'sim', timeout: 120)

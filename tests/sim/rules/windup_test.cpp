@@ -1,0 +1,104 @@
+// Misses that more replicas cannot prevent, and outcome sources that are wrong: the fleet does not run away,
+// and afterwards it returns to the size that it has without them.
+#include <cmath>
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include <doctest/doctest.h>
+
+#include "fluid_fleet.hpp"
+
+using namespace dynaplan;
+using namespace dynaplan::fluid;
+
+namespace {
+
+constexpr double before_s = 300.0;
+constexpr double during_s = 900.0;
+constexpr double after_s = 1200.0;
+
+double usual_load(const Sample& s) { return 0.7 * s.size(); }
+
+// The size of a fleet that had only the usual load. All tests use the same samples, so it is run once.
+std::int64_t undisturbed_size(const Sample& s) {
+    static std::map<std::uint64_t, std::int64_t> sizes;
+    if (!sizes.contains(s.seed)) {
+        Fleet fleet{s};
+        fleet.serve(usual_load(s), before_s + during_s + after_s);
+        sizes[s.seed] = fleet.target;
+    }
+    return sizes[s.seed];
+}
+
+// `condition` runs the fleet for during_s. The fleet may grow to `factor` times its size, plus 2 replicas.
+void check_no_windup(std::int64_t factor, const std::function<void(Fleet&, Sample&)>& condition) {
+    for (Sample s : samples(20)) {
+        s.mode = Mode::agg;  // so that the TTFT target applies
+        INFO(s);
+        const std::int64_t usual = undisturbed_size(s);
+        Fleet fleet{s};
+        fleet.max_queue = 2.0 * s.slots;
+        fleet.serve(usual_load(s), before_s);
+        condition(fleet, s);
+        fleet.serve(usual_load(s), after_s);
+        INFO("undisturbed ", usual, ", ", fleet.history());
+        CHECK(fleet.peak(before_s) <= factor * usual + 2);
+        CHECK(fleet.target <= usual + 1 + usual / 10);
+        CHECK(static_cast<double>(fleet.target) >= usual_load(s));
+    }
+}
+
+// What a frontend reports of the last tick, if a share of the requests and tokens took twice the target.
+LatencyObserved outcomes(const Fleet& fleet, double late_requests, double late_tokens) {
+    const auto histogram = [](Millis target, double count, double late) {
+        const double ms = target.count();
+        return LatencyHistogram{{ms, 4.0 * ms, HUGE_VAL},
+                                {count * (1.0 - late), count * late, 0.0},
+                                count * ms * (0.5 * (1.0 - late) + 2.0 * late)};
+    };
+    const PlannerConfig config = fleet.sample.config();
+    return {Seconds{tick_s}, histogram(config.ttft, fleet.arrived, late_requests),
+            histogram(config.itl, fleet.arrived * fleet.sample.osl, late_tokens), 0.0};
+}
+
+}  // namespace
+
+TEST_CASE("wind-up: none from a source whose counters stand still while it shows waiting requests") {
+    check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        fleet.arrived = 0.0;
+        LatencyObserved frozen = outcomes(fleet, 0.0, 0.0);
+        frozen.pending = std::ceil(usual_load(s) * s.capacity() * s.between(2.0, 20.0));
+        fleet.serve(usual_load(s), during_s, [&] { fleet.feed(frozen); });
+    });
+}
+
+TEST_CASE("wind-up: none from a source that reports misses and then falls silent") {
+    check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        fleet.serve(usual_load(s), 60.0, [&] { fleet.feed(outcomes(fleet, 0.8, 0.8)); });
+        CHECK(fleet.ticks.back().stages.capacity.attainment_source == AttainmentSource::measured);
+        fleet.serve(usual_load(s), 120.0);
+        CHECK(fleet.ticks.back().stages.capacity.attainment_source != AttainmentSource::measured);
+        fleet.serve(usual_load(s), during_s - 180.0);
+    });
+}
+
+TEST_CASE("wind-up: none from an engine that the router overloads in a fleet of any size") {
+    check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        fleet.sticky_load = s.between(1.2, 1.5);
+        fleet.serve(usual_load(s), during_s);
+        fleet.sticky_load = 0.0;
+    });
+}
+
+TEST_CASE("outcomes: a source that reports every request as in time does not hide an overload") {
+    for (Sample s : samples(21)) {
+        Fleet fleet{s};
+        const auto all_in_time = [&] { fleet.feed(outcomes(fleet, 0.0, 0.0)); };
+        fleet.serve(usual_load(s), before_s, all_in_time);
+        const double load = s.between(1.2, 1.5) * s.size();
+        fleet.serve(load, 600.0, all_in_time);
+        INFO(s, "\n  ", fleet.history());
+        CHECK(static_cast<double>(fleet.ready()) >= load);
+    }
+}
