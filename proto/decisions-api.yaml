@@ -550,6 +550,7 @@ components:
             basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic, unserved]}
             load: {type: number, description: "Work arriving now, in replicas."}
             forecast: {type: number, description: Peak load expected within the horizon.}
+            margin: {type: number, minimum: 0, description: The part of the forecast that covers rises and lost replicas.}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
             waiting: {type: number, minimum: 0, description: Requests that wait in front of the role. Absent without a source.}
@@ -569,6 +570,7 @@ components:
         limit: {$ref: '#/components/schemas/StageResult'}
         hot_engine: {$ref: '#/components/schemas/EngineName'}
         slow_engine: {$ref: '#/components/schemas/EngineName'}
+        scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
     AttainmentSource:
       type: string
       enum: [measured, estimated, unknown]
@@ -759,7 +761,7 @@ components:
       type: array
       description: "The replica counts, then one line for each stage."
       items: {type: string}
-    ScaleDownAt: {type: number, description: "The estimated end of the scale-down window, in Unix seconds. Absent if unknown or not waiting."}
+    ScaleDownAt: {type: number, description: "The earliest scale-down if the load stays low, in Unix seconds. Absent if the role does not wait for one."}
     Warnings:
       type: array
       description: "Current problems of scrapes or discovery, the traffic source and the decision store."

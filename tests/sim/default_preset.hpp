@@ -118,4 +118,19 @@ inline Run run(const Setup& setup, std::uint64_t seed) {
     return r;
 }
 
+// Changes of direction within 10 minutes. The orders of the first 3 minutes are left out: they work off the
+// backlog of a fleet that started too small, and are given back.
+inline std::int64_t reversals(const Run& r) {
+    std::int64_t count = 0;
+    PerRole<std::optional<TargetChange>> last;
+    for (const TargetChange& c : r.targets) {
+        const auto& before = last[c.role];
+        if (before && before->at > at_seconds(180) && c.at - before->at <= Seconds{600} &&
+            (c.to > c.from) != (before->to > before->from))
+            ++count;
+        last[c.role] = c;
+    }
+    return count;
+}
+
 }  // namespace dynaplan::sim

@@ -28,7 +28,7 @@ TEST_CASE("default preset: lost, doubled and late reports change nothing for the
         const Run r = run(s, seed);
         INFO("seed " << seed << r.story());
         CHECK(r.violations.empty());
-        CHECK(r.whole.reversals.prefill + r.whole.reversals.decode == 0);
+        CHECK(reversals(r) == 0);
         CHECK(r.last.attainment > 0.9);
     }
 }

@@ -15,8 +15,6 @@ namespace {
 constexpr std::uint64_t seeds[]{1, 2};
 constexpr Mode modes[]{Mode::disagg, Mode::prefill, Mode::decode, Mode::agg};
 
-std::int64_t reversals(const Run& r) { return r.whole.reversals.prefill + r.whole.reversals.decode; }
-
 void check_rules(const Run& r) {
     CHECK(r.violations.empty());
     CHECK(r.ticks > 100);

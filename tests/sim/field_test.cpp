@@ -87,9 +87,10 @@ std::string changes_of(const Outcome& outcome) {
     return text;
 }
 
-// From `from` on, the planner serves at least `attainment` of the requests in time, with at most 1.5 times
+// From `from` on, the planner serves at least `attainment` of the requests in time, with at most `mean` times
 // the replicas of the static fleet on average. It never has more than `peak` times as many.
-void check_near_static(const Setup& s, Seconds from, double attainment, double peak = 3.0) {
+void check_near_static(const Setup& s, Seconds from, double attainment, double peak = 3.0,
+                       double mean = 1.5) {
     const double enough = static_size(s, from);
     for (const std::uint64_t seed : seeds) {
         const Outcome outcome = trial::run(s, seed);
@@ -97,7 +98,7 @@ void check_near_static(const Setup& s, Seconds from, double attainment, double p
         INFO("seed ", seed, ", static fleet ", enough, ", ", changes_of(outcome));
         CHECK(outcome.violations.empty());
         CHECK(late.attainment >= attainment);
-        CHECK(late.replicas <= 1.5 * enough);
+        CHECK(late.replicas <= mean * enough);
         CHECK(static_cast<double>(since(Seconds{0}, outcome).peak) <= peak * enough);
     }
 }
@@ -108,8 +109,125 @@ TEST_CASE("field: equal replicas are sized like the static fleet") {
     check_near_static(setup_of(step(3.0, 10.0), 2), Seconds{1200}, 0.95);
 }
 
+TEST_CASE("field: a pool whose new replicas have a smaller KV cache recovers from a step") {
+    Setup s = setup_of(step(2.5, 9.0), 2);
+    auto& variants = s.fleet.role.decode.variants;
+    variants.assign(1000, {1.0, 20'000});
+    variants[0] = variants[1] = {1.0, 100'000};
+    check_near_static(s, Seconds{1200}, 0.9);
+}
+
+TEST_CASE("field: behind round robin, a pool is sized for its slow replicas") {
+    Setup s = setup_of(step(3.0, 10.0), 3);
+    s.fleet.routing = sim::Routing::round_robin;
+    s.fleet.role.decode.variants = {{}, {}, {1.6}};
+    check_near_static(s, Seconds{1200}, 0.9);
+}
+
 TEST_CASE("field: behind a least-requests router, a pool with slow replicas is sized like the static fleet") {
     Setup s = setup_of(step(3.0, 10.0), 3);
     s.fleet.role.decode.variants = {{}, {}, {1.6}};
     check_near_static(s, Seconds{1200}, 0.9);
+}
+
+TEST_CASE("field: a pass time that is concave in the batch size does not inflate the fleet") {
+    Setup s = setup_of(step(3.0, 10.0), 3);
+    s.fleet.traffic.isl.mean = 800.0;
+    s.fleet.traffic.osl.mean = 300.0;
+    sim::PassTime& time = s.fleet.role.decode.engine.pass_time;
+    time.affine.base = Seconds{0.008};
+    // The larger the batch, the fewer experts are left that a further request could add.
+    for (const double batch : {1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0}) {
+        const Seconds experts{0.095 * (1.0 - std::exp(-batch / 12.0)) + 1e-4 * batch};
+        time.decode.rows.push_back({batch, {{{0.0, experts}, {400'000.0, experts + Seconds{0.04}}}}});
+    }
+    check_near_static(s, Seconds{1200}, 0.9);
+}
+
+TEST_CASE("field: speculative decoding is sized by its accept length without a traffic source") {
+    Setup s = setup_of(step(3.0, 10.0), 3);
+    s.fleet.itl = s.planner.itl = Millis{70};
+    s.fleet.role.decode.engine.speculative_nextn = 3;
+    s.fleet.role.decode.engine.accept_length = 2.5;
+    check_near_static(s, Seconds{1200}, 0.9);
+}
+
+TEST_CASE("field: a fleet that keeps losing replicas holds a reserve for it") {
+    Setup s = setup_of({sim::Shape::constant, 25.0}, 13);
+    s.fleet.role.decode.startup.typical = s.planner.startup_time = Seconds{300};
+    s.fleet.reclaims = {0.15, Seconds{600}};
+    s.length = Seconds{5400};
+    check_near_static(s, Seconds{1800}, 0.95, 3.0, 1.75);
+}
+
+TEST_CASE("field: the retries of clients that time out are not taken for a trend") {
+    Setup s = setup_of(step(3.0, 10.0), 2);
+    s.fleet.role.decode.startup.typical = s.planner.startup_time = Seconds{180};
+    s.fleet.clients = {Seconds{30}, 2};
+    s.length = Seconds{1800};
+    // The peak covers three attempts per request, and the backlog.
+    check_near_static(s, Seconds{1200}, 0.9, 4.0);
+}
+
+TEST_CASE("field: the rising throughput of a fixed number of clients is not taken for a trend") {
+    Setup s = setup_of({sim::Shape::constant, 100.0}, 2);
+    // The shorter an empty pass, the more the clients speed up in a larger fleet.
+    s.fleet.role.decode.engine.pass_time.affine.base = Seconds{0.02};
+    s.fleet.clients.concurrency = sim::Load{sim::Shape::ramp, 40.0, 160.0, Seconds{400}, Seconds{120}};
+    check_near_static(s, Seconds{1200}, 0.9, 2.5);
+}
+
+TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 5 minutes after it has gone") {
+    for (const Mode mode : {Mode::agg, Mode::disagg}) {
+        for (const std::uint64_t seed : seeds) {
+            Setup s =
+                setup_of({sim::Shape::spike, 3.0, 20.0, Seconds{600}, Seconds{60}, Seconds{1e6}}, 2, mode);
+            s.length = Seconds{1800};
+            const Outcome outcome = trial::run(s, seed);
+            const auto& stretches = outcome.course.stretches;  // of 10 s
+            std::size_t gone = 66;
+            while (stretches.at(gone).breach()) ++gone;
+            INFO(std::string{to_string(mode)}, ", seed ", seed, ", requests are in time again at ", 10 * gone,
+                 " s, ", changes_of(outcome));
+            for (const Role role : all_roles)
+                CHECK(stretches.at(gone + 30).target[role] <= stretches.at(59).target[role] + 1);
+            CHECK(since(Seconds{1200}, outcome).attainment >= 0.95);
+        }
+    }
+}
+
+TEST_CASE("field: after a 90-second peak, a low load brings the fleet back to its minimum") {
+    for (const Seconds startup : {Seconds{15}, Seconds{120}}) {
+        for (const std::uint64_t seed : seeds) {
+            Setup s = setup_of({sim::Shape::spike, 0.45, 6.0, Seconds{30}, Seconds{90}, Seconds{1e6}}, 1);
+            s.fleet.role.decode.startup.typical = s.planner.startup_time = startup;
+            s.length = Seconds{1200};
+            const Outcome outcome = trial::run(s, seed);
+            INFO("start-up ", startup.count(), " s, seed ", seed, ", ", changes_of(outcome));
+            CHECK(since(Seconds{0}, outcome).peak > 1);
+            CHECK(since(Seconds{600} + startup, outcome).peak == 1);
+            s.fleet.traffic.load.shape = sim::Shape::constant;
+            CHECK(since(Seconds{600} + startup, trial::run(s, seed)).peak == 1);
+        }
+    }
+}
+
+TEST_CASE("field: a lower slo_attainment never costs more GPU time") {
+    const sim::Load sine{sim::Shape::diurnal, 4.0, 20.0};
+    const sim::Load bursts{sim::Shape::spike, 6.0, 15.0, Seconds{300}, Seconds{120}, Seconds{700}};
+    for (const sim::Load& load : {sim::Load{sim::Shape::constant, 12.0}, step(4.0, 14.0), sine, bursts}) {
+        for (const std::uint64_t seed : seeds) {
+            Setup s = setup_of(load, 4);
+            double cheaper = 0.0;
+            for (const double attainment : {90.0, 95.0, 99.0}) {
+                s.planner.slo_attainment = attainment;
+                const Outcome outcome = trial::run(s, seed);
+                INFO(std::string{to_string(load.shape)}, ", seed ", seed, ", at ", attainment, ", ",
+                     changes_of(outcome));
+                // One order that is a replica larger changes a run by about 2%.
+                CHECK(outcome.card.gpu_hours >= 0.97 * cheaper);
+                cheaper = outcome.card.gpu_hours;
+            }
+        }
+    }
 }

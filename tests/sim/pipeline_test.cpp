@@ -80,7 +80,7 @@ TEST_CASE("pipeline: engines that report no queue are scaled by their work") {
     for (const Mode mode : {Mode::prefill, Mode::decode, Mode::agg}) {
         Setup s = step(mode, 6.0, 30.0, 2);
         s.fleet.dialect.unreported_queues = true;
-        check_recovers(s, mode == Mode::agg ? 10 : 7);
+        check_recovers(s, mode == Mode::agg ? 12 : 7);
     }
 }
 

@@ -330,9 +330,6 @@ void Service::note(const DiagnosticsReport& report) {
     diagnostics_at_ = now_;
     const PerRole<Capabilities>& known = planner_.policy().capabilities();
     found_.take(report, planner_.config().mode, {known.prefill.num_gpu, known.decode.num_gpu}, now_);
-    for (const Role role : all_roles)
-        found_.track_scale_down(role, report, planner_.config(), planner_.inventory(role).ready.has_value(),
-                                now_);
     if (planner_.config().advisory) found_.decided(report.recommended);
     counts_.load_ticks += report.ran_load ? 1 : 0;
     counts_.throughput_ticks += report.ran_throughput ? 1 : 0;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "plan/pipeline/stabilize.hpp"
-
 namespace dynaplan::runtime {
 
 namespace {
@@ -39,6 +37,8 @@ void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<
         if (!has_role(mode, role)) continue;
         keep(engine_rps[role], d.engine_rps[role]);
         keep(correction[role], report.correction[role]);
+        const std::optional<RoleWhy>& why = report.why.role[role];
+        scale_down_at[role] = why && why->stages ? why->stages->scale_down_at : std::nullopt;
         floor[role] = d.throughput_lower_bound[role];
         const auto own = [role](const PerRole<std::optional<Reason>>& of_role, std::optional<Reason> of_all) {
             return of_role[role] ? of_role[role] : of_all;
@@ -48,30 +48,6 @@ void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<
             count(own(d.throughput_decision_reason_of, d.throughput_decision_reason), throughput_ticks[role]);
     }
     count_gpu_hours(report, mode, gpus, at);
-}
-
-void TickValues::track_scale_down(Role role, const DiagnosticsReport& report, const PlannerConfig& config,
-                                  bool inventory, TimePoint at) {
-    const std::optional<RoleWhy>& why = report.why.role[role];
-    if (!why || !why->stages) return;
-    // A report has the window only once a startup was measured.
-    shrink_after =
-        report.shrink_after.value_or(plan::pipeline::scale_down_window(config, config.startup_time, 0));
-    const Replicas standing = why->expected.value_or(why->ready) - why->unavailable;
-    const std::optional<Replicas> before = std::exchange(standing_[role], standing);
-    const StageResult& stage = why->stages->stabilize;
-    // Without an inventory, the window starts only when the engines have been counted.
-    const bool counting = !inventory && std::ranges::any_of(report.holds, [role](const Hold& hold) {
-        return hold.role == role && hold.reason == Reason::engines_missing;
-    });
-    const bool waiting = stage.reason == Reason::scale_down_stabilizing && !counting;
-    std::optional<TimePoint>& start = window_start_[role];
-    if (stage.replicas < standing) {
-        start.reset();
-    } else if (!waiting || !before || standing > *before) {
-        start = at;
-    }
-    scale_down_at[role] = waiting && start ? std::optional{*start + *shrink_after} : std::nullopt;
 }
 
 void TickValues::decided(const PerRole<std::optional<Replicas>>& replicas) {

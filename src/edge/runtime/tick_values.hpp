@@ -34,7 +34,7 @@ struct TickValues {
     std::optional<Reason> load_reason;  // of the last tick of the kind
     std::optional<Reason> throughput_reason;
     std::optional<Seconds> shrink_after;
-    // When the scale-down window ends, while a role waits for it. An estimate from the ticks' reasons.
+    // The earliest scale-down, while a role waits for it.
     PerRole<std::optional<TimePoint>> scale_down_at;
 
     // Load and throughput ticks by role and reason, since the start of the process.
@@ -47,8 +47,6 @@ struct TickValues {
     std::optional<double> gpu_hours;
 
     void take(const DiagnosticsReport&, Mode, const PerRole<std::optional<Gpus>>& gpus, TimePoint at);
-    // Call after take(). `inventory` tells whether the role's ready count comes from an inventory.
-    void track_scale_down(Role, const DiagnosticsReport&, const PlannerConfig&, bool inventory, TimePoint at);
     // A decision that was published, or what advisory mode would have decided.
     void decided(const PerRole<std::optional<Replicas>>& replicas);
 
@@ -57,8 +55,6 @@ private:
 
     double gpus_ready_ = 0.0;  // since the last tick
     std::optional<TimePoint> counted_to_;
-    PerRole<std::optional<Replicas>> standing_;       // at the last tick
-    PerRole<std::optional<TimePoint>> window_start_;  // empty after a scale-down, when it is not known
 };
 
 }  // namespace dynaplan::runtime

@@ -19,6 +19,7 @@ constexpr double varied_share = 0.75;  // of the largest pass; with a smaller on
 constexpr double ridge_floor = 1e-8;
 // The fit prefers KV and prompt tokens where the samples do not call for attention work, a step or a knee.
 constexpr PassFit::Terms ridge_weights{1.5, 8.0, 1.0, 0.2, 4.0, 4.0, 4.0, 4.0};
+constexpr PassFit::Terms decode_ridge_weights{1.5, 8.0, 1.0, 16.0, 16.0};
 
 template <int n>
 using Vector = Eigen::Matrix<double, n, 1>;
@@ -47,8 +48,9 @@ Vector<n> solve_nonnegative(const Matrix<n>& a, const Vector<n>& b, Vector<n>& f
     return x.cwiseMax(0.0);
 }
 
-template <int n>
-PassFit::Terms fit(std::span<const PassSample> samples, double count, double fastest) {
+template <int n, class TermsOf>
+PassFit::Terms fit(std::span<const PassSample> samples, const TermsOf& terms_of, const PassFit::Terms& weights,
+                   double count, double fastest) {
     Vector<n> coefficients = Vector<n>::Zero();
     Vector<n> free = Vector<n>::Ones();
     for (int round = 0; round <= reweighting_rounds; ++round) {
@@ -57,7 +59,7 @@ PassFit::Terms fit(std::span<const PassSample> samples, double count, double fas
         double variance = 0.0;
         for (const PassSample& sample : samples) {
             if (!(sample.seconds > 0.0)) continue;
-            const PassFit::Terms terms = PassFit::terms(sample.shape);
+            const PassFit::Terms terms = terms_of(sample.shape);
             const Eigen::Map<const Vector<n>> x{terms.data()};
             const double predicted = round == 0 ? sample.seconds : coefficients.dot(x);
             const double inverse = 1.0 / std::max(predicted, fastest);
@@ -72,7 +74,7 @@ PassFit::Terms fit(std::span<const PassSample> samples, double count, double fas
         Vector<n> scale;
         for (int i = 0; i < n; ++i) scale[i] = a(i, i) > 0.0 ? 1.0 / std::sqrt(a(i, i)) : 0.0;
         Matrix<n> scaled = scale.asDiagonal() * a * scale.asDiagonal();
-        for (int i = 0; i < n; ++i) scaled(i, i) = 1.0 + ridge * ridge_weights[static_cast<std::size_t>(i)];
+        for (int i = 0; i < n; ++i) scaled(i, i) = 1.0 + ridge * weights[static_cast<std::size_t>(i)];
         coefficients = solve_nonnegative<n>(scaled, b.cwiseProduct(scale), free).cwiseProduct(scale);
     }
     PassFit::Terms result{};
@@ -100,9 +102,19 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
     if (count == 0.0) return {};
     PassFit result;
     result.fixed_measured_ = smallest <= std::max(2.0, varied_share * largest);
+    // A bend needs samples on both sides. Beyond the samples, the last slope goes on.
+    const auto decode_terms = [&](const PassShape& s) {
+        const auto up_to = [&](double bend) {
+            return smallest < varied_share * bend && bend < varied_share * largest ? std::min(s.batch, bend) : 0.0;
+        };
+        return Terms{1.0, s.batch, s.kv, up_to(bend_batches[0]), up_to(bend_batches[1])};
+    };
     result.coefficients_ =
-        prefill ? fit<prefill_terms>(samples, count, fastest) : fit<decode_terms>(samples, count, fastest);
+        prefill ? fit<prefill_terms>(samples, terms, ridge_weights, count, fastest)
+                : fit<common_terms + bend_batches.size()>(samples, decode_terms, decode_ridge_weights, count, fastest);
     result.ready_ = std::ranges::all_of(result.coefficients_, [](double c) { return std::isfinite(c); });
+    for (std::size_t i = 0; !prefill && i < bend_batches.size(); ++i)
+        std::swap(result.bends_[i], result.coefficients_[common_terms + i]);
     return result.ready_ ? result : PassFit{};
 }
 

@@ -1,9 +1,10 @@
 // A robust regression of pass time for one kind of pass.
 //
-// Without prefill the terms are a constant, the batch size and the KV tokens. With prefill they also include
-// the prompt tokens, the attention work, a step where the pass outgrows the captured CUDA graphs, and two
-// knees. Errors are relative and no coefficient is negative. Large errors get less weight, so stalls do not
-// bend the fit.
+// The terms are a constant, the batch size and the KV tokens. Without prefill, the first requests of a batch
+// may cost more than later ones, as they do when each activates further experts. With prefill, the terms also
+// include the prompt tokens, the attention work, a step where the pass outgrows the captured CUDA graphs, and
+// two knees. Errors are relative and no coefficient is negative. Large errors get less weight, so stalls do
+// not bend the fit.
 #pragma once
 
 #include <algorithm>
@@ -47,7 +48,9 @@ struct PassSample {
 
 class PassFit {
 public:
-    static constexpr std::size_t decode_terms = 3;
+    static constexpr std::size_t common_terms = 3;
+    static constexpr std::array<double, 2> bend_batches{8.0, 32.0};
+    using Bends = std::array<double, bend_batches.size()>;
     static constexpr std::size_t prefill_terms = 8;
     using Terms = std::array<double, prefill_terms>;
 
@@ -71,6 +74,8 @@ public:
     [[nodiscard]] bool ready() const { return ready_; }
     // Seconds that every pass takes, whatever it holds.
     [[nodiscard]] double fixed() const { return coefficients_[0]; }
+    // Further seconds for each request up to the batch sizes in `bend_batches`.
+    [[nodiscard]] const Bends& bends() const { return bends_; }
     // False if the samples are too alike to tell the fixed cost from the rest.
     [[nodiscard]] bool fixed_measured() const { return fixed_measured_; }
     // Predicted seconds; always positive.
@@ -79,18 +84,21 @@ public:
         double seconds = coefficients_[0] + coefficients_[1] * s.batch + coefficients_[2] * s.kv;
         if (s.has_prefill()) {
             const Terms x = terms(s);
-            for (std::size_t i = decode_terms; i < prefill_terms; ++i) seconds += coefficients_[i] * x[i];
+            for (std::size_t i = common_terms; i < prefill_terms; ++i) seconds += coefficients_[i] * x[i];
         }
+        seconds += bends_[0] * std::min(s.batch, bend_batches[0]) + bends_[1] * std::min(s.batch, bend_batches[1]);
         return std::max(shortest, seconds);
     }
 
     template <class Archive>
     void archive(Archive& a) {
         a(coefficients_, ready_, fixed_measured_);
+        a.added(bends_);
     }
 
 private:
     Terms coefficients_{};
+    Bends bends_{};
     bool ready_ = false;
     bool fixed_measured_ = false;
 };

@@ -115,7 +115,7 @@ void FleetPassModel::bootstrap(std::span<const ForwardPass> passes) {
     typical_.refit();
 }
 
-FleetPassModel::Observed FleetPassModel::observe(EngineIndex index, const PassSample& sample) {
+FleetPassModel::Observed FleetPassModel::observe(EngineIndex index, const PassSample& sample, double slower) {
     const std::size_t i = number_of(index);
     if (i >= engines_.size()) engines_.resize(i + 1);
     // The first engines of a role have nothing to be compared with.
@@ -132,7 +132,7 @@ FleetPassModel::Observed FleetPassModel::observe(EngineIndex index, const PassSa
     untrusted_ -= engine.model.trusted() ? 0 : 1;
     engine.model.observe(sample);
     untrusted_ += engine.model.trusted() ? 0 : 1;
-    seen.refitted = typical_.observe(sample);
+    seen.refitted = typical_.observe({sample.shape, sample.seconds / slower});
     return seen;
 }
 

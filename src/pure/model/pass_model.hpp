@@ -94,8 +94,9 @@ public:
     explicit FleetPassModel(const PassModelSettings&);
 
     void bootstrap(std::span<const ForwardPass>);
-    // Allocates only for the first pass of an engine.
-    Observed observe(EngineIndex, const PassSample&);
+    // Allocates only for the first pass of an engine. `slower` tells how much slower than a typical engine
+    // this one is known to be, so that a mix of GPU types does not blur the role's model.
+    Observed observe(EngineIndex, const PassSample&, double slower = 1.0);
     void forget(EngineIndex);
 
     [[nodiscard]] const PassModel& typical() const { return typical_; }

@@ -12,7 +12,7 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
 plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/demand.cpp', 'pipeline/evidence.cpp', 'pipeline/histogram.cpp',
-    'pipeline/pipeline_evidence.cpp', 'pipeline/hold.cpp',
+    'pipeline/pipeline_evidence.cpp', 'pipeline/hold.cpp', 'pipeline/in_flight.cpp',
   'pipeline/limit.cpp', 'pipeline/load_series.cpp', 'pipeline/meter.cpp', 'pipeline/outcome.cpp', 'pipeline/pipeline.cpp',
   'pipeline/pipeline_state.cpp', 'pipeline/recommend.cpp', 'pipeline/recurrence.cpp', 'pipeline/stabilize.cpp',
   'pipeline/traffic.cpp', 'pipeline/batch_limits.cpp')

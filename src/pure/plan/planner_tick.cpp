@@ -118,7 +118,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         diagnostics.expected[role] = input.worker_counts->expected[role];
     }
     diagnostics.startup = input.startup;
-    if (input.startup)
+    if (result.scale_down_window || input.startup)
         diagnostics.shrink_after = result.scale_down_window.value_or(shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);
     report(result, due, std::move(diagnostics));

@@ -117,7 +117,7 @@ public:
         return e;
     }
     // The engine has held `running` requests on average since its last scrape. Below 1, it idles in between.
-    void scrape(std::size_t engine, double running, double queued = 0.0) {
+    void scrape(std::size_t engine, double running, double queued = 0.0, double jitter = 0.0) {
         const double batch = std::max(running, 1.0);
         const double seconds = slowness * sample.pass_s(batch);
         const double busy = tick_s * std::min(running, 1.0);
@@ -129,7 +129,7 @@ public:
                               .prompt_tokens = sample.mode == Mode::agg ? 20.0 * decodes / sample.osl : 0.0,
                               .decodes = decodes,
                               .kv_tokens = decodes * context_tokens,
-                              .running = std::round(running)};
+                              .running = std::round(running + jitter)};
         feed(std::move(e));
     }
     // Runs ticks for `seconds`. The engines report half a second before each.
@@ -283,10 +283,15 @@ private:
         const double left = offered - batch * per_token / sample.pass_s(batch);
         const double held = std::max(batch, std::min({left, sample.slots + max_queue, sample.router_limit}));
         engines[engine].requests = held;
-        scrape(engine, batch, held - batch + (engine == 0 ? std::exchange(false_queue, 0.0) : 0.0));
+        // Unless a limit holds it, the gauge of running requests shows some other moment than the mean.
+        const double limit = std::min(sample.slots, sample.router_limit);
+        const double gauge = batch < limit ? std::clamp(batch + jitter_.normal(), batch / 2.0, limit) : batch;
+        scrape(engine, batch, held - batch + (engine == 0 ? std::exchange(false_queue, 0.0) : 0.0),
+               gauge - batch);
     }
 
     sim::Random noise_;
+    sim::Random jitter_{sample.seed};
 };
 
 }  // namespace dynaplan::fluid

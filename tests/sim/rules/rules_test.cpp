@@ -22,7 +22,161 @@ PlannerConfig advisory_config(const Sample& s) {
     return config;
 }
 
+// The highest count that the planner asked for from this time on.
+std::int64_t asked_since(const Fleet& fleet, double from) {
+    std::int64_t most = 0;
+    for (const Rig::Tick& tick : fleet.ticks) {
+        if (tick.at >= from) most = std::max(most, tick.stages.limit.replicas.count());
+    }
+    return most;
+}
+
+// Two fleets of a fixed size meet the same overload, 10 minutes after one of them saw `stray`. The planners
+// must ask for the same growth.
+void check_forgotten(Sample& s, const std::function<void(Fleet&)>& stray) {
+    const double overload = s.between(1.8, 2.5) * s.size();
+    Fleet plain{s, advisory_config(s)};
+    Fleet disturbed{s, advisory_config(s)};
+    for (Fleet* fleet : {&plain, &disturbed}) {
+        fleet->serve(0.6 * s.size(), 60.0);
+        if (fleet == &disturbed) stray(*fleet);
+        fleet->serve(0.6 * s.size(), 600.0);
+        fleet->serve(overload, 240.0);
+    }
+    INFO(s);
+    const std::int64_t expected = asked_since(plain, 660.0);
+    CHECK(expected > s.replicas);
+    CHECK(std::abs(asked_since(disturbed, 660.0) - expected) <= 1 + expected / 20);
+}
+
 }  // namespace
+
+TEST_CASE("rules: a larger worker that has left changes no decision 10 minutes later") {
+    for (Sample s : samples(1)) {
+        s.slots = std::round(s.between(8.0, 32.0));
+        const double larger = std::round(s.slots * s.between(2.0, 8.0));
+        check_forgotten(s, [&](Fleet& fleet) {
+            FpmArrived report = fleet.pass(0, larger, s.pass_s(larger));
+            --fleet.engines[0].counter;
+            report.fpm.worker_id = "visitor";
+            fleet.feed(EngineJoined{Role::decode, {"visitor", 0}, {{}, {}, std::llround(larger), {}, {}}});
+            fleet.feed(report);
+            fleet.feed(EngineLeft{Role::decode, {"visitor", 0}});
+        });
+    }
+}
+
+TEST_CASE("rules: one pass above the limit of a router changes no decision 10 minutes later") {
+    for (Sample s : samples(2)) {
+        s.router_limit = std::round(s.between(12.0, 32.0));
+        const double batch = s.router_limit + std::round(s.between(1.0, 8.0));
+        check_forgotten(s, [&](Fleet& fleet) { fleet.feed(fleet.pass(0, batch, s.pass_s(batch))); });
+    }
+}
+
+TEST_CASE("rules: one pass that contradicts the model card changes no decision 10 minutes later") {
+    for (Sample s : samples(3)) {
+        s.slots = std::round(s.between(8.0, 32.0));
+        const double batch = std::round(s.slots * s.between(2.0, 8.0));
+        const double seconds = s.pass_s(batch) * s.between(0.5, 3.0);
+        check_forgotten(s, [&](Fleet& fleet) { fleet.feed(fleet.pass(0, batch, seconds)); });
+    }
+}
+
+TEST_CASE("rules: growth that had no effect does not hold the role once the load surges on all engines") {
+    for (Sample s : samples(4)) {
+        Fleet fleet{s};
+        fleet.reachable = fleet.engines.size();
+        // At this load, the first engines miss the target and still have free slots.
+        const double batch = s.full_batch * s.between(1.2, 1.4);
+        const double load = s.size() * batch / s.pass_s(batch) / s.osl / s.capacity();
+        // The budget separates the attempts, so that the planner can judge each.
+        for (std::int64_t attempt = 1; attempt <= 4; ++attempt) {
+            fleet.feed(ConfigChanged{{{"max_gpu_budget", s.replicas + attempt}}});
+            fleet.serve(load, s.startup_s + 120.0);
+        }
+        const std::int64_t before = fleet.target;
+        fleet.feed(ConfigChanged{{{"max_gpu_budget", std::int64_t{-1}}}});
+        fleet.reachable = SIZE_MAX;
+        const double surge = std::max(5.0 * load, 2.0 * static_cast<double>(before));
+        fleet.serve(surge, 60.0);
+        INFO(s, "\n  ", fleet.history());
+        CHECK(before > s.replicas);
+        CHECK(fleet.target > before);
+    }
+}
+
+TEST_CASE("rules: more lasting demand never gives fewer replicas") {
+    for (Sample s : samples(5)) {
+        const double before = s.between(0.4, 0.8) * s.size();
+        std::vector<Rig::Tick> lower;
+        double load = s.between(0.2, 0.5) * s.size();
+        for (int i = 0; i < 5; ++i) {
+            Fleet fleet{s, advisory_config(s)};
+            fleet.serve(before, 120.0);
+            fleet.serve(load, 600.0);
+            // While a change looks like a trend, the forecast depends on its shape as well as its size.
+            for (std::size_t t = fleet.ticks.size() - 24; t < lower.size(); ++t) {
+                const std::int64_t with_more = fleet.ticks[t].stages.limit.replicas.count();
+                const std::int64_t with_less = lower[t].stages.limit.replicas.count();
+                if (with_more >= with_less) continue;
+                FAIL_CHECK(s, ": at ", lower[t].at, " s, a load of ", load, " gives ", with_more,
+                           " replicas, and a lower one ", with_less);
+                break;
+            }
+            lower = fleet.ticks;
+            load *= s.between(1.5, 2.0);
+        }
+        INFO(s);
+        CHECK(lower.back().stages.limit.replicas > Replicas{s.replicas});
+    }
+}
+
+TEST_CASE("rules: longer passes never give a lower estimate") {
+    for (Sample s : samples(6)) {
+        const double batch = s.full_batch * s.between(0.3, 0.9);
+        double lower = 0.0;
+        for (const double slowness : {1.0, s.between(1.1, 1.5), s.between(1.6, 3.0), s.between(4.0, 20.0)}) {
+            Rig rig{s, advisory_config(s)};
+            rig.slowness = slowness;
+            rig.run(60.0, [&] {
+                for (std::size_t i = 0; i < rig.engines.size(); ++i) rig.scrape(i, batch);
+            });
+            const double estimate = Seconds{rig.estimated_itl.value_or(Millis{0.0})}.count();
+            INFO(s, ", slowness ", slowness);
+            CHECK(estimate > lower);
+            CHECK(estimate == doctest::Approx(slowness * s.pass_s(batch)).epsilon(0.1).scale(0.0));
+            lower = estimate;
+        }
+    }
+}
+
+TEST_CASE("rules: longer pauses between consecutive passes never give a lower estimate") {
+    for (Sample s : samples(7)) {
+        // Long passes keep the number of FPMs small.
+        s.itl_s *= 5.0;
+        s.base_s *= 5.0;
+        const double batch = std::round(s.full_batch * s.between(0.6, 0.9));
+        double lower = 0.0;
+        for (const double stretch : {s.between(1.0, 1.3), s.between(1.4, 1.7), s.between(1.8, 2.5)}) {
+            Rig rig{s, advisory_config(s)};
+            const double spacing = stretch * s.pass_s(batch);
+            for (std::int64_t n = 0; rig.now < 61.0; ++n) {
+                rig.now += spacing;
+                for (std::size_t i = 0; i < rig.engines.size(); ++i) {
+                    FpmArrived report = rig.pass(i, batch, s.pass_s(batch));
+                    report.fpm.pass.scheduled.sum_decode_kv_tokens += std::llround(batch) * (n % 4);
+                    rig.feed(report);
+                }
+            }
+            const double estimate = Seconds{rig.estimated_itl.value_or(Millis{0.0})}.count();
+            INFO(s, ", spacing over pass time ", stretch);
+            CHECK(estimate > lower);
+            CHECK(estimate == doctest::Approx(spacing).epsilon(0.1).scale(0.0));
+            lower = estimate;
+        }
+    }
+}
 
 TEST_CASE("rules: attainment counts the requests of a hot minority, and the explanation names one of it") {
     for (Sample s : samples(8, 2)) {
@@ -43,6 +197,54 @@ TEST_CASE("rules: attainment counts the requests of a hot minority, and the expl
         INFO(s, ", ", hot, " hot, true attainment ", truth);
         CHECK(std::abs(stages.capacity.attainment.value_or(-1.0) - truth) < 0.05);
         CHECK(std::stod(stages.hot_engine.value_or(EngineKey{"inf"}).worker_id) < hot);
+    }
+}
+
+TEST_CASE("rules: a scale-down keeps the highest recommendation of the scale-down window") {
+    for (Sample s : samples(9, 3)) {
+        PlannerConfig config = s.config();
+        const auto window = static_cast<std::size_t>(s.between(60.0, 160.0));  // ticks
+        config.scale_down_window = Seconds{tick_s * static_cast<double>(window)};
+        Fleet fleet{s, config};
+        for (int i = 0; i < 400; ++i) fleet.serve(0.75 * s.size() * (1.0 - 0.002 * i), tick_s);
+        std::int64_t shortfall = 0;
+        for (std::size_t t = 1; t < fleet.ticks.size(); ++t) {
+            if (fleet.ticks[t].target >= fleet.ticks[t - 1].target) continue;
+            for (std::size_t u = t - std::min(t, window - 2); u <= t; ++u) {
+                const std::int64_t recommended = fleet.ticks[u].stages.recommend.replicas.count();
+                shortfall = std::max(shortfall, recommended - fleet.ticks[t].target);
+            }
+        }
+        INFO(s, "\n  ", fleet.history());
+        CHECK(shortfall == 0);
+        CHECK(fleet.target < s.replicas);
+    }
+}
+
+TEST_CASE("rules: a queue that the next reading contradicts adds at most 1 replica") {
+    for (Sample s : samples(10)) {
+        const double queue = std::pow(10.0, s.between(3.0, 6.0));
+        Fleet plain{s};
+        Fleet disturbed{s};
+        for (Fleet* fleet : {&plain, &disturbed}) {
+            fleet->serve(0.7 * s.size(), 300.0);
+            fleet->false_queue = fleet == &disturbed ? queue : 0.0;
+            fleet->serve(0.7 * s.size(), 180.0);
+        }
+        INFO(s, ", queue ", queue, "\n  plain ", plain.history(), "\n  disturbed ", disturbed.history());
+        CHECK(disturbed.peak(300.0) <= plain.peak(300.0) + 1);
+    }
+}
+
+TEST_CASE("rules: by default, a fleet of any size follows a tripled load within two start-ups") {
+    for (Sample s : samples(11)) {
+        Fleet fleet{s};
+        fleet.acknowledges_when_ready = true;
+        const double load = s.between(0.6, 0.75) * s.size();
+        fleet.serve(load, 300.0 + s.startup_s);
+        fleet.serve(3.0 * load, 2.0 * s.startup_s + 60.0);
+        INFO(s, "\n  ", fleet.history());
+        CHECK(static_cast<double>(fleet.ready()) >= 0.9 * 3.0 * load);
     }
 }
 

@@ -64,6 +64,21 @@ LatencyObserved outcomes(const Fleet& fleet, double late_requests, double late_t
 
 }  // namespace
 
+TEST_CASE("wind-up: none from a target that an idle engine misses, and the reason says so") {
+    check_no_windup(3, [](Fleet& fleet, Sample& s) {
+        fleet.feed(ConfigChanged{{{"itl", 1000.0 * s.base_s * s.between(0.7, 0.95)}}});
+        fleet.serve(usual_load(s), during_s);
+        CHECK(fleet.gave(Reason::sla_unreachable));
+        fleet.feed(ConfigChanged{{{"itl", 1000.0 * s.itl_s}}});
+    });
+}
+
+TEST_CASE("wind-up: none from a source that reports every request as late") {
+    check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        fleet.serve(usual_load(s), during_s, [&] { fleet.feed(outcomes(fleet, 1.0, 1.0)); });
+    });
+}
+
 TEST_CASE("wind-up: none from a source whose counters stand still while it shows waiting requests") {
     check_no_windup(2, [](Fleet& fleet, Sample& s) {
         fleet.arrived = 0.0;
@@ -83,11 +98,31 @@ TEST_CASE("wind-up: none from a source that reports misses and then falls silent
     });
 }
 
-TEST_CASE("wind-up: none from an engine that the router overloads in a fleet of any size") {
+TEST_CASE("wind-up: none from a share of requests that is late in a fleet of any size") {
     check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        const double late = s.between(0.03, 0.3);
+        fleet.serve(usual_load(s), during_s, [&] { fleet.feed(outcomes(fleet, late, 0.0)); });
+    });
+}
+
+TEST_CASE("wind-up: none from an engine that the router overloads in a fleet of any size") {
+    check_no_windup(3, [](Fleet& fleet, Sample& s) {
         fleet.sticky_load = s.between(1.2, 1.5);
         fleet.serve(usual_load(s), during_s);
         fleet.sticky_load = 0.0;
+    });
+}
+
+TEST_CASE("wind-up: none from an exhausted budget, and the reason says so") {
+    check_no_windup(2, [](Fleet& fleet, Sample& s) {
+        const std::int64_t budget = fleet.target;
+        fleet.feed(ConfigChanged{{{"max_gpu_budget", budget}}});
+        fleet.serve(static_cast<double>(budget) * s.between(1.3, 2.0), during_s - 300.0);
+        CHECK(fleet.target == budget);
+        CHECK(fleet.gave(Reason::budget_capped));
+        fleet.serve(usual_load(s), 300.0);
+        CHECK(fleet.peak(before_s) == budget);
+        fleet.feed(ConfigChanged{{{"max_gpu_budget", std::int64_t{-1}}}});
     });
 }
 

@@ -63,6 +63,7 @@ function stageLines(stages) {
   const lines = [
     [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
+     ...(demand.margin ? [`margin ${number(demand.margin)}`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
      ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),

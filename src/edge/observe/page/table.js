@@ -60,7 +60,8 @@ function writeRecentDecisions(run) {
 
 // The first screen of a finished run.
 function writeOverview(run) {
-  const holds = run.data.spans.filter((row) => row.speaker === 'guard' && !row.warm_up).sort((a, b) => b.total_s - a.total_s);
+  const holds = run.data.spans.filter((row) => (row.speaker === 'guard' && !row.warm_up) || row.reason === 'scale_down_stabilizing')
+    .sort((a, b) => b.total_s - a.total_s);
   const rows = holds.slice(0, OVERVIEW_ROWS).map((row) => [reasonLabel(row), run.roleName(row.role), duration(row.total_s)]);
   const columns = [{name: 'Reason', kind: 'prose'}, 'Role', {name: 'Total', kind: 'number'}];
   fill('blocking', [element('h2', 'Longest holds'), rows.length ? dataTable('Longest holds', columns, rows) : element('p', 'No holds in this period.')]);

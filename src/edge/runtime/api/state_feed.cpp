@@ -63,10 +63,7 @@ void write_role_status(wire::JsonWriter& w, const Service& service, Role role) {
     if (!report) return;
     const std::optional<TimePoint>& end = service.found().scale_down_at[role];
     wire::ExplanationContext context{service.planner().config().advisory, service.found().shrink_after, {}};
-    // The window is overdue only if a tick after its end still waited.
-    if (end && *end < service.diagnostics_at()) {
-        context.scale_down_in = *end - service.diagnostics_at();
-    } else if (end) {
+    if (end) {
         context.scale_down_in = std::max(*end - service.now(), Seconds{1.0});
         w.member("scale_down_at", seconds_of(*end));
     }

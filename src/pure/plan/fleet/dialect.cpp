@@ -19,10 +19,12 @@ constexpr double most_chunks = 64.0;          // of one prompt
 constexpr double overhead_window_s = 1000.0;  // of engine time
 constexpr double overhead_evidence_s = 20.0;
 constexpr double overhead_least = 1.01;  // less is delivery jitter
-constexpr double overhead_most = 1.35;   // more means that reports are sampled
+constexpr double stall_factor = 4.0;     // times a pass; a longer pause is no overhead
 constexpr double smoothing = 0.01;
 constexpr double most_tokens_per_pass = 8.0;
-constexpr double speculating = 1.3;  // tokens per pass
+constexpr double speculating = 1.15;      // tokens per pass; less is noise
+constexpr double accept_window = 2000.0;  // passes
+constexpr double accept_evidence = 200.0;
 constexpr double cache_in_use = 0.02;
 constexpr double assumed_pass_tokens = 2048.0;  // the smallest default of the scraped engines
 constexpr double full_mean_share = 0.5;  // of the token limit; many passes behind such a mean were full
@@ -40,16 +42,18 @@ bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
     return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
 }
 
-// Proves that no pass lies between two reports, even if a relay sends them on a timer and renumbers them.
-bool advanced_one_token(const model::PassShape& before, const model::PassShape& after) {
-    return after.batch > 0.0 && after.batch == before.batch && after.kv == before.kv + after.batch;
+// The tokens that each request gained between two passes of the same batch size.
+std::optional<double> growth_of(const model::PassShape& before, const model::PassShape& after) {
+    if (after.batch <= 0.0 || after.batch != before.batch) return std::nullopt;
+    return (after.kv - before.kv) / after.batch;
 }
 
 // Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
 // reports was busy throughout, even if a relay renumbered the reports that it let through.
-double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed) {
+double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed,
+                 double overhead) {
     if (facts.seconds <= 0.0 || !e.baseline) return 1.0;
-    e.unexplained += elapsed;
+    e.unexplained += elapsed / overhead;
     const double fitting = e.unexplained / facts.seconds;
     const bool thinned = stayed_busy(e, facts) && fitting >= 2.0;
     double weight = std::max(1.0, thinned ? fitting : std::min(fitting, reports));
@@ -135,18 +139,28 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         e.unexplained = std::min(e.unexplained + elapsed, e.missed > 0.0 ? silent_after_.count() : 0.0);
     } else {
         if (pass.wall_time > 0.0) facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass_s);
-        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed);
+        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed, overhead());
         const bool consecutive = e.baseline && reports <= 1.0;
+        const std::optional<double> growth = consecutive ? growth_of(e.last, facts.shape) : std::nullopt;
+        // These prove that no pass lies between two reports, even if a relay renumbers them.
+        const bool next_chunk = consecutive && facts.shape.has_prefill() && e.last.has_prefill() &&
+                                static_cast<double>(pass.scheduled.sum_prefill_kv_tokens) == e.last_context &&
+                                is_full(e.last);
+        if (growth == 1.0 || next_chunk) facts.weight = std::min(facts.weight, 1.0);
+        if (growth && elapsed < 2.0 * overhead() * facts.seconds && !e.last.has_prefill())
+            count_accepted(*growth);
         if (kind_ == EngineKind::decode) {
             facts.counted = consecutive && facts.weight <= 1.0;
             facts.started = count_admissions(e.last, facts.shape);
         } else if (facts.shape.has_prefill()) {
             count_prompts(e, pass.scheduled, consecutive, facts);
         }
-        if (consecutive && facts.seconds > 0.0 &&
-            (advanced_one_token(e.last, facts.shape) || (facts.continued && reports_context_))) {
+        const bool speculated =
+            growth >= 1.0 && growth <= most_tokens_per_pass && accept_length() && facts.weight <= 1.0;
+        if (facts.seconds > 0.0 && (growth == 1.0 || next_chunk || speculated)) {
             const double kept = std::max(0.0, 1.0 - facts.seconds / overhead_window_s);
-            spacing_s_ = kept * spacing_s_ + (now - e.passed_at).count();
+            spacing_s_ =
+                kept * spacing_s_ + std::min((now - e.passed_at).count(), stall_factor * facts.seconds);
             reported_s_ = kept * reported_s_ + facts.seconds;
         }
         e.last = facts.shape;
@@ -191,7 +205,7 @@ void Dialect::conclude(Engine& e, const Backlog& queue, double batch_before, Tim
 double Dialect::overhead() const {
     if (reported_s_ < overhead_evidence_s) return 1.0;
     const double factor = spacing_s_ / reported_s_;
-    return factor > overhead_least && factor < overhead_most ? factor : 1.0;
+    return factor > overhead_least ? factor : 1.0;
 }
 
 bool Dialect::is_full(const model::PassShape& shape) const {
@@ -205,6 +219,7 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
     const double size = std::min(facts.shape.tokens + facts.shape.batch, static_cast<double>(largest_count));
     const double left_behind = e.last.has_prefill() ? e.last_context : 0.0;
     largest_pass_ = std::max(largest_pass_, size);
+    largest_recent_ = std::max(largest_recent_, size);
     reports_context_ = reports_context_ || context > 0.0;
     if (consecutive) cache_hit_share_ += smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
 
@@ -230,13 +245,28 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
 
 // Without admissions or completions, KV tokens grow by exactly the tokens generated. An admission that is
 // hidden by a completion in the same pass breaks that balance.
-double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) {
+double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) const {
     if (after.batch != before.batch) return std::max(0.0, after.batch - before.batch);
     const double growth = (after.kv - before.kv) / std::max(1.0, before.batch);
-    if (growth >= 1.0 && growth <= most_tokens_per_pass)
-        tokens_per_pass_ += smoothing * (growth - tokens_per_pass_);
-    const double expected = tokens_per_pass_ > speculating ? most_tokens_per_pass : 1.0;
-    return growth < 0.0 || growth > expected ? 1.0 : 0.0;
+    return growth < 0.0 || growth > (tokens_per_pass_ > speculating ? most_tokens_per_pass : 1.0) ? 1.0 : 0.0;
+}
+
+// A request that replaces another one moves the growth either way. A range that is symmetric around 1 keeps
+// that from looking like speculation.
+void Dialect::count_accepted(double growth) {
+    if (std::abs(growth - 1.0) >= most_tokens_per_pass) return;
+    accept_passes_ = std::min(accept_passes_ + 1.0, accept_window);
+    tokens_per_pass_ += (growth - tokens_per_pass_) / accept_passes_;
+}
+
+std::optional<double> Dialect::accept_length() const {
+    if (accept_passes_ < accept_evidence || tokens_per_pass_ < speculating) return std::nullopt;
+    return tokens_per_pass_;
+}
+
+void Dialect::expire() {
+    accept_passes_ /= 2.0;
+    if (largest_recent_ > 0.0) largest_pass_ = std::exchange(largest_recent_, 0.0);
 }
 
 void Dialect::drop_queue(EngineIndex index) {

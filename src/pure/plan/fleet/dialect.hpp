@@ -7,11 +7,13 @@
 // - A decode worker may list waiting requests as prefill.
 // - The ranks of a worker serve one queue, whichever rank reports it.
 // - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
+// - With speculative decoding, the KV tokens of a request grow by its accept length in each pass.
 // - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
 // - A scraped engine reports totals, which stand for that many passes of the mean shape.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/pass_totals.hpp"
@@ -113,13 +115,18 @@ public:
     }
     // The time that a pass occupies its engine, over the reported time; at least 1.
     [[nodiscard]] double overhead() const;
-    // The largest pass with prefill so far, in tokens. Model cards often overstate it.
+    // The tokens that a request gains in a pass, if the engines decode speculatively.
+    [[nodiscard]] std::optional<double> accept_length() const;
+    // Ages the accept length, and forgets the largest pass unless it came after the previous call.
+    void expire();
+    // The largest recent pass with prefill, in tokens. Model cards often overstate it.
     [[nodiscard]] double largest_pass() const { return largest_pass_; }
 
     template <class Archive>
     void archive(Archive& a) {
         a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_, spacing_s_,
           reported_s_, tokens_per_pass_);
+        a.added(accept_passes_, largest_recent_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
                 if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
@@ -140,7 +147,9 @@ private:
     void conclude(Engine&, const Backlog& queue, double batch_before, TimePoint now, PassFacts&);
     Backlog set_queue(Engine&, const Backlog&);
     void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
-    [[nodiscard]] double count_admissions(const model::PassShape& before, const model::PassShape& after);
+    [[nodiscard]] double count_admissions(const model::PassShape& before,
+                                          const model::PassShape& after) const;
+    void count_accepted(double growth);
     [[nodiscard]] bool is_full(const model::PassShape&) const;
 
     EngineKind kind_;
@@ -154,6 +163,8 @@ private:
     double spacing_s_ = 0.0;        // decayed sums over back-to-back passes
     double reported_s_ = 0.0;
     double tokens_per_pass_ = 1.0;  // per request; more with speculative decoding
+    double accept_passes_ = 0.0;    // behind that mean
+    double largest_recent_ = 0.0;
 };
 
 }  // namespace dynaplan::plan

@@ -2,10 +2,9 @@
 // forecasts are as likely as the last ones to name it again.
 //
 // A count that a later one reaches or passes is forgotten at once, so that what is kept falls strictly from
-// the oldest to the newest: as many entries as there are different counts, at most `most_kept`.
+// the oldest to the newest: as many entries as there are different counts.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -19,7 +18,6 @@ public:
     // Times never go back.
     void add(TimePoint at, Replicas count) {
         while (!kept_.empty() && kept_.back().second <= count) kept_.pop_back();
-        if (kept_.size() == most_kept) kept_.pop_back();  // the newest and smallest
         kept_.emplace_back(at, count);
     }
     void forget_before(TimePoint oldest) {
@@ -32,6 +30,14 @@ public:
         }
         return std::nullopt;
     }
+    // When this count or a larger one was last named.
+    [[nodiscard]] std::optional<TimePoint> last_at_least(Replicas count) const {
+        std::optional<TimePoint> last;
+        for (const auto& [at, kept] : kept_) {
+            if (kept >= count) last = at;
+        }
+        return last;
+    }
 
     template <class Archive>
     void archive(Archive& a) {
@@ -39,7 +45,6 @@ public:
     }
 
 private:
-    static constexpr std::size_t most_kept = 64;
     std::vector<std::pair<TimePoint, Replicas>> kept_;
 };
 

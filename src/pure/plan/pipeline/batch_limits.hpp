@@ -1,51 +1,45 @@
-// The largest batch that an engine of a role runs. The model card may be wrong or missing, and a router may
-// impose a lower limit, so passes have the last word.
+// The largest batch that one engine runs. The model card may be wrong or missing, and a router may impose a
+// lower limit, so recent passes have the last word.
 #pragma once
 
 #include "plan/pipeline/cost.hpp"
 
 namespace dynaplan::plan::pipeline {
 
-// Whether requests wait outside the batch of one engine.
-struct Blockage {
-    double seconds = 0.0;
-    double at_peak_s = 0.0;  // of those, with the largest number of requests seen
-    template <class Archive>
-    void archive(Archive& a) {
-        a(seconds, at_peak_s);
-    }
-};
-
 class BatchLimits {
 public:
-    void set_card(const Capabilities&);
-    void observe(const PassFacts&, const Backlog& queue, Blockage&);
-    // Ends a measuring interval.
-    void close(const Work&);
-    // Requests are held back in front of the engines, so these run the largest batch that they are given.
-    void reached();
+    void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
+    // Requests have waited in front of the engine for `seconds`, while it was given at most `sequences`.
+    void cap(double sequences, double seconds) { learn(&EngineLimits::sequences, sequences, seconds); }
+    // A new engine with the same card has the same limits.
+    void inherit(const BatchLimits& other) {
+        learned_ = other.learned_;
+        valid_s_ = other.valid_s_;
+    }
+    [[nodiscard]] double valid_s() const { return valid_s_; }
+    // `expire` forgets the passes from before the previous call that had it set.
+    void close(double elapsed, bool expire);
 
-    [[nodiscard]] EngineLimits limits(double largest_pass) const;
-    [[nodiscard]] const EngineLimits& card() const { return card_; }
-    // Requests come and go, but every engine keeps holding the same number: more wait out of sight.
-    [[nodiscard]] bool pinned() const { return pinned_s_ >= tuning::pinned_after_s; }
+    [[nodiscard]] EngineLimits limits(const EngineLimits& card) const;
+    [[nodiscard]] double peak_sequences() const { return peak_.sequences; }
+    [[nodiscard]] double learned_sequences() const { return learned_.sequences; }
+    // For how long requests have waited outside the batch.
+    [[nodiscard]] double blocked_s() const { return blocked_s_; }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(card_, peak_, learned_, learned_age_s_, most_held_, passes_at_most_, admissions_, pinned_s_,
-          varying_s_);
+        a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
     }
 
 private:
-    EngineLimits card_;
-    EngineLimits peak_;     // the largest batch seen
+    void learn(double EngineLimits::*which, double limit, double seconds);
+
+    EngineLimits peak_;     // the largest batch that has not expired
+    EngineLimits recent_;   // the part that outlasts the next expiry
     EngineLimits learned_;  // the batch at which requests had to wait
-    double learned_age_s_ = 0.0;
-    double most_held_ = 0.0;       // running and queued requests of one engine
-    double passes_at_most_ = 0.0;  // in this interval
-    double admissions_ = 0.0;
-    double pinned_s_ = 0.0;
-    double varying_s_ = 0.0;  // for how long the engines have worked without being pinned
+    double valid_s_ = 0.0;  // until `learned_` expires
+    double blocked_s_ = 0.0;
+    double at_peak_s_ = 0.0;  // of those seconds, with the largest number of requests
 };
 
 }  // namespace dynaplan::plan::pipeline

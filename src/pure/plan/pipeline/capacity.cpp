@@ -7,11 +7,9 @@ namespace dynaplan::plan::pipeline {
 double Capacity::engines_for(double load) const {
     if (!(load > 0.0)) return 0.0;
     if (utilization) return load / *utilization;
-    const double queueing = prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share,
-                                                               tuning::queue_burstiness)
-                                               : 0.0;
-    const double initial = std::max(randomness * queueing, deviations * std::sqrt(load));
-    return load + std::max(tuning::headroom_least_share * initial, initial + feedback * std::sqrt(load));
+    const double queueing =
+        prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share, 1.0) : 0.0;
+    return load + gain * std::max(randomness * queueing, deviations * std::sqrt(load));
 }
 
 Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const PlannerConfig& config) {
@@ -24,12 +22,12 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
     if (swing) c.randomness = std::min(1.0, ratio(*swing, tuning::paced_share * cost.random_swing(), 1.0));
 
     // The requests in flight vary by the square root of the batch size.
-    const double by_batch = cost.kind == EngineKind::prefill ? 0.0
-                                                             : c.randomness * tuning::batch_deviations /
-                                                                   std::sqrt(std::max(1.0, cost.batch));
+    const double by_batch =
+        cost.kind == EngineKind::prefill ? 0.0 : c.randomness / std::sqrt(std::max(1.0, cost.batch));
     const double tail =
         cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-    c.deviations = normal_deviate(tail) * std::max(by_batch, tuning::swing_deviations * swing.value_or(0.0));
+    c.deviations =
+        normal_deviate(tail) * tuning::headroom_deviations * std::max(by_batch, swing.value_or(0.0));
     if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= tuning::kv_limit_headroom;
     if (cost.best.ttft > 0.0 && !cost.ttft_unreachable()) {
         const double service = cost.kind == EngineKind::prefill
@@ -41,14 +39,28 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
     return c;
 }
 
-Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const PlannerConfig& config) const {
+// The gain is 1 when half of the budget is spent, which leaves the rest for incidents. A young planner starts
+// there.
+double CapacityStage::gain() const {
+    const double prior = ratio(budget_, seconds_, 1.0) * tuning::memory_s;
+    const double spent = ratio(2.0 * spent_ + prior, budget_ + prior, 1.0);
+    return std::min(tuning::max_gain, tuning::min_gain + (1.0 - tuning::min_gain) * spent);
+}
+
+Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTick& tick,
+                            const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
-    c.feedback = feedback_;
-    if (requests_ >= 1.0 && !c.unreachable)
-        c.attainment = std::clamp(1.0 - (missed_ + estimate_above_) / requests_, 0.0, 1.0);
-    c.met =
-        missed_ <=
-        requests_ * allowed_misses(cost.kind == EngineKind::prefill ? Role::prefill : Role::decode, config);
+    // Preemption gives little warning, so a full KV cache keeps its headroom while nothing misses.
+    c.gain = std::sqrt(std::max(tick.gain, cost.bottleneck == Bottleneck::kv_cache ? 1.0 : 0.0));
+    if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
+    c.futile = futile_s_ > tick.startup.count() + tuning::level_s;
+    c.missing = demand.measured && burn_ > 1.0 && (spent_ > budget_ || c.futile);
+    // The cached prompts of a removed engine are computed again, at most its whole cache within a minute.
+    const double cached = cost.prompt_tokens * (ratio(1.0, cost.computed_share, 1.0) - 1.0) *
+                          ratio(demand.load, tick.ready_engines() * cost.per_request);
+    const double cache =
+        cost.limits.kv_tokens > 0.0 ? cost.limits.kv_tokens / tuning::outcome_window_s : cached;
+    c.recompute = cost.per_token * std::min(cached, cache);
     return c;
 }
 
@@ -59,36 +71,36 @@ Misses estimated_misses(const Work& work, const Survey& survey) {
 }
 
 void CapacityStage::measure(const Work& work, const Misses& late, const Demand& demand,
-                            const Capacity& capacity, const RoleTick& tick, const PlannerConfig& config) {
-    if (work.passes <= 0.0 || !demand.measured) return;
+                            const Capacity& capacity, const RoleTick& tick, bool may_grow,
+                            const PlannerConfig& config) {
+    if (work.elapsed <= 0.0 || !demand.measured) return;
     const Misses estimated = estimated_misses(work, tick.survey);
     const double all =
         std::max(std::min(1.0, estimated.ttft + ratio(work.unavoidable_requests, work.requests)),
                  estimated.itl + ratio(work.unavoidable_decodes, work.decodes));
-    const double missed = std::max(late.ttft, late.itl);
     const double requests = work.requests + work.rejected;
-    const double kept = std::exp(-work.elapsed / tuning::attainment_window_s);
-    missed_ = kept * missed_ + missed * requests;
-    estimate_above_ = kept * estimate_above_ + (all - missed) * requests;
+    const double kept = std::exp(-work.elapsed / tuning::memory_s);
+    missed_ = kept * missed_ + all * requests;
     requests_ = kept * requests_ + requests;
 
     // 1 means that the misses are exactly those allowed.
-    const double misses =
-        late.ttft / capacity.late_share + late.itl / allowed_misses(config.itl_percentile, config);
-    const double planned = capacity.engines_for(demand.forecast);
-    // The result says something about the headroom only while the fleet is about as large as planned.
-    const bool short_of_plan =
-        tick.ready < tick.standing || tick.ready_engines() < std::max(demand.load, planned - tick.ranks);
-    recovering_ = misses > 1.0 && (short_of_plan || (recovering_ && tick.survey.backlog.most > 0.0));
-    incident_s_ = recovering_ ? incident_s_ + work.elapsed : 0.0;
-    if (incident_s_ > tuning::incident_most_s || capacity.unreachable || capacity.utilization) return;
-    if (misses < 1.0 &&
-        tick.ready_engines() > capacity.engines_for(demand.load) + tuning::tested_replicas * tick.ranks)
-        return;
-    if (misses < 1.0 && !capacity.met) return;
-    const double change =
-        tuning::feedback_per_s * work.elapsed * (std::min(misses, tuning::feedback_miss_most) - 1.0);
-    feedback_ = std::clamp(feedback_ + change, tuning::feedback_least, tuning::feedback_most);
+    const double burn =
+        capacity.unreachable || requests <= 0.0
+            ? 0.0
+            : late.ttft / capacity.late_share + late.itl / allowed_misses(config.itl_percentile, config);
+    burn_ += (std::min(burn, tuning::max_burn) - burn_) * std::min(1.0, work.elapsed / tuning::persist_s);
+    // An incident is not held against the margins if replicas are refused, if it begins with a jump, or if it
+    // outlasts the largest margins.
+    futile_s_ =
+        burn_ > 1.0 && (futile_s_ > 0.0 || gain() >= tuning::max_gain) ? futile_s_ + work.elapsed : 0.0;
+    excused_ = !may_grow || demand.load > tuning::far_factor * tick.ready_engines() || capacity.futile ||
+               (excused_ && burn_ > 1.0);
+    const double lasting = std::exp(-work.elapsed / tuning::history_s);
+    spent_ = lasting * spent_ + requests * std::min(burn, tuning::max_burn);
+    spent_before_ = burn_ > 1.0 || excused_ ? lasting * spent_before_ : spent_;
+    if (excused_) spent_ = spent_before_;
+    budget_ = lasting * budget_ + requests;
+    seconds_ = lasting * seconds_ + work.elapsed;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,7 +1,7 @@
 // Stage 2: what does one replica sustain within the targets?
 //
-// An engine at its limit meets the targets only on average. Queueing theory gives the first guess of the
-// headroom that random arrivals need. Feedback then moves it until the misses match slo_attainment.
+// An engine at its limit meets the targets only on average. Queueing theory gives the headroom that random
+// arrivals need. The error budget scales that headroom and the forecast margin.
 #pragma once
 
 #include "plan/pipeline/demand.hpp"
@@ -16,8 +16,10 @@ struct Capacity {
     double patience = 0.0;              // prompt service times that a request may wait
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
-    double feedback = 0.0;              // learned headroom, per square root of load
-    bool met = true;                    // recent misses are within the allowed share
+    double gain = 1.0;                  // from the error budget
+    double recompute = 0.0;  // load that the lost prefix cache of each removed engine adds for a while
+    bool missing = false;    // the budget is overspent, and requests still miss for lack of replicas
+    bool futile = false;     // the largest margins did not end the misses
     bool unreachable = false;
     std::optional<double> attainment;  // estimated
 
@@ -33,24 +35,31 @@ struct Capacity {
 
 class CapacityStage {
 public:
-    // Takes one measuring interval. `misses` are those that more replicas would prevent.
-    void measure(const Work&, const Misses&, const Demand&, const Capacity&, const RoleTick&,
+    // Takes one measuring interval. `misses` are those that more replicas would prevent. `may_grow` is false
+    // while a budget or a hold refuses them.
+    void measure(const Work&, const Misses&, const Demand&, const Capacity&, const RoleTick&, bool may_grow,
                  const PlannerConfig&);
-    [[nodiscard]] Capacity run(const Demand&, const Cost&, const PlannerConfig&) const;
+    [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
+    // The factor on both margins.
+    [[nodiscard]] double gain() const;
 
     template <class Archive>
     void archive(Archive& a) {
-        a(feedback_, missed_, requests_, recovering_, incident_s_);
-        a.added(estimate_above_);
+        Dropped<double> gone;
+        a(gone, missed_, requests_, excused_, gone);
+        a.added(gone, spent_, budget_, burn_, seconds_, futile_s_, spent_before_);
     }
 
 private:
-    double feedback_ = 0.0;
-    double missed_ = 0.0;  // decayed sums
+    double missed_ = 0.0;  // decayed sums for the estimated attainment
     double requests_ = 0.0;
-    double estimate_above_ = 0.0;  // all estimated misses less `missed_`
-    bool recovering_ = false;      // from a shortage that headroom is not meant to cover
-    double incident_s_ = 0.0;      // for how long
+    double spent_ = 0.0;  // decayed sums in requests, scaled so that they are equal if the budget is just met
+    double spent_before_ = 0.0;  // the current incident
+    double budget_ = 0.0;
+    double seconds_ = 0.0;
+    bool excused_ = false;   // the current incident is not held against the margins
+    double futile_s_ = 0.0;  // for how long they have lasted since the gain was at its maximum
+    double burn_ = 0.0;      // recent misses over the allowed ones
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <vector>
 
 #include "plan/pipeline/tuning.hpp"
 
@@ -12,7 +13,7 @@ namespace {
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
 // idle latency.
 double reachable(double target, double best, bool was_unreachable) {
-    const bool unreachable = best > target * (was_unreachable ? tuning::reachable_again_share : 1.0);
+    const bool unreachable = best > target * (was_unreachable ? tuning::near_share : 1.0);
     return unreachable ? best + std::max(target, best / 2.0) : target;
 }
 
@@ -28,7 +29,8 @@ const model::PassFit& decode_fit(const model::PassModel& model) {
 
 }  // namespace
 
-void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate) {
+void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate,
+                  std::span<const EngineTraits> engines) {
     known = model.ready() && mix.passes > 0.0;
     if (!known) return;
     const double requests = std::max(1.0, mix.requests);
@@ -47,19 +49,52 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         if (!model.without_prefill().fixed_measured() && most > targets.pass)
             most = targets.pass * tuning::guessed_fixed_share;
         fixed = std::min(fit.fixed(), most);
+        bends = fit.bends();
         best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
     configured = targets;
-    const Limited all = limited(mix, true);
-    per_request = overhead * all.seconds / served;
+    find_first_at_limit(mix, engines);
+    const Limited all = limited(mix, limits, slowdown, true);
+    per_request = overhead * share * all.seconds / served;
     const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
-    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / tuning::sampled_starts) : 1.0);
+    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / tuning::min_samples) : 1.0);
     bottleneck = all.by;
-    batch = ratio(decode_passes * planned.pass, per_request);  // Little's law
-    if (bottleneck == Bottleneck::sequences) batch = limits.sequences;
-    if (bottleneck == Bottleneck::kv_cache) batch = limits.kv_tokens * ratio(mix.decodes, mix.kv);
+    batch = all.batch;
+}
+
+// A router that follows the load fills all engines at once. Any other router fills one of them first.
+void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> engines) {
+    struct Priced {
+        double load;  // at its share
+        double own;   // engine-seconds for the whole mix
+        const EngineTraits* engine;
+    };
+    if (engines.empty()) return;
+    std::vector<Priced> priced;
+    priced.reserve(engines.size());
+    double rate = 0.0;  // at which all engines together serve the mix
+    for (const EngineTraits& e : engines) {
+        const EngineTraits* last = priced.empty() ? nullptr : priced.back().engine;
+        const bool same = last != nullptr && e.slowdown == last->slowdown &&
+                          e.limits.sequences == last->limits.sequences &&
+                          e.limits.kv_tokens == last->limits.kv_tokens;
+        const double own = same ? priced.back().own : limited(mix, e.limits, e.slowdown, true).seconds;
+        const bool reachable =
+            e.slowdown * best.pass <= planned.pass && e.slowdown * best.ttft <= planned.ttft;
+        priced.push_back({reachable ? own * e.share : 0.0, own, &e});
+        rate += ratio(1.0, own);
+    }
+    const auto size = static_cast<double>(engines.size());
+    const auto first = priced.begin() + static_cast<std::ptrdiff_t>(spared_share * size);
+    std::ranges::nth_element(priced, first, std::greater{}, &Priced::load);
+    slowdown = first->engine->slowdown;
+    limits.sequences = first->engine->limits.sequences;
+    limits.kv_tokens = first->engine->limits.kv_tokens;
+    const double even = ratio(size, rate);
+    imbalance = std::clamp(ratio(first->load, even), 1.0, tuning::max_guess_factor);
+    share = ratio(imbalance * even, first->own, 1.0);
 }
 
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {
@@ -85,25 +120,41 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     batching = std::min(ratio(at_limit, mix.busy, 1.0), 1.0);
 }
 
-Cost::Limited Cost::limited(const Work& w, bool by_latency) const {
-    if (kind == EngineKind::prefill) return {w.busy * batching, Bottleneck::compute};
-    const double work = std::max(w.busy - fixed * w.passes, tuning::least_work_share * w.busy);
-    Limited most{work + fixed * ratio(w.tokens, limits.pass_tokens), Bottleneck::compute};
-    const auto consider = [&](double seconds, Bottleneck by) {
-        if (seconds > most.seconds) most = {seconds, by};
-    };
-    consider(work + fixed * ratio(w.decodes, limits.sequences), Bottleneck::sequences);
-    consider(work + fixed * ratio(w.kv, limits.kv_tokens), Bottleneck::kv_cache);
-    if (!by_latency) return most;
-    const auto within = [&](double pass) {
-        return work / std::max(1.0 - fixed / pass, 2.0 * tuning::least_work_share);
-    };
-    consider(within(planned.pass), Bottleneck::itl);
+Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slower, bool by_latency) const {
+    if (kind == EngineKind::prefill) return {slower * w.busy * batching, Bottleneck::compute, 0.0};
     // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
     const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
-    if (kind == EngineKind::aggregated || (elsewhere > 0.0 && left > tuning::first_token_passes * best.pass))
-        consider(within(std::max(left / tuning::passes_per_ttft, 2.0 * best.pass)), Bottleneck::ttft);
-    return most;
+    const bool by_ttft =
+        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > tuning::first_token_passes * best.pass);
+    const auto along = [&](double constant, double rest) {
+        const double work = slower * std::max(rest, tuning::least_work_share * w.busy);
+        constant *= slower;
+        Limited most{work + constant * ratio(w.tokens, own.pass_tokens), Bottleneck::compute, 0.0};
+        most.batch = ratio(w.decodes * planned.pass, most.seconds);  // Little's law
+        const auto fill = [&](double passes, Bottleneck by) {
+            if (work + constant * passes > most.seconds)
+                most = {work + constant * passes, by, ratio(w.decodes, passes)};
+        };
+        const auto within = [&](double pass, Bottleneck by) {
+            const double seconds = work / std::max(1.0 - constant / pass, 2.0 * tuning::least_work_share);
+            if (by_latency && seconds > most.seconds) most = {seconds, by, w.decodes * pass / seconds};
+        };
+        fill(ratio(w.decodes, own.sequences), Bottleneck::sequences);
+        fill(ratio(w.kv, own.kv_tokens), Bottleneck::kv_cache);
+        within(planned.pass, Bottleneck::itl);
+        if (by_ttft) within(std::max(left / tuning::passes_per_ttft, 2.0 * best.pass), Bottleneck::ttft);
+        return most;
+    };
+    double constant = fixed;
+    double rest = w.busy - fixed * w.passes + bends[0] * (w.decodes - w.first_bend) +
+                  bends[1] * (w.decodes - w.second_bend);
+    Limited least = along(constant, rest);
+    for (std::size_t i = 0; i < bends.size(); ++i) {
+        constant += bends[i] * model::PassFit::bend_batches[i];
+        rest -= bends[i] * w.decodes;
+        if (const Limited next = along(constant, rest); next.seconds < least.seconds) least = next;
+    }
+    return least;
 }
 
 Work predicted_work(EngineKind kind, const model::PassModel& model, const EngineLimits& limits,
@@ -118,10 +169,12 @@ Work predicted_work(EngineKind kind, const model::PassModel& model, const Engine
     }
     if (kind != EngineKind::prefill) {
         // Full batches, so that the fixed cost of a pass does not drown the work.
-        const double batch = limits.sequences > 0.0 ? limits.sequences : tuning::assumed_batch;
+        const double batch = limits.sequences > 0.0 ? limits.sequences : tuning::assumed_size;
         w.decodes = decode_passes;
         w.kv = decode_passes * context;
         w.passes += decode_passes / batch;
+        w.first_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[0] / batch);
+        w.second_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[1] / batch);
         w.busy += decode_passes / batch * decode_fit(model)({0.0, 0.0, batch, batch * context});
     }
     return w;

@@ -1,7 +1,7 @@
 // Stage 1: how much work will arrive when a replica that is ordered now is ready?
 //
 // Arriving load is the load that was served plus the growth of the backlog. The forecast follows its level
-// and trend, or the last period if it repeats, and adds a quantile of its own past errors.
+// and trend, or the last period if it repeats, and adds a margin in proportion.
 #pragma once
 
 #include <vector>
@@ -21,11 +21,10 @@ struct Demand {
     double load = 0.0;
     double mean = 0.0;  // of the load over several minutes
     double served = 0.0;
-    double noise = 0.0;      // standard deviation of `load`
-    double swing = 0.0;      // the same at a load of 1
-    double forecast = 0.0;   // within the horizon
-    double lasting = 0.0;    // until an order that follows this one can be ready
-    double returning = 0.0;  // expected back too soon for a scale-down to pay off
+    double swing = 0.0;     // standard deviation at a load of 1
+    double forecast = 0.0;  // within the horizon
+    double margin = 0.0;    // the part of `forecast` for rises and losses that nothing predicts
+    double lasting = 0.0;   // until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
     Seconds horizon{0.0};
@@ -48,10 +47,12 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(series_, bursts_, days_, forecasts_, errors_, margin_, served_, random_swing_, hidden_for_s_,
+        Dropped<double> gone;
+        Dropped<std::vector<double>> gone_list;
+        a(series_, bursts_, days_, forecasts_, errors_, gone, served_, random_swing_, hidden_for_s_,
           requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
           unheard_since_, silent_);
-        a.added(kv_in_flight_, level_for_s_, held_back_s_, served_all_s_);
+        a.added(gone_list, gone, behind_s_, served_all_s_, rise_, loss_, peak_);
     }
 
 private:
@@ -59,21 +60,22 @@ private:
         return tick.startup.count() + 2.0 * step_s_;
     }
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
-    [[nodiscard]] double extrapolated(double seconds) const;
     [[nodiscard]] double expected(double seconds) const;
-    void forget_surge(const RoleTick&, const PlannerConfig&);
+    [[nodiscard]] double with_margin(double load, const RoleTick&) const;
+    [[nodiscard]] double swing(const RoleTick&) const;
+    [[nodiscard]] double plausible(double load) const;
     void skip(double seconds);
-    void score_forecast(const RoleTick&, double quantile);
-    void detect_saturation(const Work&, const Cost&, const RoleTick&);
-    void detect_level_load(const Work&, const Cost&, const RoleTick&);
+    void score_forecast(const RoleTick&, const PlannerConfig&);
 
     double step_s_;
     LoadSeries series_;
-    Recurrence bursts_{tuning::burst_bucket_s};
+    Recurrence bursts_{tuning::persist_s};
     Recurrence days_{tuning::daily_bucket_s};
     std::vector<double> forecasts_;                  // whose time has not come, oldest first
     std::vector<std::pair<double, double>> errors_;  // each with the load at its time
-    double margin_ = 0.0;
+    double rise_ = 0.0;                              // their quantile, as a share of the forecast
+    double loss_ = 0.0;                              // lost replicas over the remaining ones; decays
+    double peak_ = 0.0;                              // the highest load among the errors
     double served_ = 0.0;
     double requests_ = 0.0;  // decayed sums for the request rate
     double requests_s_ = 0.0;
@@ -86,11 +88,9 @@ private:
     Work carried_;  // into the next interval
     bool ever_measured_ = false;
     std::optional<TimePoint> unheard_since_;
-    bool silent_ = false;               // no engine was heard in the last interval
-    double held_back_s_ = 0.0;          // since requests began to be held back; 0 once that has ended
-    double served_all_s_ = 0.0;         // since that was last seen
-    std::vector<double> kv_in_flight_;  // the means of the last intervals
-    double level_for_s_ = 0.0;          // until a level load no longer puts the attainment in doubt
+    bool silent_ = false;        // no engine was heard in the last interval
+    double behind_s_ = 0.0;      // since the fleet fell behind; 0 once it has caught up
+    double served_all_s_ = 0.0;  // since that was last seen
 };
 
 }  // namespace dynaplan::plan::pipeline

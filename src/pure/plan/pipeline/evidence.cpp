@@ -11,7 +11,7 @@ constexpr double max_count = 1e12;  // keeps sums finite
 double bounded_count(double count) { return count > 0.0 ? std::min(count, max_count) : 0.0; }
 
 TimePoint expiry(TimePoint now, Seconds window) {
-    return now + Seconds{tuning::evidence_reports *
+    return now + Seconds{tuning::min_readings *
                          std::clamp(window.count(), tuning::step_s, tuning::outcome_window_s)};
 }
 
@@ -20,7 +20,7 @@ TimePoint expiry(TimePoint now, Seconds window) {
 // Requests that were pending one target ago, and that the first tokens since then cannot account for.
 double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
     while (arrived_.size() > 1 && arrived_[1].first <= now - target) arrived_.erase(arrived_.begin());
-    if (arrived_.empty() || now - arrived_.back().first >= target / tuning::overdue_samples)
+    if (arrived_.empty() || now - arrived_.back().first >= target / tuning::min_samples)
         arrived_.emplace_back(now, first_tokens_ + pending);
     const auto& [at, arrived] = arrived_.front();
     return at <= now - target ? std::clamp(arrived - first_tokens_, 0.0, pending) : 0.0;

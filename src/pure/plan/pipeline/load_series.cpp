@@ -12,16 +12,16 @@ std::size_t LoadSeries::steps_in(double seconds) const {
 }
 
 void LoadSeries::add(double load) {
-    const double before = mean(steps_in(tuning::level_window_s));
-    jumps_ = size() > 0 && load > before + tuning::level_deviations * noise(load) ? jumps_ + 1 : 0;
+    const double before = mean(steps_in(tuning::level_s));
+    jumps_ = size() > 0 && load > before + tuning::deviations * noise(load) ? jumps_ + 1 : 0;
     sums_.push_back(sums_.back() + load);
-    if (const std::size_t kept = steps_in(tuning::trend_longest_s); size() > 2 * kept) {
+    if (const std::size_t kept = steps_in(tuning::trend_s); size() > 2 * kept) {
         sums_.erase(sums_.begin(), sums_.end() - static_cast<std::ptrdiff_t>(kept) - 1);
         const double base = sums_.front();
         for (double& sum : sums_) sum -= base;
     }
     measure_noise(dispersion_, 1, size() > 4 ? 2 : 1);
-    const std::size_t block = steps_in(tuning::swing_s);
+    const std::size_t block = steps_in(tuning::persist_s);
     measure_noise(swing_, block, block);
 }
 
@@ -32,14 +32,15 @@ void LoadSeries::measure_noise(Noise& noise, std::size_t block, std::size_t lag)
     if (size() < span || mean(span) < tuning::negligible_load) return;
     double sample = std::abs(mean(block) - 2.0 * mean(block, lag) + mean(block, 2 * lag)) / per_deviation /
                     std::sqrt(mean(span));
-    if (noise.seconds > tuning::young_s)
-        sample = std::min(sample, tuning::noise_outlier_factor * noise.at_one + tuning::negligible_load);
-    noise.seconds = std::min(noise.seconds + step_s_, tuning::noise_window_s);
+    if (noise.seconds > tuning::level_s / 2.0)
+        sample = std::min(sample, tuning::deviations * noise.at_one + tuning::negligible_load);
+    noise.seconds = std::min(noise.seconds + step_s_, tuning::memory_s);
     noise.at_one += (sample - noise.at_one) * step_s_ / noise.seconds;
 }
 
 double LoadSeries::swing(double load) const {
-    const double independent = dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(tuning::swing_s)));
+    const double independent =
+        dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(tuning::persist_s)));
     return std::max(swing_.at_one, independent) * std::sqrt(std::max(load, 0.0));
 }
 
@@ -60,8 +61,8 @@ double LoadSeries::noise(double load) const { return dispersion_.at_one * std::s
 
 // Widens the window while its mean stays within the confidence interval of every shorter one.
 double LoadSeries::level() const {
-    const std::size_t longest = std::min(size(), steps_in(tuning::level_window_s));
-    const double deviation = tuning::level_deviations * noise(std::max(mean(1), mean(longest)));
+    const std::size_t longest = std::min(size(), steps_in(tuning::level_s));
+    const double deviation = tuning::deviations * noise(std::max(mean(1), mean(longest)));
     std::size_t accepted = 1;
     double low = mean(1) - deviation;
     double high = mean(1) + deviation;
@@ -79,28 +80,26 @@ double LoadSeries::level() const {
 
 // A trend is a rise through four consecutive blocks. A jump leaves at least one of the three differences
 // flat.
-double LoadSeries::ahead(double seconds, double least_swing) const {
+double LoadSeries::ahead(double seconds) const {
     double most = level();
-    const std::size_t longest = std::min(size(), steps_in(tuning::trend_longest_s)) / 4;
-    for (auto block = static_cast<std::size_t>(tuning::trend_shortest_steps); block <= longest;
-         block += 1 + block / 3) {
+    const std::size_t longest = std::min(size(), steps_in(tuning::trend_s)) / 4;
+    for (std::size_t block = tuning::trend_shortest_steps; block <= longest; block += 1 + block / 3) {
         const auto width = static_cast<double>(block);
         const double newest = mean(block);
         const double second = mean(block, block);
         const double third = mean(block, 2 * block);
         const double oldest = mean(block, 3 * block);
-        const double error = std::max(swing(newest), least_swing * std::sqrt(newest)) *
-                             std::sqrt(2.0 * tuning::swing_s / step_s_ / width);
-        if (newest - oldest <= tuning::trend_deviations * error) continue;
+        const double error = swing(newest) * std::sqrt(2.0 * tuning::persist_s / step_s_ / width);
+        if (newest - oldest <= tuning::deviations * error) continue;
         const double weakest = std::min({newest - second, second - third, third - oldest});
         const double rise = std::min(
             std::clamp((newest - third) / 2.0, newest - second - error / 2.0, newest - second + error),
             tuning::trend_unevenness * weakest);
-        if (weakest < tuning::trend_flattest_share * (newest - oldest)) continue;
+        if (3.0 * tuning::trend_unevenness * weakest < newest - oldest) continue;
         const double now = std::min(newest + rise / 2.0, mean((block + 1) / 2) + rise / 4.0);
         // A rise that barely stands out from the noise is not followed far.
         const double reach =
-            tuning::trend_reach_blocks * (1.0 - tuning::trend_deviations * error / (newest - oldest));
+            tuning::trend_reach_blocks * (1.0 - tuning::deviations * error / (newest - oldest));
         most = std::max(most, now + rise * std::min(seconds / step_s_ / width, reach));
     }
     return most;

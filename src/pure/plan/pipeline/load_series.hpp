@@ -20,13 +20,12 @@ public:
     [[nodiscard]] double mean(std::size_t steps, std::size_t back = 0) const;
     // The standard deviation of one value at this load.
     [[nodiscard]] double noise(double load) const;
-    // The same for a mean over tuning::swing_s. Bursty traffic swings more than independent values would.
+    // The same for a mean over tuning::persist_s. Bursty traffic swings more than independent values would.
     [[nodiscard]] double swing(double load) const;
     // The mean over the longest recent window in which the load did not change.
     [[nodiscard]] double level() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
-    // `least_swing`, at a load of 1, is assumed even if less has been measured.
-    [[nodiscard]] double ahead(double seconds, double least_swing = 0.0) const;
+    [[nodiscard]] double ahead(double seconds) const;
     // The load jumped up during the last step, so that step understates the new level.
     [[nodiscard]] bool jumping() const { return jumps_ == 1; }
 

@@ -7,6 +7,7 @@
 
 #include "core/config.hpp"
 #include "plan/pipeline/batch_limits.hpp"
+#include "plan/pipeline/in_flight.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -34,9 +35,9 @@ struct Survey {
     std::optional<TimePoint> heard_at;       // the newest report
     Spread ttft;
     Spread pass;
-    Spread backlog;                  // engine-seconds of queued load
-    bool held_back = false;          // the breach is in front of the engines
-    bool pinned = false;             // see BatchLimits
+    Spread backlog;          // engine-seconds of queued load
+    bool held_back = false;  // the breach is in front of the engines
+    InFlight in_flight;
     bool breach = false;             // every engine misses a target
     bool severe = false;             // by more than chance explains
     std::optional<std::size_t> hot;  // positions in the snapshot
@@ -53,7 +54,7 @@ public:
     void resume();
     void set_card(const Capabilities&);
     // Returns the factor by which the new targets change the load of the same work.
-    double set_targets(const Targets&, double hit_rate, double tokens_per_pass);
+    double set_targets(const Targets&, double allowed_misses, double hit_rate, double tokens_per_pass);
 
     // Sets the part of the TTFT that passes outside these engines. It takes effect with the next interval.
     void set_elsewhere(double seconds) { cost_.elsewhere = seconds / cost_.overhead; }
@@ -73,6 +74,7 @@ public:
     // The time of a mean prompt on an idle engine.
     [[nodiscard]] double idle_ttft_s() const { return cost_.overhead * cost_.prompt_s; }
     [[nodiscard]] const Cost& cost() const { return cost_; }
+    [[nodiscard]] std::optional<double> accept_length() const { return dialect_.accept_length(); }
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
     [[nodiscard]] model::FleetPassModel& model() { return model_; }
@@ -81,20 +83,38 @@ public:
     // Without the model, which has its own checkpoint section.
     template <class Archive>
     void archive(Archive& a) {
-        a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, limits_, targets_, hit_rate_,
-          tokens_per_pass_);
+        a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, Dropped<std::array<double, 18>>{},
+          targets_, hit_rate_, tokens_per_pass_);
+        a.added(in_flight_, expiry_s_, uncredited_s_);
     }
 
 private:
+    // Follows a queue one report late, as the median of three, so that a single reading counts for nothing.
+    struct Confirmed {
+        std::array<double, 2> ahead{};  // the last two readings, less what has been counted
+        double add(double growth);
+    };
     struct Engine {
         double pass_now = 0.0;           // seconds of a decode pass at the current batch
         std::array<double, 2> before{};  // seconds of the two passes before it
         double pass_recent = 0.0;        // moving average over about one request
         double decode_time = 0.0;        // decayed sums for the long-run ITL, stalls included
         double decodes = 0.0;
-        Blockage blocked;
+        BatchLimits batch;
+        EngineLimits card;
+        bool working = false;   // has run a pass
         bool at_limit = false;  // of slots or KV cache
-        double slowdown = 1.0;
+        double pace = 1.0;      // pass time over that of a typical engine, for about a minute
+        double slowdown = 1.0;  // the same if it clearly differs from 1
+        double share = 0.0;     // of the recent requests, over an even share
+        double arrivals = 0.0;  // in this interval,
+        double busy_s = 0.0;    // its time in passes,
+        double held_s = 0.0;    // and the same times the requests that it held
+        bool skewed = false;    // has been hot, and has had more than its share since
+        bool sticky = false;
+        Confirmed tokens;
+        Confirmed requests;
+        Confirmed running;
         std::optional<TimePoint> alone_since;  // in breach while most engines are not
         bool breach = false;                   // at the last survey
         bool hot = false;
@@ -105,9 +125,10 @@ private:
         double joining = 0.0;   // requests that started in them
         template <class Archive>
         void archive(Archive& a) {
-            a(pass_now, before, pass_recent, decode_time, decodes, blocked, at_limit, slowdown, alone_since,
-              breach, hot);
-            a.added(last_s, last_at, prompt_s, paused_s, joining);
+            a(pass_now, before, pass_recent, decode_time, decodes, Dropped<std::array<double, 2>>{}, at_limit,
+              slowdown, alone_since, breach, hot);
+            a.added(last_s, last_at, prompt_s, paused_s, joining, batch, card, working, pace, share, arrivals,
+                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky);
         }
     };
     struct Latency {
@@ -119,10 +140,13 @@ private:
     };
     [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
-    void add_work(const PassFacts&, double seconds, double predicted);
-    void track_latency(EngineIndex, const PassFacts&, double seconds);
+    void add_work(Engine&, const PassFacts&, double seconds, double predicted);
+    void close_engines(const Work&);
+    void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
     void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
     void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now, Survey&);
+    [[nodiscard]] double slowdown_of(EngineIndex) const;
+    void cap_engines();
     void update_cost();
 
     Policy policy_;
@@ -134,7 +158,10 @@ private:
     Work mix_;               // of recent intervals, decayed
     double worked_s_ = 0.0;  // the time that has entered mix_
     double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
-    BatchLimits limits_;
+    EngineLimits card_;      // of engines without their own
+    InFlight in_flight_;
+    double uncredited_s_ = 0.0;  // the last interval, until it has counted as evidence of a limit
+    double expiry_s_ = 0.0;      // since the largest batches last expired
     Targets targets_;
     double hit_rate_ = 0.0;
     double tokens_per_pass_ = 1.0;

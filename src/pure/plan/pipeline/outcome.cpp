@@ -50,6 +50,7 @@ Stages stages_of(const Course& c, const Cost& cost, const Evidence& evidence,
     if (c.demand.measured) {
         s.demand.load = c.demand.load / c.tick.ranks;
         s.demand.forecast = c.demand.forecast / c.tick.ranks;
+        s.demand.margin = c.demand.margin / c.tick.ranks;
         if (c.demand.forecast > 0.0)
             s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
     }
@@ -97,6 +98,8 @@ void write_role(const Course& c, const Meter& meter, const Evidence& evidence, d
     const TrafficAdvice& traffic = c.demand.traffic;
     RoleWhy& why = out.why.role[role].emplace();
     why.stages = stages_of(c, meter.cost(), evidence, out.measured);
+    if (c.limited.result.reason == c.stabilized.reason && tick.standing > config.minimum(role))
+        why.stages->scale_down_at = c.scale_down_at;
     why.ready = tick.ready;
     why.expected = tick.expected;
     why.minimum = config.minimum(role);

@@ -14,6 +14,7 @@ struct Course {
     Capacity capacity;
     Recommendation recommended;
     StageResult stabilized;
+    std::optional<TimePoint> scale_down_at;
     Held held;
     Limited limited;
 };

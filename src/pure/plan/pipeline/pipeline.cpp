@@ -20,23 +20,28 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     PerRole<Course> courses = measure(in);
     read_traffic(scheduled, in, courses, result);
     const bool requested = in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
-    bool ordering = false;
+    std::optional<double> rise;  // that a role expects, if it orders
     for (const Role role : roles_) {
         RoleState& s = state(role);
         Course& c = courses[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
         if (requested && c.tick.standing == Replicas{0}) c.demand.traffic.arrivals = true;
-        c.capacity = s.capacity.run(c.demand, s.meter.cost(), config_);
+        c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
         s.recommend.observe(c.demand, c.tick);
         c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
-        ordering = ordering || c.recommended.result.replicas > c.tick.standing;
+        if (c.recommended.result.replicas > c.tick.standing)
+            rise = std::max(rise.value_or(1.0), ratio(c.demand.lasting, c.demand.load));
     }
     PerRole<LimitInput> wanted;
     for (const Role role : roles_) {
         RoleState& s = state(role);
         Course& c = courses[role];
-        if (ordering) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
+        // An order blocks the other role too, which sees the same requests.
+        if (rise && c.tick.blocked > c.tick.startup / 2.0)
+            c.demand.lasting = std::max(c.demand.lasting, *rise * c.demand.load);
+        if (rise) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
+        c.scale_down_at = s.stabilize.next_scale_down();
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
         wanted[role] = {
             &c.tick,         c.held, claim_of(c), c.demand.traffic.idle, c.demand.basis == DemandBasis::idle,
@@ -57,10 +62,16 @@ PerRole<Course> Pipeline::measure(const TickInput& in) {
     // The first interval, and the first after a restart, has no known beginning.
     const bool whole = measured_at_ && !resumed_;
     const Seconds elapsed = measured_at_ ? in.now - *measured_at_ : Seconds{step_s_};
-    const bool closes = elapsed.count() >= tuning::step_least_share * step_s_;
+    const bool closes = elapsed.count() >= tuning::most_share * step_s_;
     PerRole<Work> work;
     if (closes) {
-        for (const Role role : roles_) work[role] = state(role).meter.close(elapsed);
+        for (const Role role : roles_) {
+            RoleState& s = state(role);
+            const double imbalance = s.meter.cost().imbalance;
+            work[role] = s.meter.close(elapsed);
+            s.demand.scale(s.meter.cost().imbalance / imbalance);  // a higher price is not a trend
+        }
+        apply_targets();
         evidence_.close(work, in.now, config_);
         rejecting_ = busiest_role(work, in);
     }
@@ -100,14 +111,13 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.standing = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
-    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::window_most_s});
+    tick.gain = config_.target_utilization ? 1.0 : s.capacity.gain();
+    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::history_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.restraint = in.restraint[role];
     tick.survey =
         s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
                        role == rejecting_ && evidence_.shedding(config_));
-    if (const auto measured = evidence_.measured(in.now))
-        tick.mostly_missed = measured->attainment_max.value_or(1.0) < tuning::shrink_min_attainment;
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
     tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);
@@ -148,7 +158,7 @@ void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& sched
         const Survey& survey = c.tick.survey;
         write_role(c, s.meter, evidence_, traffic_.tokens_per_pass(), config_, result);
         result.scale_down_window =
-            std::max(result.scale_down_window, std::optional{s.stabilize.window(c.tick, config_)});
+            std::max(result.scale_down_window, std::optional{s.stabilize.window(c.demand, c.tick, config_)});
         if (survey.ttft.count > 0.0) ttft_audit_.estimated(Seconds{survey.ttft.sum / survey.ttft.count});
         if (survey.pass.count > 0.0)
             itl_audit_.estimated(Seconds{survey.pass.sum / survey.pass.count / traffic_.tokens_per_pass()});

@@ -43,7 +43,8 @@ void Pipeline::feed_back(const PerRole<Course>& courses) {
         // With one role of two, the other one may have caused a late first token.
         if (role != slowest || config_.mode == Mode::decode) misses.ttft = estimated[role].ttft;
         if (role == Role::prefill) misses.itl = 0.0;
-        state(role).capacity.measure(c.work, misses, c.demand, c.capacity, c.tick, config_);
+        const bool may_grow = !c.recommended.hold && c.limited.result.reason != Reason::budget_capped;
+        state(role).capacity.measure(c.work, misses, c.demand, c.capacity, c.tick, may_grow, config_);
     }
 }
 
@@ -65,7 +66,7 @@ void Pipeline::estimate_elsewhere(const PerRole<Course>& courses,
         unseen_ttft_s_ = 0.0;
     } else if (measured->ttft && estimate.count > 0.0 && calm_s_ >= tuning::outcome_window_s) {
         const double error = Seconds{*measured->ttft}.count() - estimate.sum / estimate.count;
-        unseen_ttft_s_ = std::clamp(unseen_ttft_s_ + error * std::min(1.0, elapsed / tuning::level_window_s),
+        unseen_ttft_s_ = std::clamp(unseen_ttft_s_ + error * std::min(1.0, elapsed / tuning::level_s),
                                     -decode, tuning::unseen_ttft_max_share * Seconds{config_.ttft}.count());
     }
     state(roles_.front()).meter.set_elsewhere(std::max(0.0, decode + unseen_ttft_s_));

@@ -32,13 +32,13 @@ Pipeline::Pipeline(const PlannerConfig& config)
 }
 
 void Pipeline::apply_targets() {
+    traffic_.set_engine_accept_length(decode_.meter.accept_length());
     const double correction = config_.no_correction ? 1.0 : traffic_.itl_correction();
     const Targets targets{Seconds{config_.ttft}.count(),
                           Seconds{config_.itl}.count() * traffic_.tokens_per_pass() / correction};
     for (const Role role : roles_) {
-        const double factor =
-            state(role).meter.set_targets(targets, traffic_.hit_rate(), traffic_.tokens_per_pass());
-        if (factor != 1.0) state(role).demand.scale(factor);
+        state(role).demand.scale(state(role).meter.set_targets(
+            targets, allowed_misses(role, config_), traffic_.hit_rate(), traffic_.tokens_per_pass()));
     }
 }
 
@@ -136,6 +136,9 @@ void Pipeline::archive(PolicySection section, Archive& a) {
 }
 
 void Pipeline::save(PolicySection section, StateWriter& out) { archive(section, out); }
-void Pipeline::load(PolicySection section, StateReader& in) { archive(section, in); }
+void Pipeline::load(PolicySection section, StateReader& in) {
+    archive(section, in);
+    for (const Role role : roles_) state(role).meter.set_card(capabilities_[role]);
+}
 
 }  // namespace dynaplan::plan::pipeline

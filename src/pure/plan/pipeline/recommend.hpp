@@ -35,12 +35,10 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(breach_since_, sudden_, standing_, ordered_for_, attempt_, failures_, failed_at_);
-        a.added(steady_);
+        a.added(steady_, failed_load_, failed_served_);
     }
 
 private:
-    void assess_growth(const Demand&, const RoleTick&);
-    [[nodiscard]] std::optional<Hold> growth_hold(const RoleTick&) const;
     [[nodiscard]] Replicas for_demand(const Demand&, const Capacity&, const RoleTick&, bool joining) const;
 
     std::optional<TimePoint> breach_since_;
@@ -50,6 +48,8 @@ private:
     std::optional<Attempt> attempt_;
     double failures_ = 0.0;
     TimePoint failed_at_{};
+    double failed_load_ = 0.0;  // the hold ends when the load or the served part of it is far higher
+    double failed_served_ = 0.0;
     std::optional<std::pair<Replicas, TimePoint>> steady_;  // the ready count, and since when it is measured
 };
 

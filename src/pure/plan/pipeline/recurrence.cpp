@@ -11,7 +11,8 @@ namespace dynaplan::plan::pipeline {
 
 void Recurrence::add(double load, double seconds) {
     constexpr std::size_t kept = 2 * tuning::period_longest;
-    const std::size_t searches = closed_ / tuning::period_search_every;
+    constexpr std::size_t search_every = tuning::period_shortest / 4;
+    const std::size_t searches = closed_ / search_every;
     seconds = std::min(seconds, static_cast<double>(kept) * bucket_s_);
     while (open_s_ + seconds >= bucket_s_) {
         const double rest = bucket_s_ - open_s_;
@@ -23,7 +24,7 @@ void Recurrence::add(double load, double seconds) {
     open_sum_ += load * seconds;
     open_s_ += std::max(0.0, seconds);
     if (buckets_.size() > kept) buckets_.erase(buckets_.begin(), buckets_.end() - kept);
-    if (closed_ / tuning::period_search_every != searches) search();
+    if (closed_ / search_every != searches) search();
 }
 
 void Recurrence::scale(double factor) {
@@ -70,11 +71,6 @@ std::optional<double> Recurrence::peak_ahead(double seconds) const {
         std::min(static_cast<double>(period_), std::floor((open_s_ + seconds) / bucket_s_) + 1.0);
     return growth_ *
            std::ranges::max(std::span{buckets_}.last(period_).first(static_cast<std::size_t>(wanted)));
-}
-
-double Recurrence::past_peak(double seconds) const {
-    const std::size_t count = std::min(buckets_.size(), static_cast<std::size_t>(seconds / bucket_s_));
-    return count == 0 ? 0.0 : std::ranges::max(std::span{buckets_}.last(count));
 }
 
 }  // namespace dynaplan::plan::pipeline

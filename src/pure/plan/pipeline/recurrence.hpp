@@ -17,8 +17,6 @@ public:
 
     // The highest load expected within `seconds`; empty while the load does not repeat.
     [[nodiscard]] std::optional<double> peak_ahead(double seconds) const;
-    // The highest load of the past `seconds`.
-    [[nodiscard]] double past_peak(double seconds) const;
 
     template <class Archive>
     void archive(Archive& a) {

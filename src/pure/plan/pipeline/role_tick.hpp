@@ -26,12 +26,12 @@ struct RoleTick {
     Replicas unavailable{};  // lost or overdue, and to be replaced if needed
     double ranks = 1.0;      // engines per replica
     double caution = 1.0;    // factor on reserves
+    double gain = 1.0;       // another one, from the error budget
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     Survey survey;
-    bool mostly_missed = false;         // by the measured outcomes
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
 

@@ -20,106 +20,102 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap = std::max(tick.caution, tuning::keep_least_share) * tuning::keep_deviations *
-                       demand.noise * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
-    const double load =
-        std::max({demand.forecast, demand.load + gap, demand.returning}) * std::max(1.0, usual / sensitivity);
-    return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
+    const double gap =
+        std::min(tuning::keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
+        std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double load = (demand.forecast + gap) * std::max(1.0, usual / sensitivity);
+    double engines = capacity.engines_for(load);
+    engines +=
+        std::max(0.0, tick.ready_engines() - engines) * capacity.recompute / (1.0 + capacity.recompute);
+    return std::max(floor, tick.replicas_for(engines));
 }
 
 }  // namespace
 
 void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick) {
-    const auto expired = [&](TimePoint at) { return tick.now - at > Seconds{tuning::reversal_memory_s}; };
-    std::erase_if(reversals_, expired);
-    std::erase_if(regrets_, expired);
+    std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{tuning::history_s}; });
     const std::optional<Replicas> before = std::exchange(standing_, tick.desired());
     if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.standing);
-    if (*before == tick.desired()) return;
     const bool grew = tick.desired() > *before;
-    const std::optional<TimePoint> opposite = std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt);
     // A scale-down that failed, or a replacement for a lost replica, says nothing about the load.
     const bool ordered = tick.ready < tick.standing || tick.restraint.load_growth_blocked;
-    if (grew && !ordered) return;
-    if (grew && tick.unavailable > Replicas{0}) return enough_.add(tick.now, tick.standing);
+    if (tick.desired() == *before || (grew && !ordered)) return;
+    if (grew && tick.standing > asked_) enough_.add(tick.now, tick.standing);  // somebody else added them
+    if (grew && tick.unavailable > Replicas{0}) return;
+    if (!grew) {
+        shrank_from_.add(tick.now, *before);
+        shrank_at_load_ = demand.mean;
+    }
     (grew ? grew_at_ : shrank_at_) = tick.now;
-    (grew ? enough_ : shrank_from_).add(tick.now, grew ? tick.standing : *before);
-    if (!grew) shrank_at_load_ = demand.mean;
-    const bool constant = std::abs(demand.mean - shrank_at_load_) < tuning::same_load_share * demand.mean &&
-                          demand.load < demand.mean + tuning::level_deviations * demand.noise &&
-                          demand.basis == DemandBasis::measured;
-    if (grew && opposite && constant) too_few_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
-    if (!opposite || tick.now - *opposite > Seconds{tuning::reversal_s}) return;
+    if (std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt) < tick.now - Seconds{tuning::memory_s})
+        return;
     reversals_.push_back(tick.now);
-    if (grew) regrets_.push_back(tick.now);
+    const double noise = tuning::deviations * demand.swing * std::sqrt(demand.load);
+    if (grew && demand.load < shrank_at_load_ / tuning::near_share + noise)
+        failed_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
 }
 
-Seconds scale_down_window(const PlannerConfig& config, Seconds startup, std::size_t regrets) {
+Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
+                               const PlannerConfig& config) const {
     if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
-    const double base = std::max(tuning::window_least_s, tuning::window_startups * startup.count());
-    return Seconds{std::min(tuning::window_most_s,
-                            base * std::pow(tuning::regret_factor, static_cast<double>(regrets)))};
-}
-
-Seconds StabilizeStage::window(const RoleTick& tick, const PlannerConfig& config) const {
-    return scale_down_window(config, tick.startup, regrets_.size());
+    double seconds = std::max(tuning::level_s, tuning::window_startups * tick.startup.count());
+    // Without FPMs, readings come minutes apart, and one is not enough.
+    if (!demand.measured && demand.traffic.floor)
+        seconds =
+            std::max(seconds, (tuning::min_readings - 0.5) * config.throughput_adjustment_interval.count());
+    const std::size_t roles = config.mode == Mode::disagg ? 2 : 1;
+    if (static_cast<double>(roles * reversals_.size()) >= tuning::max_reversals)
+        seconds = std::max(seconds, tuning::memory_s);
+    return Seconds{std::min(tuning::history_s, seconds)};
 }
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
                                 const RoleTick& tick, const PlannerConfig& config) {
     track_changes(demand, tick);
-    const Replicas enough = enough_now(demand, capacity, tick, config);
+    const Seconds window = this->window(demand, tick, config);
+    Replicas enough = enough_now(demand, capacity, tick, config);
+    if (tick.now - failed_.at < Seconds{tuning::history_s} &&
+        demand.mean > tuning::near_share * failed_.load && config.scale_down_window == Seconds{0.0})
+        enough = std::max(enough, failed_.count + Replicas{1});
+    if (tick.survey.breach) enough = std::max(enough, tick.ready + Replicas{1});
     enough_.add(tick.now, std::min(enough, std::max(tick.standing, in.replicas)));
-    enough_.forget_before(tick.now - std::max(Seconds{tuning::window_most_s}, config.scale_down_window));
+    // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
+    if (in.replicas > tick.standing)
+        enough_.add(tick.now, std::min(in.replicas, tick.replicas_for(capacity.engines_for(demand.lasting))));
+    enough_.forget_before(tick.now - std::max(Seconds{tuning::history_s}, window));
     shrank_from_.forget_before(tick.now - minute);
+    next_.reset();
+    asked_ = in.replicas;
     if (in.replicas >= tick.standing) return in;
     if (config.load_scaling_down_sensitivity == 0) return {tick.standing, Reason::scale_down_disabled};
     if (demand.traffic.idle) return {in.replicas, Reason::scale};  // policy.idle_windows was the wait
     if (tick.standing == Replicas{1}) return {tick.standing, Reason::no_change};
 
-    StageResult out = in;
+    StageResult out{std::max(in.replicas, Replicas{1}), in.reason};
     const auto keep = [&](Replicas count, Reason reason) {
         count = std::min(count, tick.standing);
         if (count > out.replicas) out = {count, reason};
     };
-    keep(Replicas{1}, in.reason);
-    keep(enough, Reason::scale_down_refused_consolidation);
-    if (tick.mostly_missed && !capacity.unreachable)
-        keep(tick.standing, Reason::scale_down_refused_consolidation);
     // Engines that still work off a backlog cannot take over the load of others.
-    const auto backlogged = static_cast<double>(tick.survey.backlogged);
-    if (backlogged > 0.0)
-        keep(enough + tick.replicas_for(backlogged), Reason::scale_down_refused_consolidation);
-    keep(enough_.largest(tick.now - window(tick, config)).value_or(enough), Reason::scale_down_stabilizing);
-
-    if (config.scale_down_window == Seconds{0.0}) {
-        if (!demand.measured) {  // readings come minutes apart, and one is not enough
-            keep(enough_.largest(tick.now - tuning::window_readings * config.throughput_adjustment_interval)
-                     .value_or(enough),
-                 Reason::scale_down_stabilizing);
-        }
-        if (tick.now - too_few_.at < Seconds{tuning::too_few_s} &&
-            demand.mean > (1.0 - tuning::same_load_share) * too_few_.load)
-            keep(too_few_.count + Replicas{1}, Reason::scale_down_refused_consolidation);
-        // A scale-down may have to be reversed, and is itself a reversal if the role has just grown.
-        const bool undoes = grew_at_ && tick.now - *grew_at_ <= Seconds{tuning::reversal_s};
-        const double allowed = tuning::reversals_most / (config.mode == Mode::disagg ? 2.0 : 1.0);
-        const bool affordable = static_cast<double>(reversals_.size()) + (undoes ? 2.0 : 1.0) <= allowed;
-        const auto surplus = static_cast<double>((tick.standing - out.replicas).count());
-        const bool clear = surplus > 1.0 && surplus >= tuning::clear_surplus_share *
-                                                           static_cast<double>(tick.standing.count());
-        if (undoes && !(affordable && clear)) keep(tick.standing, Reason::scale_down_stabilizing);
-        if (!affordable)
-            keep(enough_.largest(tick.now - 2.0 * Seconds{tuning::reversal_s}).value_or(enough),
-                 Reason::scale_down_stabilizing);
-    }
-
+    keep(enough + tick.replicas_for(static_cast<double>(tick.survey.backlogged)),
+         Reason::scale_down_refused_consolidation);
+    // A source of outcomes may be wrong, so it keeps only about twice what the engines need.
+    if (capacity.missing)
+        keep(std::min(tick.ready, enough + enough + Replicas{1}),
+             capacity.futile ? Reason::growth_ineffective : Reason::scale_down_refused_consolidation);
+    const bool waits = out.replicas < tick.standing;
+    keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
     const Replicas from =
         std::max(tick.standing, shrank_from_.largest(tick.now - minute).value_or(tick.standing));
     const auto removable =
         static_cast<std::int64_t>(static_cast<double>(from.count()) * config.scale_down_rate / 100.0);
-    if (tick.ready >= tick.standing)
-        keep(from - Replicas{std::max<std::int64_t>(1, removable)}, Reason::step_capped);
+    const Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
+    if (tick.ready >= tick.standing) keep(by_rate, Reason::step_capped);
+    if (waits && out.replicas == tick.standing) {
+        next_ = enough_.last_at_least(tick.standing).value_or(tick.now - window) + window;
+        if (by_rate >= tick.standing)
+            next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
+    }
     return out;
 }
 

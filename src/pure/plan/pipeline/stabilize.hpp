@@ -1,5 +1,9 @@
-// Stage 4: has a lower count been enough for long enough, and would the remaining replicas cope?
-// Every scale-down rule is here.
+// Stage 4: may the role scale down? It does only if
+//
+// 1. the remaining replicas carry the forecast, and recompute the prefix cache of the others,
+// 2. that has been true for the whole window,
+// 3. requests do not miss their targets while the error budget is overspent, and
+// 4. the scale-down rate allows it.
 #pragma once
 
 #include <vector>
@@ -9,35 +13,34 @@
 
 namespace dynaplan::plan::pipeline {
 
-// A count that was tried at a constant load and had to be raised again.
-struct TooFew {
-    Replicas count{};
-    double load = 0.0;
-    TimePoint at{};
-    template <class Archive>
-    void archive(Archive& a) {
-        a(count, load, at);
-    }
-};
-
-// The scale-down window for a startup time, after `regrets` recent scale-downs were reversed.
-[[nodiscard]] Seconds scale_down_window(const PlannerConfig&, Seconds startup, std::size_t regrets);
-
 class StabilizeStage {
 public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
                                   const PlannerConfig&);
-    [[nodiscard]] Seconds window(const RoleTick&, const PlannerConfig&) const;
+    [[nodiscard]] Seconds window(const Demand&, const RoleTick&, const PlannerConfig&) const;
+    // When the window and the rate allow the next scale-down, if no later tick needs the replicas.
+    [[nodiscard]] std::optional<TimePoint> next_scale_down() const { return next_; }
     // The evidence for a scale-down has a gap.
     void resume() { standing_.reset(); }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(enough_, standing_, grew_at_, shrank_at_, shrank_from_, reversals_, regrets_, shrank_at_load_,
-          too_few_);
+        a(enough_, standing_, grew_at_, shrank_at_, shrank_from_, reversals_,
+          Dropped<std::vector<TimePoint>>{}, shrank_at_load_, failed_);
+        a.added(asked_);
     }
 
 private:
+    // A count that had to be raised again although the load had not risen.
+    struct Failed {
+        Replicas count{};
+        double load = 0.0;
+        TimePoint at{};
+        template <class Archive>
+        void archive(Archive& a) {
+            a(count, load, at);
+        }
+    };
     void track_changes(const Demand&, const RoleTick&);
 
     RecentPeak enough_;  // the counts that recent ticks found sufficient
@@ -46,9 +49,10 @@ private:
     std::optional<TimePoint> shrank_at_;
     RecentPeak shrank_from_;
     double shrank_at_load_ = 0.0;
-    TooFew too_few_;
-    std::vector<TimePoint> reversals_;
-    std::vector<TimePoint> regrets_;  // reversals of a scale-down
+    Failed failed_;
+    std::vector<TimePoint> reversals_;  // changes of direction within tuning::memory_s
+    Replicas asked_{};                  // by the last recommendation
+    std::optional<TimePoint> next_;
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -32,14 +32,14 @@ TrafficAdvisor::TrafficAdvisor(const PlannerConfig& c)
 
 double TrafficAdvisor::hit_rate() const { return model::clamp_kv_hit_rate(hit_rate_); }
 double TrafficAdvisor::tokens_per_pass() const {
-    return model::tokens_per_pass(accept_length_, draft_tokens_);
+    return model::tokens_per_pass(accept_length_ ? accept_length_ : engine_accept_length_, draft_tokens_);
 }
 
 void TrafficAdvisor::feed(double num_req, double isl, double osl) {
     const std::span<const double> history = forecast_.history(Series::num_req);
     if (const auto expected = std::exchange(expected_, std::nullopt); expected && !history.empty()) {
-        predictor_error_ += (std::abs(num_req - *expected) - predictor_error_) / tuning::skill_windows;
-        naive_error_ += (std::abs(num_req - history.back()) - naive_error_) / tuning::skill_windows;
+        predictor_error_ += (std::abs(num_req - *expected) - predictor_error_) / tuning::min_samples;
+        naive_error_ += (std::abs(num_req - history.back()) - naive_error_) / tuning::min_samples;
     }
     if (num_req > 0.0) {
         forecast_.add(num_req, isl, osl);
@@ -108,7 +108,7 @@ Traffic TrafficAdvisor::from_engines(const PerRole<RoleInput>& roles, const Plan
 bool TrafficAdvisor::predictor_counts(const PlannerConfig& c) const {
     if (c.load_predictor != LoadPredictor::choose || c.forecast_quantile) return true;
     const auto windows = static_cast<double>(forecast_.history(Series::num_req).size());
-    return 2.0 * windows >= tuning::skill_windows && predictor_error_ <= tuning::skill_share * naive_error_;
+    return 2.0 * windows >= tuning::min_samples && predictor_error_ <= tuning::skill_share * naive_error_;
 }
 
 void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleInput>& roles,
@@ -252,7 +252,7 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     if (advice.floor && tick.role == entry_role(c.mode) && t.ttft > c.ttft)
         advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
     if (!helped) cap_floor(tick.role, tick.standing);
-    cap_floor(tick.role, tick.replicas_for(tuning::probe_growth * tick.ready_engines() + 1.0));
+    cap_floor(tick.role, tick.replicas_for(tuning::max_guess_factor * tick.ready_engines() + 1.0));
 }
 
 void TrafficAdvisor::correct_itl(const Traffic& t) {
@@ -261,7 +261,7 @@ void TrafficAdvisor::correct_itl(const Traffic& t) {
     const double now =
         ratio(Seconds{*t.itl}.count() * tokens_per_pass(), work.decode_time / work.decodes, 1.0);
     const double lasting = std::min(now, std::exchange(itl_ratio_, now));
-    itl_correction_ = lasting < tuning::correction_least ? 1.0 : std::min(lasting, tuning::correction_most);
+    itl_correction_ = lasting < tuning::correction_least ? 1.0 : std::min(lasting, tuning::far_factor);
 }
 
 void TrafficAdvisor::cap_floor(Role role, Replicas most) {

@@ -75,6 +75,7 @@ public:
     [[nodiscard]] double tokens_per_pass() const;
     // ITL at the frontends over ITL by the FPMs, which leave out the scheduler's time on some engines.
     [[nodiscard]] double itl_correction() const { return itl_correction_; }
+    void set_engine_accept_length(std::optional<double> tokens) { engine_accept_length_ = tokens; }
     void set_draft_tokens(std::optional<std::int64_t> tokens) { draft_tokens_ = tokens; }
     [[nodiscard]] DemandForecast& forecast() { return forecast_; }
     [[nodiscard]] const DemandForecast& forecast() const { return forecast_; }
@@ -84,6 +85,7 @@ public:
     void archive(Archive& a) {
         a(profile_, roles_, hit_rate_, accept_length_, draft_tokens_, idle_for_, ever_read_, itl_ratio_,
           itl_correction_, expected_, predictor_error_, naive_error_);
+        a.added(engine_accept_length_);
     }
 
 private:
@@ -111,6 +113,7 @@ private:
     PerRole<RoleState> roles_;
     std::optional<double> hit_rate_;
     std::optional<double> accept_length_;
+    std::optional<double> engine_accept_length_;  // used until a reading gives one
     std::optional<std::int64_t> draft_tokens_;
     Seconds idle_for_{0.0};
     bool ever_read_ = false;

@@ -11,7 +11,7 @@ namespace dynaplan::plan::pipeline {
 
 struct Work {
     double elapsed = 0.0;    // seconds
-    double busy = 0.0;       // engine-seconds spent in passes
+    double busy = 0.0;       // engine-seconds spent in passes, at the speed of a typical engine
     double modelled = 0.0;   // the part of `busy` for which a prediction existed
     double predicted = 0.0;  // the model's time for those passes
     double reports = 0.0;    // heartbeats included
@@ -37,35 +37,19 @@ struct Work {
     double unqueued = 0.0;       // requests that started without showing in a queue,
     double first_token_s = 0.0;  // and their time from arrival to the end of their first pass
     double rejected = 0.0;       // in front of the engines
+    double first_bend = 0.0;     // batch sizes up to each bend of the pass time
+    double second_bend = 0.0;
 
     static constexpr std::size_t positional_members = 21;
     static constexpr auto members() {
-        return std::array{&Work::elapsed,
-                          &Work::busy,
-                          &Work::modelled,
-                          &Work::predicted,
-                          &Work::reports,
-                          &Work::passes,
-                          &Work::requests,
-                          &Work::seen_starts,
-                          &Work::untimed,
-                          &Work::tokens,
-                          &Work::attention,
-                          &Work::decodes,
-                          &Work::kv,
-                          &Work::decode_time,
-                          &Work::cached,
-                          &Work::cached_among,
-                          &Work::queued_tokens,
-                          &Work::queued_requests,
-                          &Work::running,
-                          &Work::late_requests,
-                          &Work::late_decodes,
-                          &Work::unavoidable_requests,
-                          &Work::unavoidable_decodes,
-                          &Work::unqueued,
-                          &Work::first_token_s,
-                          &Work::rejected};
+        using W = Work;
+        // clang-format off
+        return std::array{&W::elapsed, &W::busy, &W::modelled, &W::predicted, &W::reports, &W::passes, &W::requests,
+            &W::seen_starts, &W::untimed, &W::tokens, &W::attention, &W::decodes, &W::kv, &W::decode_time, &W::cached,
+            &W::cached_among, &W::queued_tokens, &W::queued_requests, &W::running, &W::late_requests,
+            &W::late_decodes, &W::unavoidable_requests, &W::unavoidable_decodes, &W::unqueued, &W::first_token_s,
+            &W::rejected, &W::first_bend, &W::second_bend};
+        // clang-format on
     }
     void add(const Work& other) {
         for (const auto member : members()) this->*member += other.*member;

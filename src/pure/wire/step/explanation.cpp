@@ -148,7 +148,7 @@ std::string_view cause_of(Reason reason) {
         case Reason::wake_unavailable:
             return "no source would count a request at zero replicas; if something else wakes the fleet, set "
                    "policy.scale_to_zero to always";
-        case Reason::growth_ineffective: return "the last scale-up did not help";
+        case Reason::growth_ineffective: return "more replicas would not help";
         case Reason::scale_down_stabilizing: return "the scale-down stabilization window has not elapsed";
         case Reason::scale_down_disabled: return "scale-down is disabled";
         case Reason::engines_stuck: return "engines have work but run no passes";
@@ -171,6 +171,9 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
     if (demand.forecast) {
         out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
                brief(*demand.forecast) + ", based on " + source_of(demand.basis);
+        constexpr double visible = 0.005;
+        if (demand.margin > visible)
+            out += ", with a margin of " + brief(*demand.margin) + " for rises and lost replicas";
     }
     if (demand.waiting > 0.0)
         out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
@@ -186,7 +189,7 @@ std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) 
     if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
     if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
-        out += ", estimated SLO attainment is " + percent(*capacity.attainment);
+        out += ", estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
     if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
     return out + ".";
 }
@@ -278,9 +281,7 @@ std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
     if (reason == Reason::no_change) return out + ": no change is needed.";
     if (reason == Reason::insufficient_data && !y.missing_capability.empty())
         return out + ", because " + missing_capability_text(role, y) + " (insufficient_data).";
-    if (reason != Reason::scale_down_stabilizing || !context.scale_down_in) return out + because(reason);
-    if (*context.scale_down_in < Seconds{0.0})
-        return out + because(reason) + " The wait is longer than the window after a recent scale-up.";
+    if (!context.scale_down_in) return out + because(reason);
     return out + because(reason) + " If the load stays low, the earliest scale-down is in about " +
            brief(std::ceil(context.scale_down_in->count())) + " s.";
 }

@@ -23,7 +23,7 @@ class JsonWriter;
 struct ExplanationContext {
     bool advisory = false;
     std::optional<Seconds> scale_down_window;
-    std::optional<Seconds> scale_down_in;  // until the window ends; negative if it is overdue
+    std::optional<Seconds> scale_down_in;  // until the earliest scale-down
 };
 
 // The result of the tick or the holds that prevent one: "Keeping 3 replicas, because ... (reason)."

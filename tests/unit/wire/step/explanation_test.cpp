@@ -74,7 +74,8 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
         "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. Demand: the load is 2.5 "
         "replicas (10 requests/s), and the forecast for the next 120 s is 4.5, based on a recurring pattern. "
         "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, "
-        "estimated SLO attainment is 99%. Recommend: 6 replicas (scale_up). Stabilize: 6 replicas. Hold: 6 "
+        "estimated SLO attainment over about 10 minutes is 99%. Recommend: 6 replicas (scale_up). Stabilize: "
+        "6 replicas. Hold: 6 "
         "replicas. Limit: 5 replicas, because the GPU budget is exhausted (budget_capped). Engine 7 (rank 1) "
         "is overloaded while most others are not. Engine 8 (rank 0) is much slower than the others.");
     std::string json;
