@@ -198,9 +198,8 @@ class Attached(LiveCase):
         follower = self.planner("tcp://127.0.0.1:9", *store, "--set", f"journal.dir={self.folder}/journal2")
         shown = until(follower.decisions, "the leader's decisions")
         self.assertEqual(shown[-1]["decision_id"], decision["decision_id"])
-        state = follower.call("GET", "/v1/state")[1]
-        self.assertFalse(state["leader"])
-        self.assertRegex(state["store"]["reason"], f"pid {leader.process.pid}")
+        until(lambda: f"pid {leader.process.pid}" in follower.call("GET", "/v1/state")[1]["store"]["reason"], "the leader's name")
+        self.assertFalse(follower.call("GET", "/v1/state")[1]["leader"])
         self.assertEqual(follower.call("POST", f"/v1/decisions/{decision['decision_id']}/complete")[0], 503)
         leader.stop(signal.SIGKILL)
         until(lambda: follower.call("GET", "/v1/state")[1]["leader"], "the take-over")
