@@ -236,9 +236,10 @@ class Packed(WithCopy):
                 first_tick = self.replay(last)["first_t"] + 1
                 roles = json.loads(self.dynaplan("replay", last, "--explain", str(first_tick), "--json"))["explained"]["roles"]
                 self.assertEqual(set(roles), set(PACKED[name].samples))
-                for role, load in zip(roles.values(), map(float, recorded[:len(roles)]), strict=True):
-                    # Another revision may measure the last interval differently.
-                    self.assertAlmostEqual(role["why"]["stages"]["demand"]["load"], load, delta=0.3 * load)
+                for i, role in enumerate(roles.values()):
+                    # A breach may add a tick to that second, and another revision may measure the last interval differently.
+                    load, first_two = role["why"]["stages"]["demand"]["load"], recorded[i:2 * len(roles):len(roles)]
+                    self.assertLess(min(abs(load / float(stated) - 1) for stated in first_two), 0.3)
 
 
 class Serve(WithCopy):

@@ -49,8 +49,8 @@ Vector<n> solve_nonnegative(const Matrix<n>& a, const Vector<n>& b, Vector<n>& f
 }
 
 template <int n, class TermsOf>
-PassFit::Terms fit(std::span<const PassSample> samples, const TermsOf& terms_of, const PassFit::Terms& weights,
-                   double count, double fastest) {
+PassFit::Terms fit(std::span<const PassSample> samples, const TermsOf& terms_of,
+                   const PassFit::Terms& weights, double count, double fastest) {
     Vector<n> coefficients = Vector<n>::Zero();
     Vector<n> free = Vector<n>::Ones();
     for (int round = 0; round <= reweighting_rounds; ++round) {
@@ -105,13 +105,14 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
     // A bend needs samples on both sides. Beyond the samples, the last slope goes on.
     const auto decode_terms = [&](const PassShape& s) {
         const auto up_to = [&](double bend) {
-            return smallest < varied_share * bend && bend < varied_share * largest ? std::min(s.batch, bend) : 0.0;
+            return smallest < varied_share * bend && bend < varied_share * largest ? std::min(s.batch, bend)
+                                                                                   : 0.0;
         };
         return Terms{1.0, s.batch, s.kv, up_to(bend_batches[0]), up_to(bend_batches[1])};
     };
-    result.coefficients_ =
-        prefill ? fit<prefill_terms>(samples, terms, ridge_weights, count, fastest)
-                : fit<common_terms + bend_batches.size()>(samples, decode_terms, decode_ridge_weights, count, fastest);
+    result.coefficients_ = prefill ? fit<prefill_terms>(samples, terms, ridge_weights, count, fastest)
+                                   : fit<common_terms + bend_batches.size()>(
+                                         samples, decode_terms, decode_ridge_weights, count, fastest);
     result.ready_ = std::ranges::all_of(result.coefficients_, [](double c) { return std::isfinite(c); });
     for (std::size_t i = 0; !prefill && i < bend_batches.size(); ++i)
         std::swap(result.bends_[i], result.coefficients_[common_terms + i]);

@@ -86,7 +86,8 @@ public:
             const Terms x = terms(s);
             for (std::size_t i = common_terms; i < prefill_terms; ++i) seconds += coefficients_[i] * x[i];
         }
-        seconds += bends_[0] * std::min(s.batch, bend_batches[0]) + bends_[1] * std::min(s.batch, bend_batches[1]);
+        seconds +=
+            bends_[0] * std::min(s.batch, bend_batches[0]) + bends_[1] * std::min(s.batch, bend_batches[1]);
         return std::max(shortest, seconds);
     }
 
