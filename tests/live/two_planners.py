@@ -241,7 +241,8 @@ class Run:
         """Breaches are all that happens to this fleet: whoever proposes fewer than report has lost engines falsely."""
         for planner in self.planners.values():
             for decision in planner.decisions():
-                if decision["decode"] < ENGINES or decision["reason"] == "scale_down":
+                takes_back = decision.get("why", {}).get("decode", {}).get("unavailable", 0) > 0  # an order that nobody met
+                if decision["decode"] < ENGINES or (decision["reason"] == "scale_down" and not takes_back):
                     raise Fault(f"a scale-down that nothing asked for: {decision}")
 
 

@@ -65,7 +65,7 @@ void remember_tick(Role role, Guard& guard, const PlannerConfig& config, const S
     if (result.room[role].value_or(Room::ample) != Room::ample) h.not_ample_at = tick.at;
     h.needed.forget_before(tick.at - reversal_horizon_most);
     const std::optional<Replicas>& needed = result.needed_with_margin[role];
-    if (needed && config.policy.scaling_guard == ScalingGuard::always) h.needed.add(tick.at, *needed);
+    if (needed && config.policy.scaling_guard == ScalingGuard::always) h.needed.add_bounded(tick.at, *needed);
     if (!result.asked[role]) return;
     const bool lower = *result.asked[role] < guard.expected(role).value_or(h.ready);
     if (tick.run_throughput) h.lower_windows = lower ? h.lower_windows + 1 : 0;

@@ -5,6 +5,7 @@
 // the oldest to the newest: as many entries as there are different counts.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -19,6 +20,12 @@ public:
     void add(TimePoint at, Replicas count) {
         while (!kept_.empty() && kept_.back().second <= count) kept_.pop_back();
         kept_.emplace_back(at, count);
+    }
+    // The same with at most 64 entries, which can understate a peak. Classic journals were written with it.
+    void add_bounded(TimePoint at, Replicas count) {
+        constexpr std::size_t max_entries = 64;
+        if (kept_.size() >= max_entries && kept_.back().second > count) kept_.pop_back();
+        add(at, count);
     }
     void forget_before(TimePoint oldest) {
         while (!kept_.empty() && kept_.front().first < oldest) kept_.erase(kept_.begin());

@@ -110,7 +110,7 @@ bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
     }
 
     ready_peak_.forget_before(now - memory);
-    ready_peak_.add(now, this->ready());
+    ready_peak_.add_bounded(now, this->ready());
     if (ready > none) {
         served_ = ready_peak_.largest(now - fading).value_or(ready);
         served_at_ = now;
