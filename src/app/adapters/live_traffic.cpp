@@ -217,7 +217,7 @@ Result<std::unique_ptr<traffic::FrontendSource>> open_frontend(boost::asio::io_c
     // A planner that restarts at zero workers might not discover the frontend again.
     settings.may_wake = reads_traffic(loaded) && metrics_of(c) == MetricsOf::frontend;
     settings.traffic_is_read = c.planner.enable_throughput_scaling;
-    settings.latency_only = c.gateway.enabled();
+    settings.behind_gateway = c.gateway.enabled();
     settings.ttft_target = [&service = parts.service] { return service.planner().config().ttft; };
     settings.log = [](bool warning, const std::string& text) {
         spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "frontend: {}", text);

@@ -124,6 +124,15 @@ TEST_CASE("frontend meter: a rejection counts once, from 0, and other failures a
     CHECK(older.unserved.back().rejected == 3);
 }
 
+TEST_CASE("frontend meter: behind a gateway, rejections still count, as those of the engines do") {
+    MeterRig rig{{.series = {"dynamo", false, "m"}, .behind_gateway = true}};
+    rig.page(0, "");
+    rig.page(2, failed_requests("overload", 57));
+    rig.outage("a", 3);
+    CHECK(rig.unserved ==
+          std::vector{UnservedObserved{.window = Seconds{2}, .rejected = 57, .from_engines = true}});
+}
+
 TEST_CASE("frontend meter: requests without a model or a worker are unrouted, and nothing else") {
     MeterRig rig{{}};
     rig.page(0, "");

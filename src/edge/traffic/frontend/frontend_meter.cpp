@@ -152,12 +152,14 @@ void FrontendMeter::close_window() {
         // Behind a gateway, a frontend misses the same wait as the engines do.
         Event latency{TimePoint{}, LatencyObserved{window, increases.histogram(Meaning::ttft),
                                                    increases.histogram(Meaning::itl),
-                                                   now.number(Meaning::pending), settings_.latency_only}};
+                                                   now.number(Meaning::pending), settings_.behind_gateway}};
         sink_.take(latency);
     }
-    if (settings_.latency_only) return;
     reported_wake_ = can_wake();
-    Event event{TimePoint{}, unserved(window, now, increases, model_known)};
+    UnservedObserved e = unserved(window, now, increases, model_known);
+    if (settings_.behind_gateway) e = {.window = window, .rejected = e.rejected, .from_engines = true};
+    if (e.from_engines && !e.rejected) return;
+    Event event{TimePoint{}, e};
     sink_.take(event);
 }
 
@@ -181,7 +183,7 @@ UnservedObserved FrontendMeter::unserved(Seconds window, const wire::FrontendVal
 
 // Without pages no window closes, so the loss of the wake signal needs an event of its own.
 void FrontendMeter::report_wake() {
-    if (settings_.latency_only || reported_wake_ == false || can_wake()) return;
+    if (settings_.behind_gateway || reported_wake_ == false || can_wake()) return;
     reported_wake_ = false;
     Event event{TimePoint{}, UnservedObserved{.can_wake = false}};
     sink_.take(event);

@@ -24,7 +24,7 @@ struct FrontendSettings {
     std::int64_t patience = 3;    // consecutive failures until a frontend is down
     bool may_wake = true;         // false: can_wake is always false
     bool traffic_is_read = true;  // whether a request that is counted under our model wakes the fleet
-    bool latency_only = false;    // another source sends the `unserved` events
+    bool behind_gateway = false;  // which reports the queue and wakes the fleet
     Role entry = Role::decode;    // that a gateway's queue waits for
     std::function<Millis()> ttft_target{};
     std::function<void(bool warning, const std::string&)> log{};
