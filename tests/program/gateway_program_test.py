@@ -25,6 +25,7 @@ from fake_vllm import FakeVllm  # noqa: E402
 from haproxy import HAProxy, find_haproxy  # noqa: E402
 from live_programs import BOUND_S, Planner, Program, until  # noqa: E402
 from live_servers import Prometheus, need  # noqa: E402
+from query_proxy import QueryProxy  # noqa: E402
 
 FAST = {"scrape.interval_s": 0.1, "load_adjustment_interval": 1, "throughput_adjustment_interval": 2, "policy.idle_windows": 1,
         "policy.averages_window_s": 2, "scale_down_window_s": 1, "startup_time_s": 1}
@@ -260,6 +261,16 @@ class OtherSources(GatewayCase):
         self.assertEqual(planner.apply(0), (1, "scale_from_zero"))
         event = until(lambda: [e for e in self.events() if e.get("rejected")], "rejections")[-1]
         self.assertAlmostEqual(event["rejected"] / event["window_s"], 4, places=3)
+
+    def test_a_partial_answer_keeps_one_replica(self):
+        prometheus = self.prometheus()
+        prometheus.start()
+        proxy = self.enterContext(QueryProxy(prometheus.url))
+        proxy.added = {"isPartial": True}
+        self.add_engine()
+        planner = self.serve(prometheus_url=proxy.url, waiting_query="vector(0)")
+        planner.wait_for("unavailable", "partial")
+        self.check_one_replica_stays(planner)
 
     def test_invalid_promql_is_reported(self):
         prometheus = self.prometheus()
