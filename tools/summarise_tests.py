@@ -6,6 +6,9 @@ meson counts executables, but one of ours holds many cases. So each test's own c
 print. A test without such a line counts as one case. A test that ended badly though its lines report no failure
 (it crashed, timed out, or tripped a sanitizer) adds one failed case.
 
+Each test with skipped cases is listed, with the lines "skipped: CASE (REASON)" that it printed. doctest counts a case that
+returned for lack of a server as passed; its line "skipped while running: CASE (REASON)" makes it a skipped one.
+
 Exit code: 0 when at least one case ran and none failed, else 1.
 """
 
@@ -17,6 +20,7 @@ from dataclasses import dataclass
 
 DOCTEST = re.compile(r"\[doctest\] test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\s*(\d+) failed\s*\|\s*(\d+) skipped")
 OWN = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$", re.MULTILINE)
+SKIPPED = re.compile(r"^skipped( while running)?: (.*) \((.*)\)$", re.MULTILINE)
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 
 # meson's results that are no failure. EXPECTEDFAIL is a test marked should_fail that did fail.
@@ -45,7 +49,8 @@ def cases_in(stdout: str) -> Counts | None:
     text = COLOUR.sub("", stdout)
     doctest = DOCTEST.findall(text)
     if doctest:
-        return Counts(*(sum(int(row[column]) for row in doctest) for column in (1, 2, 3)))
+        left = len({case for running, case, _ in SKIPPED.findall(text) if running})
+        return Counts(*(sum(int(row[column]) for row in doctest) for column in (1, 2, 3))) + Counts(passed=-left, skipped=left)
     own = OWN.findall(text)
     if own:
         passed, failed, skipped = own[-1]  # the closing line, not one that a sub-step printed before
@@ -64,6 +69,15 @@ def count_test(record: dict) -> Counts:
     if cases is not None and cases.failed and result == "FAIL":
         return cases
     return (cases or Counts()) + Counts(failed=1)
+
+
+def why_skipped(record: dict) -> str:
+    """The reasons that the test gave, or else the last line of a test that was skipped whole."""
+    text = COLOUR.sub("", record.get("stdout") or "")
+    reasons = sorted({reason for _, _, reason in SKIPPED.findall(text)})
+    if not reasons and record.get("result") == "SKIP":
+        reasons = [line for line in OWN.sub("", text + (record.get("stderr") or "")).splitlines() if line.strip()][-1:]
+    return "; ".join(reasons) or "no reason given"
 
 
 def count_log(path: str) -> tuple[Counts, list[str]]:
@@ -85,6 +99,8 @@ def count_log(path: str) -> tuple[Counts, list[str]]:
             messages.append(f"{path}:{number}: not a record of a test")
             continue
         total += counts
+        if counts.skipped:
+            messages.append(f"skipped: {record.get('name', '?')} ({counts.skipped}: {why_skipped(record)})")
         if counts.failed:
             messages.append(f"failed: {record.get('name', '?')} ({record.get('result', '?')}, {counts.line()})")
     return total, messages

@@ -55,6 +55,15 @@ class CountTest(unittest.TestCase):
         self.assertEqual(summarise.count_test(record("SKIP", "no data here")), Counts(0, 0, 1))
         self.assertEqual(summarise.count_test(record("SKIP", "2 passed, 0 failed, 4 skipped\n")), Counts(2, 0, 4))
 
+    def test_a_doctest_case_without_its_server_is_skipped_once(self):
+        text = ("skipped while running: a (b) (etcd is not installed)\n" * 2 + "skipped while running: c (openssl is not installed)\n"
+                "[doctest] test cases: 4 | 4 passed | 0 failed | 0 skipped\n")
+        self.assertEqual(summarise.count_test(record("OK", text)), Counts(2, 0, 2))
+        self.assertEqual(summarise.why_skipped(record("OK", text)), "etcd is not installed; openssl is not installed")
+
+    def test_a_test_that_is_skipped_whole_gives_its_last_words(self):
+        self.assertEqual(summarise.why_skipped(record("SKIP", "start\nno data\n0 passed, 0 failed, 1 skipped\n")), "no data")
+
     def test_a_crash_is_a_failed_case(self):
         for result in ("ERROR", "TIMEOUT", "INTERRUPT", "FAIL", "something new"):
             with self.subTest(result=result):
@@ -92,7 +101,7 @@ class SummaryTest(unittest.TestCase):
     def test_logs_are_added(self):
         one = self.log("one.json", json.dumps(record("OK", "5 passed, 0 failed\n")), json.dumps(record("OK")))
         two = self.log("two.json", json.dumps(record("SKIP")), "")
-        self.assertEqual(self.run_main(one, two), (0, ["6 passed, 0 failed, 1 skipped"]))
+        self.assertEqual(self.run_main(one, two), (0, ["skipped: core (1: no reason given)", "6 passed, 0 failed, 1 skipped"]))
 
     def test_skipped_is_named_only_when_some_were(self):
         self.assertEqual(self.run_main(self.log("one.json", json.dumps(record("OK")))), (0, ["1 passed, 0 failed"]))
@@ -107,7 +116,8 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(self.run_main(), (1, ["0 passed, 0 failed"]))
 
     def test_only_skipped_cases_fail_the_run(self):
-        self.assertEqual(self.run_main(self.log("one.json", json.dumps(record("SKIP")))), (1, ["0 passed, 0 failed, 1 skipped"]))
+        self.assertEqual(self.run_main(self.log("one.json", json.dumps(record("SKIP")))),
+                         (1, ["skipped: core (1: no reason given)", "0 passed, 0 failed, 1 skipped"]))
 
     def test_a_missing_or_damaged_log_is_a_failure(self):
         good = json.dumps(record("OK"))
