@@ -14,13 +14,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from ports import reserve_port  # noqa: E402
+
 BOUND_S = 60  # only a fault reaches it
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def need(*programs: str) -> None:
@@ -67,7 +64,7 @@ class Nats(Server):
     def __init__(self, *options: str):
         super().__init__()
         self.options = options
-        self.port = free_port()
+        self.port = reserve_port()
         self.url = f"nats://127.0.0.1:{self.port}"
 
     def command(self) -> list[str]:
@@ -92,7 +89,7 @@ zmq.zmq_proxy(*ends, None)
 
     def __init__(self):
         super().__init__()
-        ports = [free_port(), free_port()]
+        ports = [reserve_port(), reserve_port()]
         self.port = ports[1]
         self.xsub, self.xpub = (f"tcp://127.0.0.1:{port}" for port in ports)
 
@@ -105,7 +102,7 @@ class Prometheus(Server):
 
     def __init__(self, folder: pathlib.Path, targets: list[str], labels: dict, rules: pathlib.Path | None = None):
         super().__init__()
-        self.folder, self.port = folder / "prometheus", free_port()
+        self.folder, self.port = folder / "prometheus", reserve_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.folder.mkdir()
         (self.folder / "prometheus.yml").write_text(json.dumps({  # which is YAML, too
@@ -143,7 +140,7 @@ class Etcd(Server):
 
     def __init__(self, folder: pathlib.Path, fsync: bool = False):
         super().__init__()
-        self.folder, self.port, self.peers = folder / "etcd", free_port(), free_port()
+        self.folder, self.port, self.peers = folder / "etcd", reserve_port(), reserve_port()
         self.more = [] if fsync else ["--unsafe-no-fsync"]
         self.url = f"http://127.0.0.1:{self.port}"
 

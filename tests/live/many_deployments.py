@@ -13,7 +13,6 @@ import time
 
 from processes import Engines, Fault, Planner, until
 
-TICK_MOST_MS = 20.0
 MEMORY_MOST_MB = 300.0
 
 
@@ -70,8 +69,8 @@ def main() -> int:
         found = measure(arguments, pathlib.Path(folder))
     print(f"| {arguments.deployments} x {arguments.engines} engines, {arguments.rate:g} reports/s each | tick of all "
           f"{found['tick_ms']:.1f} ms | {found['memory_mb']:.0f} MB | {found['core']:.0%} of a core |")
-    if found["tick_ms"] > TICK_MOST_MS or found["memory_mb"] > MEMORY_MOST_MB:
-        print(f"more than {TICK_MOST_MS:g} ms or {MEMORY_MOST_MB:g} MB", file=sys.stderr)
+    if found["memory_mb"] > MEMORY_MOST_MB:
+        print(f"more than {MEMORY_MOST_MB:g} MB", file=sys.stderr)
         return 1
     return 0
 

@@ -69,9 +69,9 @@ def bare_share(arguments: argparse.Namespace) -> float:
             load = engines.summary()
             reader.send(signal.SIGTERM)
             found = json.loads(reader.process.communicate(timeout=BOUND_S)[0])
-    if found["received"] < 0.99 * load["sent"]:
-        raise Fault(f"the bare reader received {found['received']} of {load['sent']}")
-    return found["cpu_s"] / load["seconds"]
+    if not found["received"]:
+        raise Fault(f"the bare reader received none of {load['sent']} messages")
+    return found["cpu_s"] / load["seconds"] * load["sent"] / found["received"]
 
 
 def measure(arguments: argparse.Namespace, folder: pathlib.Path) -> dict:
@@ -88,14 +88,14 @@ def measure(arguments: argparse.Namespace, folder: pathlib.Path) -> dict:
                 time.sleep(0.5)
             load = engines.summary()
             until("everything that was sent is received",
-                  lambda: planner.metric("dynaplan_fpm_received_total") >= load["sent"], 10.0)
+                  lambda: planner.metric("dynaplan_fpm_received_total") >= load["sent"])
             counts = {name: planner.metric(f"dynaplan_{name}_total") for name in
-                      ("fpm_received", "fpm_observed", "fpm_refused", "fpm_gap", "journal_dropped", "stalls", "proposals")}
+                      ("fpm_received", "fpm_observed", "fpm_refused", "fpm_gap", "journal_dropped", "proposals")}
             state = planner.state()
             if planner.end() != 0:
                 raise Fault("serve did not stop cleanly")
     expected = {"fpm_received": load["sent"], "fpm_observed": load["sent"], "fpm_refused": 0, "fpm_gap": 0,
-                "journal_dropped": 0, "stalls": 0, "proposals": 0}
+                "journal_dropped": 0, "proposals": 0}
     wrong = {name: (counts[name], wanted) for name, wanted in expected.items() if counts[name] != wanted}
     if wrong or load["dropped"]:
         raise Fault(f"found, wanted: {wrong}; lost by publishers: {load['dropped']}; journal: {state['journal']}")

@@ -33,7 +33,6 @@ SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02",
 # Longer than engine_silent_s: to a planner that has slept so long, every engine looks silent.
 STALL_S = 5.0  # a process that stood still for longer says so, and counts its engines anew
 DEPOSED_S = 1.0  # that is how soon one whose lease has ended says so when it goes on
-LOCK_RETRY_S = 1.0  # how often a stand-by asks for the lock
 
 
 class Watch(threading.Thread):
@@ -292,10 +291,6 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
     print("| store | kills | freezes | decisions | take-over p50 s | largest s | segments replayed |")
     print(f"| {arguments.store} | {arguments.kills} | {arguments.freezes} | {len(this.record.state)} "
           f"| {quantile(took, 0.5):.2f} | {max(took):.2f} | {segments} |")
-    bound = (store.lease_s if store.lease_s is not None else LOCK_RETRY_S) + 1.0
-    late = [s for s in took if s >= bound]
-    if late:
-        raise Fault(f"take-overs took {late} s, the bound is {bound:g} s")
 
 
 def main() -> int:

@@ -12,10 +12,11 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(sys.argv[3])
-sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
+sys.path[:0] = [str(ROOT / "tests" / "lint"), str(ROOT / "tests" / "support"), str(pathlib.Path(__file__).parent)]
 
 import case_runner  # noqa: E402
 from live_programs import LiveCase, until  # noqa: E402
+from ports import reserve_port  # noqa: E402
 
 LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
 sys.argv = sys.argv[:1]
@@ -81,8 +82,7 @@ class OneQuestion(LiveCase):
             self.assertEqual((waiting.wait(), waiting.out.text), (4, ""))
 
     def test_nobody_there_is_said_with_the_remedy(self) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as taken:
-            url = f"http://127.0.0.1:{taken.getsockname()[1]}"
+        url = f"http://127.0.0.1:{reserve_port()}"
         for words in (("wait",), ("show",), ("show", "3"), ("complete", "3"), ("fail", "3")):
             done = self.decisions(*words, "--url", url)
             self.assertEqual(done.wait(), 1, words)

@@ -7,7 +7,6 @@ import pathlib
 import re
 import resource
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -18,10 +17,11 @@ import urllib.error
 import urllib.request
 
 PROGRAM, RECORDER, ROOT = sys.argv[1], sys.argv[2], pathlib.Path(sys.argv[3])
-sys.path[:0] = [str(ROOT / "tests" / "lint")]
+sys.path[:0] = [str(ROOT / "tests" / "lint"), str(ROOT / "tests" / "support")]
 sys.argv = sys.argv[:1]
 
 import case_runner  # noqa: E402
+from ports import reserve_port  # noqa: E402
 
 BOUND_S = 40  # only a fault reaches it
 
@@ -177,9 +177,7 @@ class Serve(unittest.TestCase):
         log.stderr.close()
 
     def test_the_port_for_prometheus_shows_health_and_nothing_else(self) -> None:
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            port = probe.getsockname()[1]
+        port = reserve_port()
         planner = self.planner("tcp://127.0.0.1:9", "--set", f"metric_reporting_prometheus_port={port}")
         planner.url = f"http://127.0.0.1:{port}"
         self.assertIn("dynaplan_build_info", planner.call("GET", "/metrics")[1])

@@ -6,14 +6,14 @@ import gzip
 import json
 import pathlib
 import re
-import socket
 import sys
 
 ROOT = pathlib.Path(sys.argv[3])
-sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
+sys.path[:0] = [str(ROOT / "tests" / "lint"), str(ROOT / "tests" / "support"), str(pathlib.Path(__file__).parent)]
 
 import case_runner  # noqa: E402
 from live_programs import LiveCase, until  # noqa: E402
+from ports import reserve_port  # noqa: E402
 
 LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
 sys.argv = sys.argv[:1]
@@ -85,8 +85,7 @@ class Watch(LiveCase):
         self.assertEqual(engines_shown(silent), 0)
 
     def test_the_dashboard_alone_has_a_port_of_its_own(self) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+        port = reserve_port()
         planner = self.watched(f"live_dashboard_port={port}")
         planner.url = planner.err.until(r"state and metrics: (\S+)")
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= 1, "a tick")

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -23,7 +24,6 @@ namespace dynaplan::support {
 
 namespace {
 
-constexpr int start_attempts = 5;
 constexpr auto ready_within = std::chrono::seconds{20};
 constexpr auto asked_every = std::chrono::milliseconds{5};
 
@@ -57,28 +57,28 @@ std::optional<std::string> program_or_skip(const std::string& name) {
     if (ci != nullptr && std::string{ci} == "true") {
         FAIL(name << " is not installed; tools/setup brings it");
     } else {
-        MESSAGE(name << " is not installed: skipped; tools/setup brings it");
+        // doctest cannot skip a running case, so tools/summarise_tests.py reads this line.
+        std::printf("skipped while running: %s (%s is not installed)\n",
+                    doctest::getContextOptions()->currentTest->m_name, name.c_str());
     }
     return std::nullopt;
 }
 
 unsigned short free_port() {
-    const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);  // stays open
     sockaddr_in address = loopback(0);
     socklen_t size = sizeof address;
     REQUIRE(::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) == 0);
     REQUIRE(::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-    ::close(fd);
+    const int on = 1;
+    REQUIRE(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
     return ntohs(address.sin_port);
 }
 
 ServerProcess::ServerProcess(Command command, std::size_t ports, std::string log_file)
     : command_{std::move(command)}, ports_(ports), log_file_{std::move(log_file)} {
-    for (int i = 0; i < start_attempts; ++i) {
-        for (unsigned short& port : ports_) port = free_port();
-        if (start()) return;
-    }
-    FAIL("the server does not start: " << log());
+    for (unsigned short& port : ports_) port = free_port();
+    if (!start()) FAIL("the server does not start: " << log());
 }
 
 ServerProcess::~ServerProcess() { kill(); }

@@ -16,12 +16,13 @@ namespace dynaplan::support {
 // leaves with the message that this has printed; with CI=true in the environment the test has failed.
 std::optional<std::string> program_or_skip(const std::string& name);
 
-// A port nobody listens on at this moment. Somebody else may take it before it is used; start() tries again.
+// A port that the kernel gives to nobody else until this process ends. It refuses connections until a server
+// binds it with SO_REUSEADDR.
 unsigned short free_port();
 
 class ServerProcess {
 public:
-    // The command line for these ports, asked again with others when the server ends before it is ready.
+    // The command line for these ports.
     using Command = std::function<std::vector<std::string>(std::span<const unsigned short> ports)>;
 
     // Starts the program and waits until it accepts connections on the first port; the test fails when it

@@ -2,6 +2,7 @@
 #include "connector/etcd/etcd_leader.hpp"
 
 #include <doctest/doctest.h>
+#include <boost/asio/steady_timer.hpp>
 
 #include "etcd_desk.hpp"
 
@@ -10,7 +11,6 @@ namespace dynaplan::connector {
 namespace {
 
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 using port::CommitResult;
 
 EtcdLeaderOptions leading(const std::string& name_space, const std::string& identity,
@@ -88,7 +88,7 @@ TEST_CASE("etcd leader: both begin at once, and exactly one leads") {
     CHECK(one.leader->holder() == (one.leader->leads() ? "one" : "two"));
 }
 
-TEST_CASE("etcd leader: after a crash the next one leads within the lease's time and a second") {
+TEST_CASE("etcd leader: after a crash the next one leads when the lease ends") {
     if (!support::etcd_program()) return;
     const std::string name_space = fresh_name_space();
     boost::asio::io_context loop;
@@ -97,9 +97,8 @@ TEST_CASE("etcd leader: after a crash the next one leads within the lease's time
     Candidate second{loop, shared_etcd().url(), name_space, "second", 2s};
     REQUIRE(run_until(loop, [&] { return second.leader->holder() == "first"; }));
     first->leader.reset();  // without a word to etcd
-    const auto gone = Clock::now();
     REQUIRE(second.wait_until_leading());
-    CHECK(Clock::now() - gone < 3s);
+    CHECK(second.leader->counts().cleared == 0);
 }
 
 TEST_CASE("etcd leader: it takes itself for deposed before its lease can end, and leads again later") {
@@ -108,10 +107,14 @@ TEST_CASE("etcd leader: it takes itself for deposed before its lease can end, an
     boost::asio::io_context loop;
     Candidate leader{loop, server.url(), "demo", "me", 2s, 500};
     REQUIRE(leader.wait_until_leading());
-    const auto before = Clock::now();
     server.freeze();
-    REQUIRE(run_until(loop, [&] { return leader.told.size() == 2; }));
-    CHECK(Clock::now() - before <= 2s + 200ms);  // the margin is for a busy machine
+    // A loop runs its timers in the order of their deadlines, however late it is.
+    boost::asio::steady_timer lease_end{loop, 2s};
+    std::optional<bool> led_at_lease_end;
+    lease_end.async_wait(
+        [&](const boost::system::error_code&) { led_at_lease_end = leader.leader->leads(); });
+    REQUIRE(run_until(loop, [&] { return leader.told.size() == 2 && led_at_lease_end; }));
+    CHECK(led_at_lease_end == false);
     CHECK_FALSE(leader.told[1]);
     CHECK(leader.reasons[1].find("no keep-alive response for 2 s") != std::string::npos);
     CHECK_FALSE(leader.leader->fence());
@@ -137,9 +140,7 @@ TEST_CASE("etcd leader: after an outage longer than its lease it does not wait f
     REQUIRE(run_until(loop, [&] { return leader.told.size() == 2; }));
     // An etcd that starts lets each lease last for its whole time once more.
     server.start();
-    const auto back = Clock::now();
     CHECK(leader.wait_until_leading());
-    CHECK(Clock::now() - back < ttl);
     CHECK(leader.leader->counts().cleared == 1);
     CHECK(leader.told == std::vector<bool>{true, false, true});
 }

@@ -1,9 +1,9 @@
 """A client as they exist today against the planner's side in a real etcd: `virtual_client_test.py PLANNER_ON_ETCD`."""
 
 import os
+import pathlib
 import queue
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -14,14 +14,12 @@ import urllib.request
 
 from virtual_client import EtcdError, ScalingDecision, VirtualConnectorClient
 
+sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name) for name in ("lint", "support")]
+import case_runner  # noqa: E402
+from ports import reserve_port  # noqa: E402
+
 PLANNER = sys.argv.pop(1) if len(sys.argv) > 1 else ""
 PATIENCE_S = 30  # far longer than anything here takes
-
-
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 class Etcd:
@@ -29,29 +27,26 @@ class Etcd:
 
     def __init__(self) -> None:
         self.folder = tempfile.TemporaryDirectory()
-        for _ in range(5):
-            self.url = f"http://127.0.0.1:{free_port()}"
-            self.process = subprocess.Popen(
-                [
-                    "etcd",
-                    "--data-dir=" + self.folder.name + "/data",
-                    "--listen-client-urls=" + self.url,
-                    "--advertise-client-urls=" + self.url,
-                    "--listen-peer-urls=http://127.0.0.1:0",
-                    "--initial-advertise-peer-urls=http://127.0.0.1:0",
-                    "--initial-cluster=default=http://127.0.0.1:0",
-                    "--logger=zap",
-                    "--log-level=error",
-                    "--unsafe-no-fsync",
-                ],
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-            )
-            if self._ready():
-                return
-            self.process.kill()
-            self.process.wait()
-        raise AssertionError("etcd does not start")
+        self.url = f"http://127.0.0.1:{reserve_port()}"
+        self.process = subprocess.Popen(
+            [
+                "etcd",
+                "--data-dir=" + self.folder.name + "/data",
+                "--listen-client-urls=" + self.url,
+                "--advertise-client-urls=" + self.url,
+                "--listen-peer-urls=http://127.0.0.1:0",
+                "--initial-advertise-peer-urls=http://127.0.0.1:0",
+                "--initial-cluster=default=http://127.0.0.1:0",
+                "--logger=zap",
+                "--log-level=error",
+                "--unsafe-no-fsync",
+            ],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
+        if not self._ready():
+            self.stop()
+            raise AssertionError("etcd does not start")
 
     def _ready(self) -> bool:
         deadline = time.monotonic() + PATIENCE_S
@@ -216,4 +211,4 @@ if __name__ == "__main__":
         print("etcd is not installed: " + ("failed" if os.environ.get("CI") == "true" else "skipped"))
         print("tools/setup brings it")
         sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    unittest.main()
+    case_runner.run()

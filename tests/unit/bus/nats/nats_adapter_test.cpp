@@ -417,7 +417,7 @@ TEST_SUITE("unit") {
         CHECK(ender.reports == 1);
     }
 
-    TEST_CASE("nats: an adapter ends soon although the server never answers") {
+    TEST_CASE("nats: an adapter ends and hangs up although the server never answers") {
         NatsRig rig;
         boost::asio::ip::tcp::acceptor silent{rig.io, {boost::asio::ip::address_v4::loopback(), 0}};
         boost::asio::ip::tcp::socket connection{rig.io};
@@ -425,8 +425,10 @@ TEST_SUITE("unit") {
         silent.async_accept(connection, [&](const boost::system::error_code&) { accepted = true; });
         rig.open(NatsOptions{.server = "nats://127.0.0.1:" + std::to_string(silent.local_endpoint().port())});
         rig.until([&] { return accepted; });
-        const auto begun = std::chrono::steady_clock::now();
         rig.adapter.reset();
-        CHECK(std::chrono::steady_clock::now() - begun < std::chrono::seconds{5});
+        std::array<char, 1> byte{};
+        boost::system::error_code error;
+        connection.read_some(boost::asio::buffer(byte), error);
+        CHECK(error == boost::asio::error::eof);
     }
 }

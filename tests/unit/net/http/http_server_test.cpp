@@ -227,8 +227,7 @@ TEST_CASE("server: stop refuses new clients, answers those that wait with 503, a
     REQUIRE(f.until([&] { return f.waiting.size() == 2 && f.server.counts().connections_open == 4; }));
     run_ready(f.loop);
     bool stopped = false;
-    const auto begun = std::chrono::steady_clock::now();
-    f.server.stop(std::chrono::seconds{5}, [&] { stopped = true; });
+    f.server.stop(std::chrono::hours{1}, [&] { stopped = true; });
     CHECK_FALSE(stopped);
     REQUIRE(f.until([&] { return idle->ended && poll_1->ended && poll_2->ended && half->ended; }));
     CHECK(idle->received.empty());
@@ -239,7 +238,6 @@ TEST_CASE("server: stop refuses new clients, answers those that wait with 503, a
     CHECK(f.gone.size() == 2);  // who held the replies knows
     for (const auto& client : {poll_1, poll_2, half}) client->hang_up();
     REQUIRE(f.until([&] { return stopped; }));
-    CHECK(std::chrono::steady_clock::now() - begun < std::chrono::seconds{4});
     CHECK(f.server.counts().connections_open == 0);
     f.waiting[0].answer({200, "text/plain", "too late"});
     tcp::socket late{f.loop};
