@@ -4,6 +4,7 @@
 
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
+#include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -20,22 +21,21 @@ std::string cell(std::string_view text) {
     return out;
 }
 
+// The values of an enumeration, or the unit and range of a number. The schema has the exact types.
 std::string values_text(const FieldInfo& f) {
-    if (f.type == FieldType::enumeration) {
-        std::string out;
-        for (const auto value : f.values) out += (out.empty() ? "" : ", ") + code(std::string{value});
-        return out + (f.nullable ? ", null" : "");
+    std::string out;
+    const auto add = [&out](const std::string& part) { out += (out.empty() ? "" : ", ") + part; };
+    for (const auto value : f.values) add(code(std::string{value}));
+    if (f.type != FieldType::enumeration) add(std::string{f.unit.empty() ? to_string(f.type) : f.unit});
+    if (f.minimum && *f.minimum > -1e6) {
+        const std::string least = (f.above_minimum ? ">" : "") + text_of(*f.minimum);
+        if (f.maximum && *f.maximum < 1e6)
+            add(least + "..." + text_of(*f.maximum));
+        else
+            add((f.above_minimum ? "" : "≥") + least);
     }
-    std::string out{to_string(f.type)};
-    if (!f.unit.empty()) out += ", " + std::string{f.unit};
-    if (f.minimum && f.maximum && *f.maximum < 1e6 && *f.minimum > -1e6) {
-        out += (f.above_minimum ? ", above " : ", ") + text_of(*f.minimum) +
-               (f.above_minimum ? " to " : "...") + text_of(*f.maximum);
-    } else if (f.minimum && *f.minimum > -1e6) {
-        out += (f.above_minimum ? ", above " : ", at least ") + text_of(*f.minimum);
-    }
-    if (!f.zero_word.empty()) out += ", or " + code(std::string{f.zero_word});
-    return out + (f.nullable ? ", or null" : "");
+    if (!f.zero_word.empty()) add(code(std::string{f.zero_word}));
+    return out;
 }
 
 std::string default_text(const FieldInfo& f, const FieldValue& v) {
@@ -55,33 +55,12 @@ std::string planner_default(const Field& f, Preset preset) {
 }
 
 std::string names_text(const Row& row) {
-    std::string path = row.path();
-    std::string out = code(path);
+    std::string out = code(row.path());
     if (const FieldInfo* info = row.info()) {
         for (const auto alias : info->aliases) out += "<br>" + code(std::string{alias});
     }
-    return out;
-}
-
-std::string help_text(const Row& row) {
-    std::string out{row.list != nullptr ? row.list->help : row.info()->help};
-    if (!row.environment().empty()) out += " Environment: " + code(std::string{row.environment()}) + ".";
-    if (row.planner != nullptr && row.planner->while_running) out += " Can be changed at runtime.";
-    return cell(out);
-}
-
-std::string planner_table(std::string_view section) {
-    std::string out =
-        "| Field | Values | Default | With preset dynamo | Description |\n|---|---|---|---|---|\n";
-    for (const Field& f : planner_fields()) {
-        if (f.section != section) continue;
-        const std::string ours = planner_default(f, Preset::dynaplan);
-        const std::string theirs = planner_default(f, Preset::dynamo);
-        const Row row{.planner = &f};
-        out += "| " + names_text(row) + " | " + values_text(f) + " | " + ours + " | " +
-               (ours == theirs ? "same" : theirs) + " | " + help_text(row) + " |\n";
-    }
-    return out;
+    if (!row.environment().empty()) out += "<br>" + code("$" + std::string{row.environment()});
+    return out + (row.planner != nullptr && row.planner->while_running ? " (runtime)" : "");
 }
 
 std::string list_kind(const ListField& f) {
@@ -93,22 +72,30 @@ std::string list_kind(const ListField& f) {
     return f.texts != nullptr ? "list of strings" : "list of {url, role}";
 }
 
-std::string app_table(std::string_view section) {
+std::string default_text(const Row& row) {
+    if (row.list != nullptr) return code(list_text(*row.list, AppConfig{}));
+    if (row.app != nullptr) return default_text(*row.app, row.app->get(AppConfig{}));
+    const std::string ours = planner_default(*row.planner, Preset::dynaplan);
+    const std::string theirs = planner_default(*row.planner, Preset::dynamo);
+    return ours == theirs ? ours : ours + " (" + theirs + ")";
+}
+
+// The table of the named fields, in that order, which it removes from `rows`. A name that ends in a dot
+// stands for the remaining fields of that section, and an empty name for all remaining fields.
+std::string take_table(std::vector<Row>& rows, const std::vector<std::string>& names) {
     std::string out = "| Field | Values | Default | Description |\n|---|---|---|---|\n";
-    for (const AppField& f : app_fields()) {
-        // "discovery" holds what stands in "discovery.components", too.
-        const bool below = !section.empty() && f.section.starts_with(std::string{section} + ".");
-        if (f.section != section && !below) continue;
-        const Row row{.app = &f};
-        out += "| " + names_text(row) + " | " + values_text(f) + " | " + default_text(f, f.get(AppConfig{})) +
-               " | " + help_text(row) + " |\n";
-    }
-    for (const ListField& f : list_fields()) {
-        const auto dot = f.path.find('.');
-        if ((dot == std::string_view::npos ? std::string_view{} : f.path.substr(0, dot)) != section) continue;
-        const Row row{.list = &f};
-        out += "| " + names_text(row) + " | " + list_kind(f) + " | " + code(list_text(f, AppConfig{})) +
-               " | " + help_text(row) + " |\n";
+    for (const std::string& name : names) {
+        const auto named = [&name](const Row& row) {
+            return name.empty() || name.ends_with('.') ? row.path().starts_with(name) : row.path() == name;
+        };
+        for (const Row& row : rows) {
+            if (!named(row)) continue;
+            const bool list = row.list != nullptr;
+            out += "| " + names_text(row) + " | " + (list ? list_kind(*row.list) : values_text(*row.info())) +
+                   " | " + default_text(row) + " | " + cell(list ? row.list->help : row.info()->help) +
+                   " |\n";
+        }
+        std::erase_if(rows, named);
     }
     return out;
 }
@@ -122,38 +109,62 @@ std::string schedule_table() {
     return out;
 }
 
+std::string later_result(const LaterField& f) {
+    if (f.missing.empty()) return std::string{f.info.help};
+    return (f.harmless ? "Ignored with a warning: " : "Refused: ") + std::string{f.missing} + ".";
+}
+
+// Consecutive fields with the same result share a row.
 std::string later_table() {
-    std::string out = "| Field | Accepted values | Notes |\n|---|---|---|\n";
-    for (const LaterField& f : later_fields()) {
-        std::string accepted = default_text(f.info, f.standard);
-        if (f.structured) accepted = "omitted, null or empty";
-        if (f.harmless) accepted = f.structured ? "any map or list, or null" : values_text(f.info);
-        if (f.harmless && !f.missing.empty()) accepted += "; ignored with a warning";
-        out += "| " + code(f.path()) + " | " + accepted + " | " +
-               (f.missing.empty() ? std::string{f.info.help} : std::string{f.missing}) + " |\n";
+    std::string out =
+        "A field at Dynamo's default is accepted without a warning.\n\n| Fields | Result |\n|---|---|\n";
+    const auto fields = later_fields();
+    std::string names;
+    for (std::size_t i = 0; i < fields.size(); ++i) {
+        names += (names.empty() ? "" : ", ") + code(fields[i].path());
+        if (i + 1 < fields.size() && later_result(fields[i + 1]) == later_result(fields[i])) continue;
+        out += "| " + std::exchange(names, "") + " | " + later_result(fields[i]) + " |\n";
     }
     return out;
 }
 
 }  // namespace
 
+// The chapters from "Fields of Dynamo's planner" on are the page docs/reference/configuration-dynamo.md.
 std::string config_reference() {
+    std::vector<Row> rows = all_rows();
+    std::erase_if(rows, [](const Row& row) { return row.later != nullptr; });
+    const std::string classic = take_table(rows, changed_classic_switches(config_of(Preset::dynamo)));
+    const std::string dynamo = take_table(
+        rows,
+        {"preset", "optimization_target", "prefill_scale_up_queue_tokens", "prefill_scale_down_queue_tokens",
+         "decode_scale_up_kv_rate", "decode_scale_down_kv_rate", "max_throughput_scaling_replicas", "backend",
+         "throughput_metrics_source", "global_planner_namespace", "enable_runtime_reconfiguration",
+         "runtime_warmup_trace_dir", "log_dir", "load_metric_samples"});
+
     std::string out;
     const auto chapter = [&out](std::string_view title, const std::string& table) {
         out += "## " + std::string{title} + "\n\n" + table + "\n";
     };
-    chapter("Planner", planner_table(""));
-    chapter("Policy (`policy:`)", planner_table("policy"));
-    chapter("Capabilities of prefill engines (`capabilities.prefill:`)",
-            planner_table("capabilities.prefill"));
-    chapter("Capabilities of decode and agg engines (`capabilities.decode:`)",
-            planner_table("capabilities.decode"));
-    chapter("Deployment, metrics and reports", app_table(""));
-    for (const std::string_view section :
-         {"traffic", "gateway", "warmup", "scrape", "bus", "discovery", "decisions", "etcd", "kubernetes",
-          "global_planner", "scale_requests", "http", "journal", "log"}) {
-        chapter(std::string{section} + ":", app_table(section));
+    chapter(
+        "Common settings",
+        take_table(rows, {"mode", "ttft", "itl", "slo_attainment", "max_gpu_budget", "min_endpoint",
+                          "max_endpoint", "prefill_engine_num_gpu", "decode_engine_num_gpu", "startup_time_s",
+                          "advisory", "environment", "scrape.targets", "bus.endpoints",
+                          "capabilities.decode.max_num_seqs", "capabilities.decode.max_num_batched_tokens",
+                          "kubernetes.decode_workload", "kubernetes.pod_deletion_cost"}));
+    std::vector<std::string> scaling;
+    for (const Field& f : planner_fields()) {
+        if (f.section.empty()) scaling.push_back(f.path());
     }
+    chapter("Scaling and forecasts", take_table(rows, scaling));
+    chapter("Settings of both policies", take_table(rows, {"policy."}));
+    chapter("Engines", take_table(rows, {"capabilities.", "scrape.", "bus.", "discovery."}));
+    chapter("Traffic", take_table(rows, {"traffic.", "gateway.", "warmup."}));
+    chapter("Decisions",
+            take_table(rows, {"decisions.", "kubernetes.", "etcd.", "global_planner.", "scale_requests."}));
+    chapter("Listeners, journal and log", take_table(rows, {"http.", "journal.", "log."}));
+    chapter("Prometheus, profiles and reports", take_table(rows, {""}));
     chapter("schedules:", schedule_table());
     chapter("deployments:",
             "A list of deployments that [share `max_gpu_budget` and "
@@ -166,7 +177,9 @@ std::string config_reference() {
             "| `weight` | number, above 0 | `1` | Relative cost of a request that misses its targets. |\n"
             "| any other | | | Any top-level field except `http`, `log` and ports. Here, `max_gpu_budget` "
             "limits this deployment only. |\n");
-    chapter("Unsupported Dynamo fields", later_table());
+    chapter("Fields of Dynamo's planner", dynamo);
+    chapter("Rule switches of the classic policy", classic);
+    chapter("Unsupported fields", later_table());
     out.pop_back();
     return out;
 }

@@ -7,6 +7,7 @@
 #include "app/config/config_describe.hpp"
 #include "app/config/config_table.hpp"
 #include "config_test_files.hpp"
+#include "core/algorithm_choice.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::app;
@@ -80,21 +81,46 @@ TEST_CASE("pages: the committed schema is what the table says") {
     check_page("proto/config.schema.json", config_schema());
 }
 
-TEST_CASE("pages: the reference part of docs/reference/configuration.md is what the table says") {
-    const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/docs/reference/configuration.md");
-    const auto at = page.find(marker);
-    REQUIRE(at != std::string::npos);
-    check_page("docs/reference/configuration.md",
-               page.substr(0, at + marker.size()) + "\n" + config_reference());
+TEST_CASE("pages: the reference parts of both configuration pages are what the table says") {
+    const std::string reference = config_reference();
+    const auto second = reference.find("\n## Fields of Dynamo's planner");
+    REQUIRE(second != std::string::npos);
+    const auto check_part = [](const std::string& name, const std::string& part) {
+        const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/" + name);
+        const auto at = page.find(marker);
+        REQUIRE(at != std::string::npos);
+        check_page(name, page.substr(0, at + marker.size()) + part);
+    };
+    check_part("docs/reference/configuration.md", "\n" + reference.substr(0, second));
+    check_part("docs/reference/configuration-dynamo.md", reference.substr(second));
 }
 
-TEST_CASE("pages: the table of environment variables is complete") {
-    const std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/docs/reference/configuration.md");
+TEST_CASE("pages: the reference names every environment variable") {
+    const std::string page = config_reference();
     for (const Row& row : all_rows()) {
         if (row.environment().empty()) continue;
         CAPTURE(row.path());
-        CHECK(page.find("| `" + std::string{row.environment()} + "` | `" + row.path() + "` |") !=
-              std::string::npos);
+        CHECK(page.find("<br>`$" + std::string{row.environment()} + "`") != std::string::npos);
+    }
+}
+
+TEST_CASE("pages: the settings of the vLLM guide come first, and the classic switches last") {
+    const std::string page = config_reference();
+    const auto row_of = [&page](const std::string& name) { return page.find("\n| `" + name + "`"); };
+    for (const char* name :
+         {"advisory", "mode", "ttft", "itl", "max_gpu_budget", "capabilities.decode.max_num_seqs",
+          "capabilities.decode.max_num_batched_tokens", "scrape.targets", "kubernetes.decode_workload",
+          "kubernetes.pod_deletion_cost"}) {
+        CAPTURE(name);
+        CHECK(row_of(name) < page.find("\n## "));
+    }
+    const auto classic = page.find("## Rule switches of the classic policy");
+    for (const Field& field : planner_fields()) {
+        if (field.section != "policy" || field.name == "algorithm") continue;
+        PlannerConfig changed;
+        field.set(changed, field.get(config_of(Preset::dynamo)));
+        CAPTURE(field.path());
+        CHECK((row_of(field.path()) > classic) == !uses_pipeline(changed));
     }
 }
 
