@@ -53,9 +53,7 @@ class ShownCommands(unittest.TestCase):
             (directory / name).write_text(STEPS)
         shutil.copy(ROOT / "docs/examples/shell-scheduler/scale.sh", directory)
         subprocess.run([sys.executable, ROOT / "tests/tools/profile_files.py", directory], check=True)
-        record = [os.environ["MAKE_RECORDING"], "--shape", "ramp", "--mode", "disagg", "--engines", "2", "--minutes", "5", "--seed", "1"]
-        for name in ("fpm-trace.jsonl.gz", "fpm-trace.jsonl"):
-            subprocess.run([*record, "--out", directory / name], check=True, capture_output=True)
+        shutil.copytree(manual.SAMPLES, directory, dirs_exist_ok=True)
         cls.shell("dynaplan replay fpm-trace.jsonl.gz --journal run.journal")
         with cls.running("dynaplan serve --config planner.yaml") as (process, log):  # creates journal/
             cls.open_decision(manual.logged(process, log))
@@ -148,6 +146,15 @@ class ShownCommands(unittest.TestCase):
                 with self.subTest(page=page.name, text=text):
                     (self.directory / "shown.yaml").write_text(text)
                     self.shell("dynaplan config check shown.yaml")
+
+    def test_the_sample_trace_is_what_its_command_generates(self):
+        (command,) = [text for place, text in COMMANDS if place.startswith("docs/examples/samples/") and "make_recording" in text]
+        fresh = tempfile.mkdtemp(dir=self.directory)
+        subprocess.run([os.environ["MAKE_RECORDING"], *shlex.split(command)[1:]], cwd=fresh, check=True, capture_output=True)
+        shipped, generated = (json.loads(self.shell(f"dynaplan replay {folder}/fpm-trace.jsonl.gz --json").stdout)["sizing"]["decode"]
+                              for folder in (".", fresh))
+        # Not the bytes, which depend on the math library and on zlib.
+        self.assertAlmostEqual(shipped["engine_rps"] / generated["engine_rps"], 1, delta=0.1)
 
     def test_request_traces_are_read(self):
         names = [name for page, _, name, _ in BLOCKS if name and page.name == "traces.md"]

@@ -44,6 +44,11 @@ class Links(unittest.TestCase):
         dead = list(dead_links(manual.ROOT))
         self.assertEqual(len(dead), 0, "\n" + "\n".join(dead))
 
+    def test_the_index_links_every_page(self):
+        docs = manual.ROOT / "docs"
+        linked = {docs / inline for inline, _ in LINK.findall((docs / "README.md").read_text())} | {docs / "README.md"}
+        self.assertEqual([str(page.relative_to(docs)) for page in docs.rglob("*.md") if not {page, page.parent} & linked], [])
+
     def test_dead_files_anchors_and_paths_are_found(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         docs = root / "docs"

@@ -11,11 +11,12 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
 FENCE = re.compile(r"^```(\w*) ?(\S*)\n(.*?)^```$", re.M | re.S)
 TIMEOUT_S = 120
-FIRST_DECISION = "docs/guides/quickstart.md#get-a-first-decision"
+SAMPLES = ROOT / "docs/examples/samples"
+QUICKSTART = "docs/guides/quickstart.md"
 
 # Pages and sections whose commands need more than a planner, and the test that runs them.
 TESTED_BY = {
-    FIRST_DECISION: "tests/docs/quickstart_test.py",
+    QUICKSTART: "tests/docs/quickstart_test.py",
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "docs/guides/install.md": "tests/install/installation.py",

@@ -1,4 +1,4 @@
-"""The manual has every reason, refusal and exit code that the program can give, and no others."""
+"""The manual has every reason, alert, refusal and exit code that the program can give, and no others."""
 
 import os
 import pathlib
@@ -32,12 +32,18 @@ class Troubleshooting(unittest.TestCase):
         self.assertEqual([reason for reason in reasons if f"`{reason}`" not in PAGE], [])
 
     def test_each_reason_that_can_prevent_a_scale_down_has_a_remedy(self) -> None:
-        section = (ROOT / "docs/guides/troubleshooting.md").read_text().split("## Why does it not scale down?")[1].split("\n## ")[0]
+        remedies = " ".join(re.findall(r"^\| (`.+`) \| .+ \| .+\. \|$", PAGE.split("## Other reasons")[0], re.M))
         sources = ("pipeline/stabilize", "pipeline/hold", "pipeline/limit", "fleet/guard")
         code = "".join((ROOT / f"src/pure/plan/{name}.cpp").read_text() for name in sources)
         reasons = set(re.findall(r"Reason::(\w+)", code)) - {"scale", "scale_down", "budget_capped"}
         self.assertGreater(len(reasons), 10)
-        self.assertEqual({reason for reason in reasons if f"`{reason}`" not in section}, set())
+        self.assertEqual({reason for reason in reasons if f"`{reason}`" not in remedies}, set())
+
+    def test_each_alert_has_a_remedy(self) -> None:
+        alerts = re.findall(r"- alert: (\w+)", (ROOT / "tools/monitoring/alert-rules.yaml").read_text())
+        self.assertGreater(len(alerts), 20)
+        rows = table_below("Alert", (ROOT / "docs/guides/troubleshooting.md").read_text())
+        self.assertCountEqual([name for names, remedy in rows if remedy for name in re.findall(r"\w+", names)], alerts)
 
     def test_each_refusal_of_a_proposal(self) -> None:
         section = PAGE.split("## Rejected proposals")[1]

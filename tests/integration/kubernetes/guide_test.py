@@ -15,7 +15,7 @@ SCRIPTS = {section.partition("\n")[0]: "".join(re.findall(r"```sh\n(.*?)```", se
            for section in re.split(r"^#+ ", GUIDE, flags=re.M) if "```sh" in section}
 REPLACE = "Replace the graph's Planner"
 HELM = ("Install with Helm", "Workers that publish on NATS", "Add a standby")
-PLAIN = ("Apply the plain manifests", "Permissions")
+REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
 CLIENT_SIDE, SERVER_SIDE = "kubectl apply", "Helm 4 and server-side apply"
 NEEDS_CONTAINER = "Check the planner"
 
@@ -26,7 +26,8 @@ class Guide(PodCase):
                       "sh", "-euc", "".join(SCRIPTS[title] for title in titles))
 
     def test_every_section_with_commands_is_covered(self):
-        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, *PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE, *GRAPH_VERSION.values()})
+        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE,
+                                        *GRAPH_VERSION.values()})
 
     def test_granting_leases_to_the_operators_account(self):
         self.run_sections(REPLACE)
@@ -47,8 +48,20 @@ class Guide(PodCase):
         self.run_pod(self.planner_pods(2)[0])
         self.assert_scales_up()
 
+    def test_removing_the_release_leaves_the_fleet(self):
+        self.create_graph()
+        self.run_sections(HELM[0])
+        self.run_tool("helm", "upgrade", "dynaplan", "tools/deploy/helm/dynaplan", "--reuse-values", "--set", "persistence.enabled=true")
+        planner = self.run_pod(self.planner_pods()[0])
+        until(lambda: planner.state()["leader"], "the planner holds its Lease")
+        self.assertEqual(planner.stop(), 0)
+        self.run_sections(REMOVE)
+        self.assertEqual(self.run_tool("kubectl", "get", "leases,roles", "-o", "name").stdout, "")
+        self.assertTrue(all("deletionTimestamp" in claim["metadata"] for claim in self.api.items("persistentvolumeclaims")))
+        self.assertEqual(self.replicas("Decode"), 1)
+
     def test_plain_manifests(self):
-        self.run_sections(*PLAIN)
+        self.run_sections(PLAIN)
         # Logs and port forwarding need a real kubelet, so only their target is checked.
         (target,) = {line.split()[2] for line in SCRIPTS[NEEDS_CONTAINER].splitlines()}
         self.run_tool("kubectl", "get", target)

@@ -1,4 +1,4 @@
-"""Runs the vLLM guide, and the KEDA trigger of the Kubernetes guide."""
+"""Runs the vLLM guide, and the sections of the Kubernetes guide on KEDA and several models."""
 
 import contextlib
 import json
@@ -53,6 +53,19 @@ class VllmGuide(WorkloadCase):
         self.install(MANIFESTS, {})
         self.rate = OVERLOAD
         until(lambda: self.desired() > 1, "the Deployment scales up")
+
+    def test_one_planner_scales_several_models(self):
+        config = re.search(r"## Scale several models.*?```yaml\n(.*?)```", guide_test.GUIDE, re.S)[1]
+        names = [entry["name"] for entry in yaml.safe_load(config)["deployments"]]
+        for name in names:
+            self.create_workload(name=name)
+        self.grant([rule | {"resourceNames": [rule["resourceNames"][0].replace("vllm", name) for name in names]}
+                    if "resourceNames" in rule else rule for rule in workload_rules()])
+        (self.folder / "models.yaml").write_text(config)
+        self.rate = 2 * OVERLOAD
+        self.launch(["serve", "--config", str(self.folder / "models.yaml"), "--set", "metric_reporting_prometheus_port=0"],
+                    {"KUBECONFIG": self.kubeconfig()})
+        until(lambda: all(self.desired(name=name) > 1 for name in names), "both Deployments scale up")
 
     def start_prometheus(self, target: str) -> str:
         config, address = self.folder / "prometheus.yaml", f"127.0.0.1:{self.port()}"
