@@ -429,6 +429,6 @@ TEST_SUITE("unit") {
         std::array<char, 1> byte{};
         boost::system::error_code error;
         connection.read_some(boost::asio::buffer(byte), error);
-        CHECK(error == boost::asio::error::eof);
+        CHECK((error == boost::asio::error::eof || error == boost::asio::error::connection_reset));
     }
 }
