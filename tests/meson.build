@@ -9,6 +9,10 @@ endif
 optimized_test_dep = declare_dependency(link_with: doctest_main_lib, compile_args: test_args, dependencies: [doctest_dep])
 # Optimizing a unit test takes longer than running it.
 test_dep = declare_dependency(compile_args: '-O0', dependencies: optimized_test_dep)
+# The sources are among the tests of wire, because they use its internal headers.
+wire_tools_dep = declare_dependency(include_directories: include_directories('.'),
+  link_with: static_library('wire_tools', files('unit/wire/envelope_json.cpp', 'unit/wire/wire_tools.cpp'),
+    include_directories: include_directories('.'), dependencies: [wire_dep, simdjson_dep, json_dep]))
 subdir('unit')
 test_dep = optimized_test_dep
 # Declared here, not in its folder, so that the binary lies at build/tests/check_vectors.
@@ -19,7 +23,7 @@ check_vectors_src = files('check_vectors/check_arima.cpp', 'check_vectors/check_
   'check_vectors/etcd_keys_store.cpp', 'check_vectors/fpm_json.cpp', 'check_vectors/model_json.cpp', 'check_vectors/observation.cpp',
   'check_vectors/report.cpp', 'check_vectors/run.cpp', 'check_vectors/virtual_scenario.cpp')
 # connector: what is in etcd's keys, and how a decision is written there.
-check_vectors_deps = [core_dep, wire_dep, global_dep, model_dep, forecast_dep, plan_dep, replay_dep, decision_dep, connector_dep, json_dep]
+check_vectors_deps = [core_dep, wire_tools_dep, wire_dep, global_dep, model_dep, forecast_dep, plan_dep, replay_dep, decision_dep, connector_dep, json_dep]
 check_vectors_lib_units = custom_target(command: unify, output: units.format('check_vectors_lib').split(),
   input: check_vectors_src)
 check_vectors_lib = static_library('check_vectors_lib', check_vectors_lib_units, include_directories: include_directories('.'),

@@ -10,11 +10,12 @@
 #include <vector>
 
 #include "check_vectors/kinds.hpp"
-#include "decision/wanted_counts.hpp"
+#include "wire/kube/graph_cost.hpp"
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/graph_scaling.hpp"
 #include "wire/kube/graph_state.hpp"
+#include "wire/kube/kube_api.hpp"
 #include "wire/plane/endpoint_name.hpp"
 
 namespace dynaplan::check_vectors {
@@ -93,18 +94,15 @@ public:
         if (name == "prefill_model") return model_of_role(Role::prefill);
         if (name == "decode_model") return model_of_role(Role::decode);
         if (name == "model_name") return model();
-        if (name == "gpu_counts") return gpus(&GraphCase::per_pod);
-        if (name == "gpu_counts_per_replica") return gpus(&GraphCase::per_replica);
+        if (name == "gpu_counts") return gpus(per_pod);
+        if (name == "gpu_counts_per_replica") return gpus(per_replica);
         if (name == "effective_gpu_counts") return effective_gpus();
         if (name == "validate") return validate();
         if (name == "ready") return json(wire::is_ready(*graph_));
         if (name == "replica_status") return replica_status();
         if (name == "worker_counts") return worker_counts();
         if (name == "unstable_excluding_planner") return in_order_of(required, wire::unstable_pools(*graph_));
-        if (name == "frontend_metrics_url") {
-            const std::string url = wire::frontend_metrics_url(*graph_);
-            return url.empty() ? json(nullptr) : json(url);
-        }
+        if (name == "frontend_metrics_url") return frontend_metrics_url();
         if (name == "worker_runtime_namespace") return worker_namespace();
         if (name == "set_replicas") return set_replicas();
         if (name == "single_step_result") return single_step();
@@ -137,17 +135,21 @@ private:
         return shown_or_error(name, [](const std::string& text) { return text; });
     }
 
-    static Gpus per_pod(const wire::PoolGpus& gpus) { return gpus.per_pod; }
-    static Gpus per_replica(const wire::PoolGpus& gpus) { return gpus.per_replica(); }
-    json gpus(Gpus (*count)(const wire::PoolGpus&)) const {
+    static constexpr wire::CostRules per_pod{.count_nodes = false};
+    static constexpr wire::CostRules per_replica{.count_nodes = true};
+    [[nodiscard]] std::optional<Gpus> gpus_of(Role role, const wire::CostRules& rules) const {
+        const auto pool = found(role);
+        return pool ? wire::CostTracker{rules}.update(*graph_, **pool).gpus : std::nullopt;
+    }
+    json gpus(const wire::CostRules& rules) const {
         json counts = json::object();
         int problems = 0;
         for (const Role role : all_roles) {
             json& one = counts[std::string{to_string(role)}];
             if (!wanted_.needed[role]) continue;
-            const auto found = wire::gpus_of(*graph_, role, wanted_.fallback_name[role]);
+            const auto found = gpus_of(role, rules);
             problems += found ? 0 : 1;
-            if (found) one = count(*found).count();
+            if (found) one = found->count();
         }
         return problems == 0 ? counts : error({{"kind", validation}, {"count", problems}});
     }
@@ -160,9 +162,9 @@ private:
                 counts[name] = nullptr;
                 continue;
             }
-            const auto found = wire::gpus_of(*graph_, role, wanted_.fallback_name[role]);
-            counts[name] = found ? json(found->per_pod.count())
-                                 : configured_.value(name + "_engine_num_gpu", json(nullptr));
+            const auto found = gpus_of(role, per_pod);
+            counts[name] =
+                found ? json(found->count()) : configured_.value(name + "_engine_num_gpu", json(nullptr));
         }
         return counts;
     }
@@ -181,12 +183,22 @@ private:
         return pools;
     }
     json worker_counts() const {
-        json counts{{"stable", wire::counts_stable(*graph_, wanted_)}};
+        json counts{{"stable", !wire::is_rolling(*graph_)}};
         for (const Role role : all_roles) {
             const auto read = wire::counts_of(*graph_, role, wanted_.fallback_name[role]);
             counts[std::string{to_string(role)}] = wanted_.needed[role] ? read.ready.count() : 0;
+            const wire::GraphPool* pool = wire::find_pool(*graph_, role, wanted_.fallback_name[role]);
+            if (wanted_.needed[role] && (pool == nullptr || !wire::is_stable(*pool)))
+                counts["stable"] = false;
         }
         return counts;
+    }
+    json frontend_metrics_url() const {
+        for (const wire::GraphPool& p : graph_->pools) {
+            if (p.kind == "frontend")
+                return "http://" + wire::object_of_pool(graph_->name, p.name) + ":8000/metrics";
+        }
+        return nullptr;
     }
     // The pools of v1alpha1 are a map, which has no order: the same names count as the same list.
     json in_order_of(const json& required, const std::vector<std::string>& names) const {
@@ -225,9 +237,7 @@ private:
         const auto pool = found(role);
         if (!pool) return scaled("error", json::array(), json_of_problem(pool.error()));
         const Replicas now{(*pool)->replicas};
-        const auto wanted =
-            step.at("op") == "add" ? decision::one_more(role, now, now) : decision::one_less(role, now, now);
-        const Replicas to = (role == Role::prefill ? wanted.prefill : wanted.decode).value_or(now);
+        const Replicas to = std::max(now + Replicas{step.at("op") == "add" ? 1 : -1}, Replicas{0});
         json out = carry_out({{role, to, wanted_.fallback_name[role]}});
         out["final_replicas"] = {{(*pool)->name, to.count()}};
         return out;

@@ -7,6 +7,7 @@
 
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/instance_id.hpp"
@@ -72,7 +73,7 @@ json channel_answer(const wire::ChannelRecord& channel, json got) {
             got["result"] = "broker";
             got["xsub"] = channel.transport.xsub_endpoints;
             got["xpub"] = channel.transport.xpub_endpoints;
-            got["deduplicate"] = channel.transport.deduplicate();
+            got["deduplicate"] = channel.transport.xpub_endpoints.size() > 1;
             break;
         case wire::ChannelUse::not_zmq: got.update(ignored("not_zmq")); break;
         case wire::ChannelUse::other_topic: got.update(ignored("other_topic")); break;

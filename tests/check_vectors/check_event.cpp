@@ -6,8 +6,8 @@
 
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
+#include "support/envelope_json.hpp"
 #include "wire/plane/envelope.hpp"
-#include "wire/plane/envelope_json.hpp"
 #include "wire/plane/nats_subject.hpp"
 #include "wire/plane/zmq_frames.hpp"
 

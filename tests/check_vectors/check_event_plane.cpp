@@ -10,6 +10,7 @@
 #include "check_vectors/event_plane_kinds.hpp"
 #include "check_vectors/fpm_json.hpp"
 #include "check_vectors/kinds.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/base/gzip.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"
@@ -93,7 +94,7 @@ void check_trace_line(const json& vector, Report& report) {
     const auto bytes = hex_input(vector, report);
     if (!bytes) return;
     wire::TraceRecord record;
-    const auto parsed = wire::parse_trace_line(*bytes, record);
+    const auto parsed = wire::TraceLineParser{}.parse(*bytes, record);
     json got{{"result", parsed ? "ok" : "error"}};
     if (parsed) {
         got["timestamp"] = record.timestamp_ms;

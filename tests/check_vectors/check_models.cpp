@@ -14,9 +14,9 @@
 #include "model/capacity.hpp"
 #include "model/engine_model.hpp"
 #include "model/estimate.hpp"
-#include "model/welford.hpp"
 #include "plan/fleet/roster.hpp"
 #include "plan/sizing/budget.hpp"
+#include "support/welford.hpp"
 
 namespace dynaplan::check_vectors {
 
@@ -61,8 +61,6 @@ std::optional<double> optional_arg(const json& args, const char* name) {
 
 double arg(const json& args, const char* name) { return number(args.at(name)); }
 
-json json_or_null(std::optional<double> value) { return value ? json_of(*value) : json(nullptr); }
-
 json capacity_json(const model::Capacity& c, std::initializer_list<double> latencies) {
     json out = json::array({json_of(c.rps)});
     for (const double ms : latencies) out.push_back(json_of(ms));
@@ -86,14 +84,15 @@ std::optional<json> answer(const std::string& fn, const json& a, const model::En
         q.kv_hit_rate = model::clamp_kv_hit_rate(optional_arg(a, "kv_hit_rate"));
         q.max_num_batched_tokens = optional_count(a, "max_num_batched_tokens").value_or(0);
         q.decode_kv = optional_arg(a, "current_decode_kv").value_or(0.0);
-        return json_or_null(model::estimate_ttft(fit, q));
+        return fit.accepted() && q.max_num_batched_tokens > 0 ? json_of(model::ttft_of(fit, q))
+                                                              : json(nullptr);
     }
     if (fn == "estimate_next_itl") {
         const double kv = arg(a, "scheduled_decode_kv") + arg(a, "queued_decode_kv");
-        return json_or_null(
-            m.kind() == model::ModelKind::agg
-                ? model::estimate_itl_agg(fit, m.avg_prefill_tokens(now), kv, m.avg_decode_len(now))
-                : model::estimate_itl_decode(fit, m.avg_num_decode(now), kv, m.avg_decode_len(now)));
+        if (!fit.accepted()) return json(nullptr);
+        return json_of(m.kind() == model::ModelKind::agg
+                           ? model::itl_of_agg(fit, m.avg_prefill_tokens(now), kv, m.avg_decode_len(now))
+                           : model::itl_of_decode(fit, m.avg_num_decode(now), kv, m.avg_decode_len(now)));
     }
     const double hit_rate = model::clamp_kv_hit_rate(optional_arg(a, "kv_hit_rate"));
     if (fn == "find_best_engine_prefill_rps") {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "check_vectors/kinds.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 #include "wire/discovery/model_card.hpp"
 #include "wire/kube/graph_pools.hpp"

@@ -9,7 +9,6 @@
 
 #include "check_vectors/compare.hpp"
 #include "core/role.hpp"
-#include "decision/acknowledgement_wait.hpp"
 
 namespace dynaplan::check_vectors {
 
@@ -19,7 +18,6 @@ using decision::StoredState;
 using Json = VirtualScenario::Json;
 
 // The format: "defaults: check interval 10 s, maximum wait 1800 s".
-constexpr Seconds check_interval{10.0};
 constexpr Seconds max_wait{1800.0};
 constexpr std::int64_t client_lease = 1;
 constexpr std::int64_t coordinator_lease = 2;  // none of ours has it: keys are written without a lease (V-1)
@@ -146,18 +144,20 @@ Json VirtualScenario::end_coordinator_lease(const Json&) {
 }
 
 Json VirtualScenario::set(const Json& step) {
-    const auto wanted =
-        decision::wanted_counts(optional_integer(step, "prefill"), optional_integer(step, "decode"));
-    if (!wanted) return {{"result", "error:invalid_argument"}};
-    return propose(*wanted);
+    PerRole<std::optional<Replicas>> wanted;
+    for (const Role role : all_roles) {
+        const auto count = optional_integer(step, role == Role::prefill ? "prefill" : "decode");
+        if (!count) continue;
+        if (*count < 0) return {{"result", "error:invalid_argument"}};
+        wanted[role] = Replicas{*count};
+    }
+    return propose(wanted);
 }
 
-Json VirtualScenario::add(const Json& step) { return change_by_one(step, decision::one_more); }
-Json VirtualScenario::remove(const Json& step) { return change_by_one(step, decision::one_less); }
+Json VirtualScenario::add(const Json& step) { return change_by(step, Replicas{1}); }
+Json VirtualScenario::remove(const Json& step) { return change_by(step, Replicas{-1}); }
 
-Json VirtualScenario::change_by_one(const Json& step,
-                                    decision::WantedCounts (*change)(Role, std::optional<Replicas>,
-                                                                     Replicas)) {
+Json VirtualScenario::change_by(const Json& step, Replicas change) {
     const auto name = step.at("component").get<std::string>();
     const auto role =
         std::find_if(all_roles.begin(), all_roles.end(), [&](Role one) { return to_string(one) == name; });
@@ -166,10 +166,12 @@ Json VirtualScenario::change_by_one(const Json& step,
     const auto remembered = *role == Role::prefill ? known.prefill : known.decode;
     // None is found where the step says nothing of it.
     const Replicas discovered{optional_integer(step, "discovered").value_or(0)};
-    return propose(change(*role, remembered, discovered));
+    PerRole<std::optional<Replicas>> wanted;
+    wanted[*role] = std::max(remembered.value_or(discovered) + change, Replicas{0});
+    return propose(wanted);
 }
 
-Json VirtualScenario::propose(const decision::WantedCounts& wanted) {
+Json VirtualScenario::propose(const PerRole<std::optional<Replicas>>& wanted) {
     decision::Coordinator& coordinator = process().coordinator;
     ScaleTo proposal;
     proposal.proposal = proposals_++;
@@ -205,21 +207,23 @@ Json VirtualScenario::wait(const Json& step) {
         std::stable_sort(later_.begin(), later_.end(),
                          [](const Later& a, const Later& b) { return a.at < b.at; });
     }
-    decision::AcknowledgementWait wait{coordinator.known(), now_,
-                                       decision::wait_bound(check_interval, max_wait)};
-    while (!wait.result()) {
-        if (later_.empty() || later_.front().at >= wait.deadline()) {
-            now_ = wait.deadline();
-            wait.tick(now_);
-            break;
+    const auto ended = [&](const char* result) {
+        return Json{{"result", result}, {"elapsed_s", (now_ - began).count()}};
+    };
+    const auto awaited = coordinator.known().current;
+    if (!awaited) return ended("no_decision");
+    while (coordinator.known().current == awaited) {
+        if (coordinator.known().acknowledged >= awaited) return ended("completed");
+        if (later_.empty() || later_.front().at >= began + max_wait) {
+            now_ = began + max_wait;
+            return ended("timed_out");
         }
         now_ = std::max(now_, later_.front().at);
         etcd_.put(later_.front().put);
         later_.erase(later_.begin());
         deliver();
-        wait.observe(coordinator.known(), now_);
     }
-    return {{"result", decision::to_string(wait.result().value())}, {"elapsed_s", (now_ - began).count()}};
+    return ended("superseded");
 }
 
 Json VirtualScenario::advance(const Json& step) {

@@ -17,7 +17,6 @@
 #include "check_vectors/etcd_keys_store.hpp"
 #include "connector/etcd/etcd_keys.hpp"
 #include "decision/coordinator.hpp"
-#include "decision/wanted_counts.hpp"
 
 namespace dynaplan::check_vectors {
 
@@ -69,9 +68,8 @@ private:
     Json end_client_lease(const Json& step);
 
     Process& process();
-    Json propose(const decision::WantedCounts& wanted);
-    Json change_by_one(const Json& step,
-                       decision::WantedCounts (*change)(Role, std::optional<Replicas>, Replicas));
+    Json propose(const PerRole<std::optional<Replicas>>& wanted);
+    Json change_by(const Json& step, Replicas change);
     [[nodiscard]] std::string key_of(const Json& name) const;
     [[nodiscard]] std::int64_t wall_ms() const;
     void write_due();

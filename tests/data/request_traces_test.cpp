@@ -27,12 +27,19 @@ struct Lengths {
 };
 
 void check_lengths(const LengthHistogram& found, const Lengths& published) {
-    constexpr double rounding = 0.5;
     constexpr double bucket_width = 0.016;
-    CHECK(std::abs(found.mean() - published.mean) <= rounding);
+    const LengthBuckets buckets = found.buckets();
+    const auto length_at = [&](double rank) {
+        std::size_t at = 0;
+        for (; rank >= buckets.requests.at(at); ++at) rank -= buckets.requests[at];
+        return buckets.up_to[at];
+    };
     const auto check = [&](double q, double wanted) {
         CAPTURE(q);
-        CHECK(std::abs(found.quantile(q) - wanted) <= 1.0 + bucket_width * wanted);
+        const double rank = q * static_cast<double>(found.requests() - 1);
+        const double quantile =
+            std::lerp(length_at(std::floor(rank)), length_at(std::ceil(rank)), rank - std::floor(rank));
+        CHECK(std::abs(quantile - wanted) <= 1.0 + bucket_width * wanted);
     };
     check(0.50, published.p50);
     check(0.95, published.p95);
@@ -97,9 +104,14 @@ TEST_CASE("data: public request traces have the counts, spans and lengths that a
         CHECK(std::abs(span - p.span_s) <= 0.5);
         check_lengths(history->isl, p.isl);
         check_lengths(history->osl, p.osl);
-        double tokens = 0.0;
-        for (const Traffic& t : history->traffic.windows) tokens += t.num_req * t.isl;
-        CHECK(tokens / p.requests == doctest::Approx(history->isl.mean()));
+        double input = 0.0;
+        double output = 0.0;
+        for (const Traffic& t : history->traffic.windows) {
+            input += t.num_req * t.isl;
+            output += t.num_req * t.osl;
+        }
+        CHECK(std::abs(input / p.requests - p.isl.mean) <= 0.5);
+        CHECK(std::abs(output / p.requests - p.osl.mean) <= 0.5);
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/worker_cards.hpp"

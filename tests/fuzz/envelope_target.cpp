@@ -1,7 +1,7 @@
 #include "fuzz/envelope_twin.hpp"
 #include "fuzz/targets.hpp"
+#include "support/envelope_json.hpp"
 #include "wire/plane/envelope.hpp"
-#include "wire/plane/envelope_json.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "support/envelope_json.hpp"
 #include "wire/plane/envelope.hpp"
-#include "wire/plane/envelope_json.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -1,4 +1,5 @@
 #include "fuzz/targets.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_json.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "fuzz/msgpack_twin.hpp"
 #include "fuzz/targets.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"
 #include "wire/fpm/fpm_encode.hpp"

@@ -35,7 +35,7 @@ fuzz_test_units = custom_target(command: unify, output: units.format('fuzz_test'
   input: [fuzz_src, connector_lease_src, net_credential_src, files('corpus_test.cpp', 'generator.cpp')])
 fuzz_test = executable('fuzz_test', fuzz_test_units, include_directories: fuzz_inc,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')],
-  dependencies: [core_dep, wire_dep, plan_dep, profile_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
+  dependencies: [core_dep, wire_tools_dep, wire_dep, plan_dep, profile_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)
 test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long'],
   timeout: 1200)
@@ -51,6 +51,6 @@ if get_option('fuzzers')
     executable('fuzz_' + target, sources, 'libfuzzer.cpp', link_with: fuzz_traced,
       include_directories: [fuzz_inc, pure, include_directories('../../src')],
       cpp_args: fuzz_args + ['-DFUZZ_TARGET=try_' + target], link_args: fuzz_args,
-      dependencies: [core_dep, connector_dep, schedule_dep, profile_dep, msgpack_dep, simdjson_dep, json_dep, zlib_dep])
+      dependencies: [core_dep, wire_tools_dep, connector_dep, schedule_dep, profile_dep, msgpack_dep, simdjson_dep, json_dep, zlib_dep])
   endforeach
 endif

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include <openssl/evp.h>
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
@@ -14,6 +13,7 @@
 #include "app/adapters/source_parts.hpp"
 #include "core/algorithm_choice.hpp"
 #include "discovery/roster.hpp"
+#include "net/base64.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/url.hpp"
 #include "traffic/frontend/frontend_source.hpp"
@@ -87,10 +87,7 @@ net::Headers headers_of(const TrafficConfig& c) {
     for (const auto& [name, value] : c.headers) headers.push_back({name, value});
     if (!c.username) return headers;
     const std::string login = *c.username + ':' + c.password.value_or("");
-    const std::vector<unsigned char> bytes(login.begin(), login.end());
-    std::vector<unsigned char> base64((bytes.size() + 2) / 3 * 4 + 1);
-    const int size = ::EVP_EncodeBlock(base64.data(), bytes.data(), static_cast<int>(bytes.size()));
-    headers.push_back({"Authorization", "Basic " + std::string(base64.begin(), base64.begin() + size)});
+    headers.push_back({"Authorization", "Basic " + net::base64_encode(login)});
     return headers;
 }
 

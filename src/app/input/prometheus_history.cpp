@@ -3,20 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <chrono>
 #include <cmath>
-#include <ctime>
 #include <utility>
 #include <vector>
 
 #include "app/config/config_app.hpp"
 #include "app/input/files.hpp"
+#include "net/base64.hpp"
 #include "net/http/url.hpp"
-#include "net/kube/kube_exec_credential.hpp"
 #include "port/posix_disk.hpp"
 #include "traffic/history_table.hpp"
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::app {
 
@@ -63,7 +62,7 @@ Result<void> add_endpoint_settings(traffic::RangeServer& server, const AppConfig
     for (const auto& [name, value] : config.traffic.headers) server.headers.push_back({name, value});
     if (config.traffic.username) {
         const std::string login = *config.traffic.username + ':' + config.traffic.password.value_or("");
-        server.headers.push_back({"Authorization", "Basic " + net::base64_of_pem(login)});
+        server.headers.push_back({"Authorization", "Basic " + net::base64_encode(login)});
     }
     std::string token = metrics.pulling_token.value_or("");
     if (const auto& file = metrics.pulling_token_file) {
@@ -77,13 +76,7 @@ Result<void> add_endpoint_settings(traffic::RangeServer& server, const AppConfig
 }
 
 std::string utc_range_text(std::int64_t start, std::int64_t end) {
-    const auto text = [](std::time_t time) {
-        std::tm parts{};
-        ::gmtime_r(&time, &parts);
-        std::array<char, 32> buffer{};
-        return std::string{buffer.data(), std::strftime(buffer.data(), buffer.size(), "%FT%TZ", &parts)};
-    };
-    return text(start) + "/" + text(end);
+    return wire::utc_text(start) + "/" + wire::utc_text(end);
 }
 
 std::string history_gaps_text(const traffic::HistoryTable& table, Seconds unknown) {

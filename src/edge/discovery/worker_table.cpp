@@ -50,11 +50,6 @@ std::optional<Role> WorkerTable::role_of(std::string_view worker_id) const {
     return place == table_.end() ? std::nullopt : std::optional{place->second.role};
 }
 
-const Worker* WorkerTable::find(std::string_view worker_id) const {
-    const auto place = table_.find(worker_id);
-    return place == table_.end() ? nullptr : &place->second;
-}
-
 void WorkerTable::count(const Worker& worker, std::int64_t sign) {
     workers_[worker.role] += sign;
     engines_[worker.role] += sign * worker.rank_count;

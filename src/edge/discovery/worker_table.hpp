@@ -46,7 +46,6 @@ public:
 
     // One hash look-up; allocates nothing.
     [[nodiscard]] std::optional<Role> role_of(std::string_view worker_id) const override;
-    [[nodiscard]] const Worker* find(std::string_view worker_id) const;
     [[nodiscard]] const PerRole<std::int64_t>& workers() const { return workers_; }
     [[nodiscard]] const PerRole<std::int64_t>& engines() const { return engines_; }
 

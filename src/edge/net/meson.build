@@ -1,6 +1,6 @@
 net_credential_src = files('kube/kube_exec_credential.cpp')
 net_units = custom_target(command: unify, output: units.format('net').split(),
-  input: [net_credential_src, files('etcd/etcd_answers.cpp', 'etcd/etcd_client.cpp', 'etcd/etcd_lease.cpp',
+  input: [net_credential_src, files('base64.cpp', 'etcd/etcd_answers.cpp', 'etcd/etcd_client.cpp', 'etcd/etcd_lease.cpp',
     'etcd/etcd_options.cpp', 'etcd/etcd_requests.cpp', 'etcd/etcd_watch.cpp', 'http/access.cpp', 'http/blocking_call.cpp', 'http/client_connection.cpp',
     'http/http_client.cpp', 'http/http_message.cpp', 'http/http_server.cpp', 'http/http_session.cpp', 'http/reply.cpp',
     'http/request_reader.cpp', 'http/response_reader.cpp', 'http/retry.cpp', 'http/router.cpp', 'http/transport.cpp',

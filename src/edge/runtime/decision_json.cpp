@@ -1,26 +1,13 @@
 #include "runtime/decision_json.hpp"
 
-#include <chrono>
 #include <optional>
 
-#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "runtime/removals.hpp"
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::runtime {
-
-std::string utc_text(std::int64_t unix_ms) {
-    using namespace std::chrono;
-    const sys_time<milliseconds> at{milliseconds{unix_ms}};
-    const auto day = floor<days>(at);
-    const year_month_day date{day};
-    const hh_mm_ss time{at - day};
-    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                       static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                       time.hours().count(), time.minutes().count(), time.seconds().count(),
-                       time.subseconds().count());
-}
 
 std::string decision_json(const decision::DecisionRecord& record) {
     using nlohmann::ordered_json;
@@ -33,8 +20,9 @@ std::string decision_json(const decision::DecisionRecord& record) {
     out["prefill"] = count(record.prefill);
     out["decode"] = count(record.decode);
     out["reason"] = record.reason ? ordered_json(to_string(*record.reason)) : ordered_json(nullptr);
-    out["published_at"] =
-        record.published_wall_ms ? ordered_json(utc_text(*record.published_wall_ms)) : ordered_json(nullptr);
+    out["published_at"] = record.published_wall_ms
+                              ? ordered_json(wire::utc_text_ms(*record.published_wall_ms))
+                              : ordered_json(nullptr);
     out["timeout_s"] = record.timeout.count();
     const Removals removals = removals_of(record);
     out[removals_key] = {{"prefill", removals.prefill}, {"decode", removals.decode}};

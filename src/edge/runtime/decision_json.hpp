@@ -15,7 +15,4 @@ namespace dynaplan::runtime {
 
 [[nodiscard]] std::string decision_json(const decision::DecisionRecord&);
 
-// Unix milliseconds as ISO 8601 in UTC.
-[[nodiscard]] std::string utc_text(std::int64_t unix_ms);
-
 }  // namespace dynaplan::runtime

@@ -38,36 +38,6 @@ void LengthHistogram::add(double length) {
     if (bucket >= counts_.size()) counts_.resize(bucket + 1);
     ++counts_[bucket];
     ++requests_;
-    tokens_ += length;
-}
-
-void LengthHistogram::merge(const LengthHistogram& other) {
-    counts_.resize(std::max(counts_.size(), other.counts_.size()));
-    for (std::size_t i = 0; i < other.counts_.size(); ++i) counts_[i] += other.counts_[i];
-    requests_ += other.requests_;
-    tokens_ += other.tokens_;
-}
-
-double LengthHistogram::mean() const {
-    return requests_ == 0 ? 0.0 : tokens_ / static_cast<double>(requests_);
-}
-
-// The lengths of a bucket are taken to lie evenly in it.
-double LengthHistogram::length_at(std::uint64_t rank) const {
-    std::size_t bucket = 0;
-    for (; rank >= counts_[bucket]; ++bucket) rank -= counts_[bucket];
-    const double part = (static_cast<double>(rank) + 0.5) / static_cast<double>(counts_[bucket]);
-    return shortest_of(bucket) + part * (longest_of(bucket) - shortest_of(bucket));
-}
-
-// Linear between the two requests that are nearest.
-double LengthHistogram::quantile(double q) const {
-    if (requests_ == 0) return 0.0;
-    const double rank = std::clamp(q, 0.0, 1.0) * static_cast<double>(requests_ - 1);
-    const auto below = static_cast<std::uint64_t>(rank);
-    const double shorter = length_at(below);
-    const double longer = length_at(std::min(below + 1, requests_ - 1));
-    return shorter + (rank - static_cast<double>(below)) * (longer - shorter);
 }
 
 LengthBuckets LengthHistogram::buckets() const {

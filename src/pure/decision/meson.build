@@ -1,6 +1,5 @@
 decision_units = custom_target(command: unify, output: units.format('decision').split(),
-  input: files('acknowledgement_wait.cpp', 'coordinator.cpp', 'coordinator_rules.cpp', 'memory_store.cpp', 'store.cpp',
-    'wanted_counts.cpp'))
+  input: files('coordinator.cpp', 'coordinator_rules.cpp', 'memory_store.cpp', 'store.cpp'))
 decision_lib = static_library('decision', decision_units,
   include_directories: pure, implicit_include_directories: false,
   dependencies: [core_dep])

@@ -107,11 +107,6 @@ double TimedAverage::value(TimePoint now) const {
     return in_all_.mean();
 }
 
-double TimedAverage::sum(TimePoint now) const {
-    advance(now);
-    return in_all_.sum;
-}
-
 TimedAverage::Part TimedAverage::without_leaving() const {
     const Part& leaving = slices_[place_ + 1 == slices ? 0 : place_ + 1];
     return {in_all_.sum - leaving.sum, in_all_.count - leaving.count};

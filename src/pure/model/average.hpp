@@ -80,7 +80,6 @@ public:
         slices_[place_].add(value);
     }
     [[nodiscard]] double value(TimePoint now) const;
-    [[nodiscard]] double sum(TimePoint now) const;
     [[nodiscard]] Ageing ageing_value(TimePoint now) const;
     [[nodiscard]] Ageing ageing_sum(TimePoint now) const;
     // How far back the values reach that are still in: eleven whole slices and the part of the newest.

@@ -54,12 +54,8 @@ public:
     [[nodiscard]] double avg_num_decode(TimePoint now) const { return num_decode_.value(now); }
     // agg: prompt tokens per pass
     [[nodiscard]] double avg_prefill_tokens(TimePoint now) const { return prefill_tokens_.value(now); }
-    // prefill, agg, `averages: timed` only: prompt tokens computed per second over the window, 0 when not
-    // kept
-    [[nodiscard]] double prefill_token_rate(TimePoint now) const {
-        return first_pass_at_ ? token_rate(prefill_flow_.sum(now), *first_pass_at_, window_, now) : 0.0;
-    }
-    // The same from `tokens` of the window, for an engine whose first pass was at `first`.
+    // prefill, agg, `averages: timed` only: prompt tokens computed per second, from the `tokens` of the
+    // window, for an engine whose first pass was at `first`.
     [[nodiscard]] static double token_rate(double tokens, TimePoint first, Seconds window, TimePoint now);
     // Brings what they say up to date; `now` never decreases.
     void age(AgeingAverages&, TimePoint now) const;

@@ -16,21 +16,4 @@ double tokens_per_pass(std::optional<double> accept_length, std::optional<std::i
     return speculative_nextn ? std::min(measured, static_cast<double>(*speculative_nextn) + 1.0) : measured;
 }
 
-std::optional<double> estimate_ttft(const Fit& fit, const TtftQuery& q) {
-    if (!fit.accepted() || q.max_num_batched_tokens <= 0) return std::nullopt;
-    return ttft_of(fit, q);
-}
-
-std::optional<double> estimate_itl_decode(const Fit& fit, double avg_num_decode, double kv_tokens,
-                                          double avg_decode_len) {
-    if (!fit.accepted()) return std::nullopt;
-    return itl_of_decode(fit, avg_num_decode, kv_tokens, avg_decode_len);
-}
-
-std::optional<double> estimate_itl_agg(const Fit& fit, double avg_prefill_tokens, double kv_tokens,
-                                       double avg_decode_len) {
-    if (!fit.accepted()) return std::nullopt;
-    return itl_of_agg(fit, avg_prefill_tokens, kv_tokens, avg_decode_len);
-}
-
 }  // namespace dynaplan::model

@@ -62,11 +62,4 @@ struct TtftQuery {
     return fit(avg_prefill_tokens, kv_tokens + avg_decode_len);
 }
 
-// The same where a fit that was not accepted, or an unknown chunk size, gives nothing.
-[[nodiscard]] std::optional<double> estimate_ttft(const Fit&, const TtftQuery&);
-[[nodiscard]] std::optional<double> estimate_itl_decode(const Fit&, double avg_num_decode, double kv_tokens,
-                                                        double avg_decode_len);
-[[nodiscard]] std::optional<double> estimate_itl_agg(const Fit&, double avg_prefill_tokens, double kv_tokens,
-                                                     double avg_decode_len);
-
 }  // namespace dynaplan::model

@@ -40,10 +40,7 @@ void EngineCurveTable::take(const EngineLeft& e, TimePoint at) {
 
 void EngineCurveTable::take(const FpmArrived& e, TimePoint at) {
     EngineCurves* engine = find(e.role, e.fpm.worker_id, e.fpm.dp_rank);
-    if (engine == nullptr) {
-        ++reports_not_kept_;
-        return;
-    }
+    if (engine == nullptr) return;
     const ForwardPass& pass = e.fpm.pass;
     engine->prompt_tokens.add(at, static_cast<double>(pass.queued.sum_prefill_tokens));
     engine->kv_tokens.add(at, static_cast<double>(pass.scheduled.sum_decode_kv_tokens) +

@@ -1,7 +1,7 @@
 // What waits at each engine and how much KV cache it holds, over time, out of its reports.
 //
 // A report costs one look-up and two samples. Engines come and go with scaling, so their number is bounded:
-// beyond engines_most the reports of further ones are only counted.
+// beyond engines_most the reports of further ones are ignored.
 #pragma once
 
 #include <cstddef>
@@ -43,7 +43,6 @@ public:
 
     // In the order in which they were first heard of.
     [[nodiscard]] const std::vector<EngineCurves>& engines() const { return engines_; }
-    [[nodiscard]] std::int64_t reports_not_kept() const { return reports_not_kept_; }
 
 private:
     EngineCurves* find(Role, const std::string& worker_id, std::int64_t dp_rank);
@@ -51,7 +50,6 @@ private:
     EngineDetail detail_;
     std::vector<EngineCurves> engines_;
     PerRole<KeyTable> tables_;
-    std::int64_t reports_not_kept_ = 0;
 };
 
 }  // namespace dynaplan::report

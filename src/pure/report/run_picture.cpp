@@ -1,8 +1,9 @@
 #include "report/run_picture.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
+
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::report {
 
@@ -35,27 +36,7 @@ std::vector<const EngineCurves*> engines_shown(const Collector& collector, Role 
 std::string date_text(double unix_seconds) {
     constexpr double year_10000 = 253'402'300'800.0;
     if (!(unix_seconds >= 0.0 && unix_seconds < year_10000)) return {};
-    using std::chrono::days;
-    const auto ms = static_cast<std::int64_t>(std::floor(unix_seconds * 1000.0));
-    const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds{ms}};
-    const auto day = std::chrono::floor<days>(time);
-    const std::chrono::year_month_day date{day};
-    const std::chrono::hh_mm_ss clock{time - day};
-    std::string text;
-    const auto put = [&text](std::int64_t value, std::size_t digits, char before) {
-        const std::string number = std::to_string(value);
-        if (before != 0) text += before;
-        text.append(digits - std::min(digits, number.size()), '0');
-        text += number;
-    };
-    put(int{date.year()}, 4, 0);
-    put(unsigned{date.month()}, 2, '-');
-    put(unsigned{date.day()}, 2, '-');
-    put(clock.hours().count(), 2, 'T');
-    put(clock.minutes().count(), 2, ':');
-    put(clock.seconds().count(), 2, ':');
-    put(clock.subseconds().count(), 3, '.');
-    return text + "Z";
+    return wire::utc_text_ms(static_cast<std::int64_t>(std::floor(unix_seconds * 1000.0)));
 }
 
 }  // namespace dynaplan::report

@@ -1,6 +1,5 @@
 decision_test_units = custom_target(command: unify, output: units.format('decision_test').split(),
-  input: files('acknowledgement_wait_test.cpp', 'coordinator_test.cpp', 'memory_store_test.cpp', 'store_trouble_test.cpp',
-    'timeout_test.cpp', 'wanted_counts_test.cpp'))
+  input: files('coordinator_test.cpp', 'memory_store_test.cpp', 'store_trouble_test.cpp', 'timeout_test.cpp'))
 decision_test = executable('decision_test', decision_test_units,
   dependencies: [decision_dep, test_dep])
 test('decision', decision_test, suite: 'unit')

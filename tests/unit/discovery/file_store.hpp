@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "support/temp_folder.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 
 namespace dynaplan::discovery {

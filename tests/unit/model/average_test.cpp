@@ -63,7 +63,7 @@ TEST_SUITE("unit") {
             const double next = 5.0 * (static_cast<double>(static_cast<int>(now / 5.0)) + 1.5);
             CHECK(mean.now == a.value(at_seconds(now)));
             CHECK(mean.next == doctest::Approx(later.value(at_seconds(next))).epsilon(1e-14));
-            CHECK(sum.next == doctest::Approx(later.sum(at_seconds(next))).epsilon(1e-14));
+            CHECK(sum.next == doctest::Approx(later.ageing_sum(at_seconds(next)).now).epsilon(1e-14));
         }
     }
 

@@ -129,14 +129,12 @@ TEST_SUITE("unit") {
         q.avg_isl = 3000.0;
         q.max_num_batched_tokens = 8192;
         q.queued_prefill_tokens = 5000.0;
-        CHECK(*estimate_ttft(fit, q) == doctest::Approx(0.239375).epsilon(1e-12));
+        CHECK(ttft_of(fit, q) == doctest::Approx(0.239375).epsilon(1e-12));
         q.queued_prefill_tokens = 20000.0;
-        CHECK(*estimate_ttft(fit, q) == doctest::Approx(0.688828125).epsilon(1e-12));
+        CHECK(ttft_of(fit, q) == doctest::Approx(0.688828125).epsilon(1e-12));
         q.kv_hit_rate = 0.5;
-        CHECK(*estimate_ttft(fit, q) == doctest::Approx(0.3469140625).epsilon(1e-12));
+        CHECK(ttft_of(fit, q) == doctest::Approx(0.3469140625).epsilon(1e-12));
         q.kv_hit_rate = clamp_kv_hit_rate(1.0);
-        CHECK(*estimate_ttft(fit, q) == doctest::Approx(0.03869140625).epsilon(1e-12));
-        q.max_num_batched_tokens = 0;
-        CHECK_FALSE(estimate_ttft(fit, q).has_value());
+        CHECK(ttft_of(fit, q) == doctest::Approx(0.03869140625).epsilon(1e-12));
     }
 }

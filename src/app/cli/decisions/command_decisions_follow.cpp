@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <csignal>
-#include <random>
 #include <utility>
 
+#include "app/adapters/jitter.hpp"
 #include "app/cli/decisions/command_decisions_exit.hpp"
 #include "app/cli/decisions/command_decisions_text.hpp"
 
@@ -24,12 +24,6 @@ constexpr milliseconds answer_grace{2'000};
 constexpr milliseconds token_patience{120'000};
 // A planner that restarts is back within seconds: it is found soon, at little cost.
 constexpr net::BackoffOptions outage_pauses{milliseconds{100}, milliseconds{2'000}, 2.0, 0.2, 0};
-
-std::function<double()> jitter() {
-    return [engine = std::minstd_rand{std::random_device{}()}]() mutable {
-        return std::uniform_real_distribution<double>{0.0, 1.0}(engine);
-    };
-}
 
 std::string number(DecisionId id) { return "decision " + std::to_string(id); }
 
@@ -57,7 +51,7 @@ Follow::Follow(boost::asio::io_context& loop, DecisionSource& source, FollowOpti
     : source_{source},
       options_{std::move(options)},
       command_{loop},
-      backoff_{outage_pauses, jitter()},
+      backoff_{outage_pauses, random_part},
       pause_{loop},
       bound_{loop} {}
 

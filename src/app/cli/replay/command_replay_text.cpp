@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <cmath>
-#include <ctime>
 #include <map>
 #include <tuple>
 
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "core/plural.hpp"
+#include "wire/base/date_time.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 
@@ -36,12 +36,9 @@ std::string clock_text(TimePoint t) {
 }
 
 std::string date_text(std::int64_t unix_ms) {
-    const std::time_t seconds = static_cast<std::time_t>(unix_ms / 1000);
-    std::tm utc{};
-    if (gmtime_r(&seconds, &utc) == nullptr) return std::to_string(unix_ms) + " ms";
-    char text[64];
-    std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", &utc);
-    return text;
+    std::string text = wire::utc_text(unix_ms / 1000);
+    std::ranges::replace(text, 'T', ' ');
+    return text.substr(0, text.size() - 1) + " UTC";
 }
 
 // From what was wanted before, or else from what is ready, to what is wanted now.

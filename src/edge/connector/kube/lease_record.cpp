@@ -1,13 +1,12 @@
 #include "connector/kube/lease_record.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <ctime>
 #include <limits>
 #include <utility>
 
 #include "connector/decision_record_json.hpp"
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::connector {
 
@@ -71,12 +70,8 @@ std::string annotation_json(port::DecisionRecord record) {
 
 // The API server requires exactly 6 decimals.
 std::string micro_time(std::int64_t wall_ms) {
-    const std::time_t seconds = wall_ms / 1000;
-    std::tm utc{};
-    ::gmtime_r(&seconds, &utc);
-    std::array<char, 40> text{};
-    const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &utc);
-    return std::string{text.data(), size} + std::to_string(1000 + wall_ms % 1000).substr(1) + "000Z";
+    std::string text = wire::utc_text_ms(wall_ms);
+    return text.insert(text.size() - 1, "000");
 }
 
 std::string collection_path(const LeaseAddress& lease) {

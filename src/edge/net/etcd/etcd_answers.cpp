@@ -4,9 +4,9 @@
 #include <charconv>
 #include <utility>
 
-#include <openssl/evp.h>
 #include <nlohmann/json.hpp>
 
+#include "net/base64.hpp"
 #include "net/etcd/etcd_json.hpp"
 
 namespace dynaplan::net {
@@ -75,19 +75,10 @@ public:
         fail(std::string{name} + " is not a string");
         return {};
     }
-    std::string bytes(const json& object, const char* name) { return decoded(text(object, name), name); }
-    std::string decoded(const std::string& encoded, const char* name) {
-        const std::size_t padding = encoded.ends_with("==") ? 2 : encoded.ends_with('=') ? 1 : 0;
-        std::string out(encoded.size() / 4 * 3, '\0');
-        const int size = ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                           reinterpret_cast<const unsigned char*>(encoded.data()),
-                                           static_cast<int>(encoded.size()));
-        if (encoded.size() % 4 != 0 || size < 0 || static_cast<std::size_t>(size) != out.size()) {
-            fail(std::string{name} + " is not base64");
-            return {};
-        }
-        out.resize(out.size() - padding);
-        return out;
+    std::string bytes(const json& object, const char* name) {
+        auto decoded = base64_decode(text(object, name));
+        if (!decoded) fail(std::string{name} + " is not base64");
+        return std::move(decoded).value_or("");
     }
     // Calls `each` for every element of an array.
     template <class Each>
@@ -165,20 +156,6 @@ Result<std::optional<std::chrono::seconds>> read_etcd_keep_alive(std::string_vie
         r.fail(r.text(*error, "message"));
     const std::int64_t ttl = r.number(inner(r.root()), "TTL");
     return r.result(ttl > 0 ? std::optional{std::chrono::seconds{ttl}} : std::nullopt);
-}
-
-Result<EtcdLeaseTime> read_etcd_lease_time(std::string_view text) {
-    Reading r{text};
-    EtcdLeaseTime out;
-    const std::int64_t left = r.number(r.root(), "TTL");
-    out.granted = std::chrono::seconds{r.number(r.root(), "grantedTTL")};
-    // A lease that is gone has -1; one with less than a second left lacks the member.
-    if (left >= 0 && out.granted.count() > 0) out.left = std::chrono::seconds{left};
-    r.each(r.root(), "keys", [&](const json& key) {
-        if (!key.is_string()) return r.fail("a key is not a string");
-        out.keys.push_back(r.decoded(key.get<std::string>(), "a key"));
-    });
-    return r.result(std::move(out));
 }
 
 Result<std::string> read_etcd_token(std::string_view text) {

@@ -363,13 +363,6 @@ void EtcdClient::revoke_lease(std::int64_t lease, Done<void> done, Timeout timeo
                    }});
 }
 
-void EtcdClient::lease_time(std::int64_t lease, Done<EtcdLeaseTime> done) {
-    impl_->submit({.path = "/v3/lease/timetolive",
-                   .body = etcd_lease_time_request(lease),
-                   .timeout = {},
-                   .done = reading(std::move(done), read_etcd_lease_time)});
-}
-
 EtcdClient::WatchId EtcdClient::watch(const EtcdSpan& span, std::int64_t from_revision,
                                       WatchCallbacks callbacks) {
     return impl_->watch(span, from_revision, std::move(callbacks));
@@ -377,7 +370,6 @@ EtcdClient::WatchId EtcdClient::watch(const EtcdSpan& span, std::int64_t from_re
 
 void EtcdClient::cancel(WatchId id) { impl_->cancel(id); }
 
-const EtcdOptions& EtcdClient::options() const { return impl_->options; }
 const EtcdCounts& EtcdClient::counts() const { return impl_->counts; }
 const std::string& EtcdClient::endpoint() const { return impl_->endpoint(); }
 

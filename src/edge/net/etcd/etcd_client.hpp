@@ -66,7 +66,6 @@ public:
     void keep_alive(std::int64_t lease, Done<std::optional<std::chrono::seconds>> done, Timeout timeout = {});
     // A lease that is gone is a success: what was asked for is so.
     void revoke_lease(std::int64_t lease, Done<void> done, Timeout timeout = {});
-    void lease_time(std::int64_t lease, Done<EtcdLeaseTime> done);
 
     // All events from this revision on. `on_end` also comes when the endpoint cannot be reached, or does not
     // let us in; net/etcd/etcd_watch.hpp is what repairs that.
@@ -74,7 +73,6 @@ public:
     // Without a callback. An id that is over is ignored.
     void cancel(WatchId id);
 
-    [[nodiscard]] const EtcdOptions& options() const;
     [[nodiscard]] const EtcdCounts& counts() const;
     [[nodiscard]] const std::string& endpoint() const;  // the one in use
 

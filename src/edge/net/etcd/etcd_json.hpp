@@ -22,7 +22,6 @@ std::string etcd_probe_request();
 std::string etcd_transaction_request(const EtcdTransaction& transaction);
 std::string etcd_grant_request(std::chrono::seconds ttl);
 std::string etcd_lease_request(std::int64_t lease);  // of keep-alive and revoke
-std::string etcd_lease_time_request(std::int64_t lease);
 // Every event from `from_revision` on.
 std::string etcd_watch_request(const EtcdSpan& span, std::int64_t from_revision);
 std::string etcd_authenticate_request(std::string_view name, std::string_view password);
@@ -32,7 +31,6 @@ Result<EtcdTransactionAnswer> read_etcd_transaction(std::string_view json);
 Result<EtcdGrant> read_etcd_grant(std::string_view json);
 // Nothing: the lease is gone, for which etcd has no error.
 Result<std::optional<std::chrono::seconds>> read_etcd_keep_alive(std::string_view json);
-Result<EtcdLeaseTime> read_etcd_lease_time(std::string_view json);
 Result<std::string> read_etcd_token(std::string_view json);
 // A line of a watch. The object by which etcd ends a stream is an error with etcd's own words.
 Result<EtcdWatchMessage> read_etcd_watch_line(std::string_view json);

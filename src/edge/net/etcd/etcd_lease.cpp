@@ -153,7 +153,6 @@ std::optional<std::int64_t> EtcdLease::held() const { return impl_->held(); }
 void EtcdLease::revoke(milliseconds bound, std::function<void()> done) {
     impl_->revoke(bound, std::move(done));
 }
-void EtcdLease::forget() { impl_->forget(); }
 const EtcdLeaseCounts& EtcdLease::counts() const { return impl_->counts; }
 
 }  // namespace dynaplan::net

@@ -47,8 +47,6 @@ public:
     // Gives it up, without a callback of the lease. `done` comes when etcd has said so, or after `bound`;
     // then, or when it was never told, the lease ends by itself.
     void revoke(std::chrono::milliseconds bound, std::function<void()> done);
-    // Gives it up without telling etcd.
-    void forget();
     [[nodiscard]] const EtcdLeaseCounts& counts() const;
 
 private:

@@ -91,11 +91,6 @@ struct EtcdGrant {
     std::int64_t lease = 0;
     std::chrono::seconds ttl{0};  // what was granted, which may be more than what was asked for
 };
-struct EtcdLeaseTime {
-    std::optional<std::chrono::seconds> left;  // nothing: there is no such lease
-    std::chrono::seconds granted{0};
-    std::vector<std::string> keys;
-};
 
 struct EtcdEvent {
     bool deleted = false;  // then only the key and the mod_revision are given

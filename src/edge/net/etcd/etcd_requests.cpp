@@ -1,8 +1,7 @@
 // The half that is written: requests.
 #include <utility>
 
-#include <openssl/evp.h>
-
+#include "net/base64.hpp"
 #include "net/etcd/etcd_json.hpp"
 #include "wire/base/json_writer.hpp"
 
@@ -22,17 +21,8 @@ namespace {
 
 using wire::JsonWriter;
 
-std::string base64_of(std::string_view bytes) {
-    std::string out(4 * ((bytes.size() + 2) / 3) + 1, '\0');  // with the terminator that is written behind it
-    const int size = ::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                       reinterpret_cast<const unsigned char*>(bytes.data()),
-                                       static_cast<int>(bytes.size()));
-    out.resize(static_cast<std::size_t>(size));
-    return out;
-}
-
 void bytes_member(JsonWriter& w, std::string_view name, std::string_view bytes) {
-    w.member(name, std::string_view{base64_of(bytes)});
+    w.member(name, std::string_view{base64_encode(bytes)});
 }
 void number_member(JsonWriter& w, std::string_view name, std::int64_t number) {
     w.member(name, std::string_view{std::to_string(number)});
@@ -158,15 +148,6 @@ std::string etcd_lease_request(std::int64_t lease) {
     w.begin_object();
     number_member(w, "ID", lease);
     w.end_object();
-    return out;
-}
-
-std::string etcd_lease_time_request(std::int64_t lease) {
-    std::string out;
-    JsonWriter w{out};
-    w.begin_object();
-    number_member(w, "ID", lease);
-    w.member("keys", true).end_object();
     return out;
 }
 

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include <openssl/evp.h>
-
+#include "net/base64.hpp"
 #include "port/posix_disk.hpp"
 
 namespace dynaplan::net {
@@ -43,17 +42,10 @@ Result<KubeAccess> pod_access(std::string_view host, std::string_view port, cons
 Result<std::string> pem_of_base64(std::string_view text) {
     std::string encoded{text};
     std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
-    std::string out(encoded.size() / 4 * 3, '\0');
-    const int size = encoded.size() % 4 != 0 || encoded.size() > small_file * 16
-                         ? -1
-                         : ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                             reinterpret_cast<const unsigned char*>(encoded.data()),
-                                             static_cast<int>(encoded.size()));
-    if (size < 0) return failure("invalid base64");
-    const std::size_t padding = encoded.ends_with("==") ? 2 : encoded.ends_with('=') ? 1 : 0;
-    out.resize(static_cast<std::size_t>(size) - padding);
-    if (out.find("-----BEGIN ") == std::string::npos) return failure("not base64-encoded PEM data");
-    return out;
+    auto pem = encoded.size() <= small_file * 16 ? base64_decode(encoded) : std::nullopt;
+    if (!pem) return failure("invalid base64");
+    if (pem->find("-----BEGIN ") == std::string::npos) return failure("not base64-encoded PEM data");
+    return std::move(*pem);
 }
 
 }  // namespace dynaplan::net

@@ -205,7 +205,6 @@ KubeClient::StreamId KubeClient::stream(const wire::KubeCall& call, Lines lines)
 }
 void KubeClient::cancel(StreamId id) { impl_->cancel(id); }
 const std::string& KubeClient::server() const { return impl_->access().server; }
-const std::string& KubeClient::name_space() const { return impl_->access().name_space; }
 const KubeCounts& KubeClient::counts() const { return impl_->counts; }
 
 }  // namespace dynaplan::net

@@ -74,8 +74,6 @@ public:
     void cancel(StreamId);
 
     [[nodiscard]] const std::string& server() const;
-    // Of the credentials; empty where they name none.
-    [[nodiscard]] const std::string& name_space() const;
     [[nodiscard]] const KubeCounts& counts() const;
 
 private:

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <openssl/evp.h>
 #include <nlohmann/json.hpp>
 
 #include "wire/base/date_time.hpp"
@@ -44,13 +43,6 @@ Result<ExecCredential> parse_exec_credential(std::string_view output, const std:
         if (!credential.expires_at) return failure("status.expirationTimestamp is not an RFC 3339 time");
     }
     return credential;
-}
-
-std::string base64_of_pem(std::string_view pem) {
-    const std::vector<unsigned char> bytes(pem.begin(), pem.end());
-    std::vector<unsigned char> encoded((bytes.size() + 2) / 3 * 4 + 1);
-    const int size = ::EVP_EncodeBlock(encoded.data(), bytes.data(), static_cast<int>(bytes.size()));
-    return {encoded.begin(), encoded.begin() + size};
 }
 
 }  // namespace dynaplan::net

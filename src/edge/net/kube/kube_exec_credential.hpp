@@ -33,7 +33,4 @@ struct ExecCredential {
 [[nodiscard]] Result<ExecCredential> parse_exec_credential(std::string_view output,
                                                            const std::string& api_version);
 
-// As certificate data appears in KUBERNETES_EXEC_INFO.
-[[nodiscard]] std::string base64_of_pem(std::string_view pem);
-
 }  // namespace dynaplan::net

@@ -7,6 +7,7 @@
 #include <yaml-cpp/yaml.h>
 #include <nlohmann/json.hpp>
 
+#include "net/base64.hpp"
 #include "net/kube/kube_exec_credential.hpp"
 #include "port/posix_disk.hpp"
 
@@ -67,13 +68,13 @@ Result<void> describe_cluster(const YAML::Node& cluster, const KubeAccess& acces
     if (access.tls.insecure) info["insecure-skip-tls-verify"] = true;
     const std::string& authority = access.tls.certificate_authority;
     if (!text_at(cluster, "certificate-authority-data").empty()) {
-        info["certificate-authority-data"] = base64_of_pem(authority);
+        info["certificate-authority-data"] = base64_encode(authority);
     } else if (!authority.empty()) {
         constexpr std::uint64_t pem_bytes_max = 1U << 20U;
         std::string pem;
         if (const int error = port::read_file(authority, pem_bytes_max, pem))
             return failure(authority + ": " + port::reason_of(error));
-        info["certificate-authority-data"] = base64_of_pem(pem);
+        info["certificate-authority-data"] = base64_encode(pem);
     }
     const YAML::Node extension =
         named(cluster["extensions"], "client.authentication.k8s.io/exec", "extension");

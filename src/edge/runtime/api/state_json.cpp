@@ -6,6 +6,7 @@
 
 #include "runtime/api/outcomes_json.hpp"
 #include "runtime/decision_json.hpp"
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::runtime {
 
@@ -19,7 +20,7 @@ ordered_json count(const std::optional<Replicas>& n) {
 
 ordered_json time(TimePoint at) {
     constexpr double ms_per_second = 1000.0;
-    return utc_text(static_cast<std::int64_t>(std::floor(seconds_of(at) * ms_per_second)));
+    return wire::utc_text_ms(static_cast<std::int64_t>(std::floor(seconds_of(at) * ms_per_second)));
 }
 
 ordered_json inventory(const Service& service) {

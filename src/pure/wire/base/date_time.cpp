@@ -1,5 +1,6 @@
 #include "wire/base/date_time.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 namespace dynaplan::wire {
@@ -56,6 +57,11 @@ private:
     bool sound_ = true;
 };
 
+std::string zero_padded(std::int64_t value, std::size_t digits) {
+    const std::string text = std::to_string(value);
+    return std::string(digits - std::min(digits, text.size()), '0') + text;
+}
+
 }  // namespace
 
 std::optional<TimePoint> read_date_time(std::string_view text) {
@@ -87,6 +93,25 @@ std::optional<TimePoint> read_date_time(std::string_view text) {
     if (!parts.sound() || !parts.empty() || !date.ok()) return std::nullopt;
     const auto whole = sys_days{date}.time_since_epoch() + hour + minute + second - offset;
     return TimePoint{Seconds{static_cast<double>(std::chrono::seconds{whole}.count()) + fraction}};
+}
+
+std::string utc_text(std::int64_t unix_seconds) {
+    using namespace std::chrono;
+    // The calendar repeats every 400 years, and year_month_day ends with the year 32767.
+    constexpr std::int64_t cycle_s = std::int64_t{146'097} * 86'400;
+    const sys_seconds at{std::chrono::seconds{unix_seconds % cycle_s}};
+    const year_month_day date{floor<days>(at)};
+    const hh_mm_ss of_day{at - floor<days>(at)};
+    return zero_padded(int{date.year()} + unix_seconds / cycle_s * 400, 4) + '-' +
+           zero_padded(unsigned{date.month()}, 2) + '-' + zero_padded(unsigned{date.day()}, 2) + 'T' +
+           zero_padded(of_day.hours().count(), 2) + ':' + zero_padded(of_day.minutes().count(), 2) + ':' +
+           zero_padded(of_day.seconds().count(), 2) + 'Z';
+}
+
+std::string utc_text_ms(std::int64_t unix_ms) {
+    std::string text =
+        utc_text(std::chrono::floor<std::chrono::seconds>(std::chrono::milliseconds{unix_ms}).count());
+    return text.insert(text.size() - 1, '.' + zero_padded((unix_ms % 1000 + 1000) % 1000, 3));
 }
 
 }  // namespace dynaplan::wire

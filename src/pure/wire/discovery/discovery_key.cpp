@@ -145,10 +145,6 @@ bool is_under(std::string_view key, std::string_view prefix) {
            (key.starts_with(prefix) && (key.size() == prefix.size() || key[prefix.size()] == '/'));
 }
 
-std::string file_name_of(std::string_view relative_key) {
-    return percent_encoded(relative_key, Kept::letters_digits);
-}
-
 std::optional<std::string> key_of_file_name(std::string_view file_name) {
     if (file_name.empty()) return std::nullopt;
     auto key = percent_decoded(file_name);

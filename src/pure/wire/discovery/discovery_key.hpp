@@ -47,10 +47,8 @@ std::string text_of(const DiscoveryKey& key, Era era);
 bool is_under(std::string_view key, std::string_view prefix);
 
 // The file store: a bucket is a directory, the key below it one file name, every byte but letters and digits
-// escaped, so also the percent signs of an August key.
-std::string file_name_of(std::string_view relative_key);
-// The key below the bucket; nothing for names that the store does not write, unfinished writes (`.tmp_` and
-// 16 hex digits) among them.
+// escaped, so also the percent signs of an August key. Returns the key below the bucket; nothing for names
+// that the store does not write, unfinished writes (`.tmp_` and 16 hex digits) among them.
 std::optional<std::string> key_of_file_name(std::string_view file_name);
 
 }  // namespace dynaplan::wire

@@ -120,29 +120,4 @@ std::optional<DiscoveryRecord> parse_discovery_record(std::string_view text) {
     return discovery_record_of(value);
 }
 
-bool agrees(const DiscoveryKey& key, const DiscoveryRecord& record) {
-    if (const auto* channel = std::get_if<ChannelRecord>(&record)) {
-        return key.bucket == Bucket::event_channels && key.scope == channel->scope &&
-               key.topic == channel->topic && key.id == channel->instance_id;
-    }
-    const auto same_names = [&](const auto& named) {
-        return key.scope.name_space == named.name_space && key.scope.component == named.component &&
-               key.scope.endpoint == named.endpoint && key.id == named.instance_id;
-    };
-    if (const auto* model = std::get_if<ModelRecord>(&record)) {
-        return key.bucket == Bucket::model_cards && same_names(*model) &&
-               key.suffix.value_or("") == model->model_suffix.value_or("");
-    }
-    return key.bucket == Bucket::instances && same_names(std::get<EndpointRecord>(record));
-}
-
-ChannelUse use_of(const ChannelRecord& channel, std::string_view topic) {
-    switch (channel.transport.kind) {
-        case ChannelTransport::Kind::nats: return ChannelUse::not_zmq;
-        case ChannelTransport::Kind::zmq_broker: return ChannelUse::broker;
-        case ChannelTransport::Kind::zmq: break;
-    }
-    return channel.topic == topic ? ChannelUse::connect : ChannelUse::other_topic;
-}
-
 }  // namespace dynaplan::wire

@@ -41,9 +41,6 @@ struct ChannelTransport {
     std::string endpoint;                     // zmq: where to connect
     std::vector<std::string> xsub_endpoints;  // zmq_broker: where publishers connect
     std::vector<std::string> xpub_endpoints;  // zmq_broker: where subscribers connect
-    // With more than one way to subscribe an event may arrive twice: August's readers drop repeats of
-    // (publisher_id, sequence). In April that pair repeats by itself, so it must not be done there.
-    [[nodiscard]] bool deduplicate() const { return xpub_endpoints.size() > 1; }
 };
 
 struct ChannelRecord {
@@ -57,18 +54,5 @@ using DiscoveryRecord = std::variant<ModelRecord, EndpointRecord, ChannelRecord>
 
 // Nothing when the text is not JSON, not an object, of another type, or lacks what every record has.
 std::optional<DiscoveryRecord> parse_discovery_record(std::string_view json);
-
-// Do key and value say the same, ids and names? Where they do not, the key's id counts (a delete shows only
-// the key), and the disagreement is worth a count.
-bool agrees(const DiscoveryKey& key, const DiscoveryRecord& record);
-
-// What to do about an event channel when looking for one topic.
-enum class ChannelUse : std::uint8_t {
-    connect,  // a publisher of this topic: connect to transport.endpoint
-    broker,   // a broker; its record's topic says nothing
-    not_zmq,  // informational
-    other_topic,
-};
-ChannelUse use_of(const ChannelRecord& channel, std::string_view topic);
 
 }  // namespace dynaplan::wire

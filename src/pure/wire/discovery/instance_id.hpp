@@ -15,8 +15,4 @@ std::string worker_id_of(std::uint64_t id);  // decimal
 // 1 to 16 hex digits of either case; nothing for anything else.
 std::optional<std::uint64_t> id_from_hex(std::string_view hex);
 
-// The id under which a Kubernetes worker registers: SipHash-1-3 with a zero key over the resource's name and
-// one byte 0xff, its low 53 bits (7.8). Prefer the id in the records where there are any.
-std::uint64_t kube_instance_id(std::string_view resource_name);
-
 }  // namespace dynaplan::wire

@@ -70,12 +70,6 @@ ModelCard model_card_of(const json& card) {
     return out;
 }
 
-std::optional<ModelCard> parse_model_card(std::string_view text) {
-    const json card = json_of(text);
-    if (card.is_discarded()) return std::nullopt;
-    return model_card_of(card);
-}
-
 std::optional<std::int64_t> max_kv_tokens(const ModelCard& card) {
     if (!card.total_kv_blocks || !card.kv_cache_block_size) return std::nullopt;
     std::int64_t tokens = 0;

@@ -40,9 +40,6 @@ struct ModelCard {
 // each of them. The largest deployments known have a few hundred.
 inline constexpr std::int64_t rank_count_max = 65'536;
 
-// From the text of `card_json`. Nothing when it is not JSON; a card that is not an object says nothing.
-std::optional<ModelCard> parse_model_card(std::string_view json);
-
 // Total blocks times block size, when both are known and the product is below 2^63.
 std::optional<std::int64_t> max_kv_tokens(const ModelCard& card);
 

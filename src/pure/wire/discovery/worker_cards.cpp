@@ -46,34 +46,9 @@ WorkerChanges WorkerCards::remove(std::string_view key) {
     return {{WorkerChange::Kind::changed, id}};
 }
 
-WorkerChanges WorkerCards::replace_all(const std::vector<std::pair<std::string, WorkerCard>>& cards) {
-    WorkerCards next;
-    for (const auto& [key, card] : cards) next.put(key, card);
-    WorkerChanges changes;
-    for (const auto& [id, old] : cards_) {
-        if (!next.cards_.contains(id)) changes.push_back({WorkerChange::Kind::removed, id});
-    }
-    for (const auto& [id, now] : next.cards_) {
-        const auto old = cards_.find(id);
-        if (old == cards_.end()) {
-            changes.push_back({WorkerChange::Kind::added, id});
-        } else if (!(reported(old->second) == reported(now))) {
-            changes.push_back({WorkerChange::Kind::changed, id});
-        }
-    }
-    *this = std::move(next);
-    return changes;
-}
-
 const ModelCard* WorkerCards::card_of(std::uint64_t worker_id) const {
     const auto worker = cards_.find(worker_id);
     return worker == cards_.end() ? nullptr : &reported(worker->second);
-}
-
-std::vector<std::uint64_t> WorkerCards::workers() const {
-    std::vector<std::uint64_t> ids;
-    for (const auto& [id, cards] : cards_) ids.push_back(id);
-    return ids;
 }
 
 }  // namespace dynaplan::wire

@@ -15,7 +15,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "wire/discovery/model_card.hpp"
@@ -47,13 +46,9 @@ public:
     WorkerChanges put(std::string_view key, WorkerCard card);
     // Unknown keys change nothing.
     WorkerChanges remove(std::string_view key);
-    // The whole listing, after a watch broke: what is not in it is gone. A worker whose cards are replaced in
-    // one listing stays. Of a repeated key the last entry counts.
-    WorkerChanges replace_all(const std::vector<std::pair<std::string, WorkerCard>>& cards);
 
     // The reported card; null for an unknown worker. Valid until the next change.
     [[nodiscard]] const ModelCard* card_of(std::uint64_t worker_id) const;
-    [[nodiscard]] std::vector<std::uint64_t> workers() const;  // in order
     [[nodiscard]] std::size_t card_count() const { return worker_by_key_.size(); }
 
 private:

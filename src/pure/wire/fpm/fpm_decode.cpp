@@ -179,31 +179,4 @@ FpmResult decode_fpm(std::string_view message, DecodedFpm& out) {
     return decode_fpm_any_order(message, out);
 }
 
-bool scan_engine_key(std::string_view message, EngineKey& out) {
-    MsgpackCursor cursor{message};
-    std::uint64_t pairs = 0;
-    if (cursor.read_map_head(pairs) != Status::ok) return false;
-    bool worker_id_seen = false;
-    bool dp_rank_seen = false;
-    for (std::uint64_t i = 0; i < pairs; ++i) {
-        std::string_view key;
-        if (cursor.read_str(key) != Status::ok) return false;
-        if (key == "worker_id") {
-            std::string_view text;
-            if (cursor.read_str(text) != Status::ok || !is_utf8(text)) return false;
-            out.worker_id.assign(text);
-            worker_id_seen = true;
-        } else if (key == "dp_rank") {
-            MsgpackCursor::Integer rank;
-            if (cursor.read_integer(rank) != Status::ok || rank.beyond_int64) return false;
-            out.dp_rank = rank.value;
-            dp_rank_seen = true;
-        } else if (cursor.skip() != Status::ok) {
-            return false;
-        }
-        if (worker_id_seen && dp_rank_seen) return true;
-    }
-    return false;
-}
-
 }  // namespace dynaplan::wire

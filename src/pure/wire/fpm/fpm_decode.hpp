@@ -21,7 +21,7 @@ namespace dynaplan::wire {
 struct DecodedFpm {
     Fpm fpm;
     std::uint16_t beyond_int64 = 0;
-    bool has_engine_key = false;  // what the reference tracker's scan would say; see scan_engine_key
+    bool has_engine_key = false;  // whether Dynamo's tracker would find a worker_id and a dp_rank
 };
 
 // The first error in byte order is reported, the version last of all. After an error `out` holds what was
@@ -31,11 +31,5 @@ FpmResult decode_fpm(std::string_view message, DecodedFpm& out);
 // The same through the general path only: decode_fpm first tries the exact order in which every known
 // producer writes. Both give the same answer on every input; this one exists so that tests can say so.
 FpmResult decode_fpm_any_order(std::string_view message, DecodedFpm& out);
-
-// The engine key that the reference tracker takes from a message on arrival, before it decodes (specification
-// 1.3): it stops as soon as worker_id and dp_rank are both known, so that broken messages have one too, and
-// repeated keys may answer otherwise than the decoder. Only for comparison with the reference: we take the
-// key from the decoded message. False when there is none; `out` is meaningless then.
-bool scan_engine_key(std::string_view message, EngineKey& out);
 
 }  // namespace dynaplan::wire

@@ -2,7 +2,6 @@
 
 #include <cmath>
 
-#include "wire/base/dom_parser.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_fields.hpp"
@@ -168,21 +167,6 @@ void append_fpm_json(std::string& out, const Fpm& fpm) {
     write.key("queued_requests");
     append_block(out, queued_fields, fpm.pass.queued);
     out += '}';
-}
-
-struct FpmJsonReader::Parser {
-    DomParser dom;
-};
-
-FpmJsonReader::FpmJsonReader() : parser_{std::make_unique<Parser>()} {}
-FpmJsonReader::~FpmJsonReader() = default;
-FpmJsonReader::FpmJsonReader(FpmJsonReader&&) noexcept = default;
-FpmJsonReader& FpmJsonReader::operator=(FpmJsonReader&&) noexcept = default;
-
-FpmResult FpmJsonReader::read(std::string_view text, Fpm& out) {
-    dom::element root;
-    if (parser_->dom.parse(text).get(root) != simdjson::SUCCESS) return tl::unexpected{FpmError::bad_json};
-    return read_fpm_json(root, out);
 }
 
 }  // namespace dynaplan::wire

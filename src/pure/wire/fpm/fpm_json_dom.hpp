@@ -9,7 +9,9 @@
 
 namespace dynaplan::wire {
 
-// As FpmJsonReader::read, from an element of a parsed document.
+// Missing fields take the FPM defaults, unknown keys are skipped, of a repeated key the last one wins; a
+// float for an integer is refused, also 17.0. Then the rules of admit hold (a missing worker_id is an empty
+// one).
 FpmResult read_fpm_json(simdjson::dom::element element, Fpm& out);
 
 }  // namespace dynaplan::wire

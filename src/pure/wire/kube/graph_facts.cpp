@@ -1,8 +1,6 @@
 #include "wire/kube/graph_facts.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <system_error>
 
 #include "wire/base/json_nearest.hpp"
 #include "wire/kube/command_words.hpp"
@@ -104,22 +102,6 @@ GraphResult<const GraphPool*> pool_of(const WorkerGraph& graph, Role role, std::
     for (const GraphPool* pool : found) problem.names.push_back(pool->name);
     std::sort(problem.names.begin(), problem.names.end());
     return tl::unexpected{std::move(problem)};
-}
-
-GraphResult<PoolGpus> gpus_of(const WorkerGraph& graph, Role role, std::string_view fallback_name) {
-    const auto pool = pool_of(graph, role, fallback_name);
-    if (!pool) return tl::unexpected{pool.error()};
-    const GraphPool& found = **pool;
-    if (!found.gpus) return tl::unexpected{GraphProblem{GraphFault::gpus_not_given, role, {found.name}, {}}};
-    const std::string& text = *found.gpus;
-    std::int64_t count = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-    // No engine has more, and the product with the nodes stays a number.
-    constexpr std::int64_t gpus_most = 1'000'000;
-    const bool whole = error == std::errc{} && end == text.data() + text.size();
-    if (!whole || count <= 0 || count > gpus_most || found.nodes > gpus_most)
-        return tl::unexpected{GraphProblem{GraphFault::gpus_invalid, role, {found.name}, text}};
-    return PoolGpus{Gpus{count}, found.nodes};
 }
 
 GraphResult<std::string> model_of(const WorkerGraph& graph, const WantedPools& wanted,

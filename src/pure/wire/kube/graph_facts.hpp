@@ -55,14 +55,6 @@ struct WantedPools {
 
 GraphResult<const GraphPool*> pool_of(const WorkerGraph&, Role, std::string_view fallback_name);
 
-struct PoolGpus {
-    Gpus per_pod;
-    std::int64_t nodes = 1;
-    [[nodiscard]] Gpus per_replica() const { return Gpus{per_pod.count() * nodes}; }
-    bool operator==(const PoolGpus&) const = default;
-};
-GraphResult<PoolGpus> gpus_of(const WorkerGraph&, Role, std::string_view fallback_name);
-
 // The model of the roles that are needed, as the graph spells it. The configured name, in lower case, stands
 // in where the graph does not give one; where it does, the two must agree but for upper and lower case.
 GraphResult<std::string> model_of(const WorkerGraph&, const WantedPools&,

@@ -1,9 +1,5 @@
 #include "wire/kube/graph_state.hpp"
 
-#include <algorithm>
-
-#include "wire/kube/kube_api.hpp"
-
 namespace dynaplan::wire {
 
 bool status_is_current(const WorkerGraph& graph) {
@@ -38,21 +34,6 @@ RoleCounts counts_of(const WorkerGraph& graph, Role role, std::string_view fallb
     const bool as_many_serve = pool->serving == pool->replicas;
     return {Replicas{pool->serving}, Replicas{pool->replicas},
             is_rolling(graph) || pool->has_old_replicas || (as_many_serve && !is_stable(*pool))};
-}
-
-bool counts_stable(const WorkerGraph& graph, const WantedPools& wanted) {
-    return !is_rolling(graph) && std::all_of(all_roles.begin(), all_roles.end(), [&](Role role) {
-        if (!wanted.needed[role]) return true;
-        const GraphPool* pool = find_pool(graph, role, wanted.fallback_name[role]);
-        return pool != nullptr && is_stable(*pool);
-    });
-}
-
-std::string frontend_metrics_url(const WorkerGraph& graph) {
-    const auto frontend = std::find_if(graph.pools.begin(), graph.pools.end(),
-                                       [](const GraphPool& pool) { return pool.kind == "frontend"; });
-    if (frontend == graph.pools.end()) return {};
-    return "http://" + object_of_pool(graph.name, frontend->name) + ":8000/metrics";
 }
 
 }  // namespace dynaplan::wire

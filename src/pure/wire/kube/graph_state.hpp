@@ -34,10 +34,5 @@ struct RoleCounts {
     bool operator==(const RoleCounts&) const = default;
 };
 RoleCounts counts_of(const WorkerGraph&, Role, std::string_view fallback_name);
-// Every pool of the needed roles is stable, and nothing rolls.
-bool counts_stable(const WorkerGraph&, const WantedPools&);
-
-// Where its frontend shows its metrics; empty without one.
-std::string frontend_metrics_url(const WorkerGraph&);
 
 }  // namespace dynaplan::wire

@@ -26,7 +26,7 @@ struct Envelope {
 };
 
 // Why an envelope could not be read. The names are those of the specification, 1.2 and 3; bad_json is ours,
-// for the JSON form (wire/plane/envelope_json.hpp).
+// for the JSON form that the golden vectors describe.
 enum class EnvelopeError : std::uint8_t {
     truncated,        // the buffer ends early, or a length or count claims more than the rest of it
     wrong_type,       // a member of another type, a negative integer, an array of more than five values

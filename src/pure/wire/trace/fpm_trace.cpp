@@ -191,10 +191,6 @@ TraceLineResult TraceLineParser::parse(std::string_view line, TraceRecord& out) 
     return read_line(root, out);
 }
 
-TraceLineResult parse_trace_line(std::string_view line, TraceRecord& out) {
-    return TraceLineParser{}.parse(line, out);
-}
-
 void append_trace_line(std::string& out, const TraceRecord& record) {
     out += R"({"timestamp":)";
     append_json_number(out, record.timestamp_ms);

@@ -75,9 +75,6 @@ private:
     std::unique_ptr<Parser> parser_;
 };
 
-// The same for a single line; builds a parser for it.
-TraceLineResult parse_trace_line(std::string_view line, TraceRecord& out);
-
 // Appends the record as one line, line end included, with the members in the order in which Dynamo writes
 // them.
 void append_trace_line(std::string& out, const TraceRecord& record);

@@ -20,31 +20,7 @@ std::string_view without_suffix(std::string_view path) {
     return path;
 }
 
-bool stays_in_producer(char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
-}
-
-// '_' replaces a character, not a byte: the continuation bytes of UTF-8 vanish.
-bool continues_a_character(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; }
-
 }  // namespace
-
-std::string trace_segment_path(std::string_view output_path, std::string_view producer_id,
-                               std::uint64_t index) {
-    std::string path{without_suffix(output_path)};
-    path += '.';
-    if (producer_id.empty()) path += "unknown";
-    for (const char c : producer_id) {
-        if (continues_a_character(c)) continue;
-        path += stays_in_producer(c) ? c : '_';
-    }
-    const std::string digits = std::to_string(index);
-    path += '.';
-    if (digits.size() < index_digits_min) path.append(index_digits_min - digits.size(), '0');
-    path += digits;
-    path += gz_suffix;
-    return path;
-}
 
 TraceSegmentName split_segment_name(std::string_view path) {
     TraceSegmentName name;

@@ -8,12 +8,6 @@
 
 namespace dynaplan::wire {
 
-// The path of one segment. Of `output_path` one trailing ".jsonl.gz" or ".jsonl" is cut; characters of the
-// producer id outside A-Z a-z 0-9 - _ become '_', an empty id becomes "unknown"; the index has at least six
-// digits.
-std::string trace_segment_path(std::string_view output_path, std::string_view producer_id,
-                               std::uint64_t index);
-
 // What a path says when it is split at the index again. A name of another form (a plain .jsonl file, say) has
 // no index.
 struct TraceSegmentName {

@@ -1,12 +1,12 @@
 #include "wire/trace/row_timing.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
 #include <numeric>
 #include <optional>
 
 #include "wire/base/cell_text.hpp"
+#include "wire/base/date_time.hpp"
 
 namespace dynaplan::wire {
 
@@ -15,15 +15,7 @@ namespace {
 std::string seconds_text(double seconds) { return significant_digits(seconds, 9) + " s"; }
 
 std::string trace_time_text(double at, TraceClock clock) {
-    if (clock == TraceClock::relative || at < 0.0) return seconds_text(at);
-    const std::chrono::sys_seconds time{std::chrono::seconds{std::llround(at)}};
-    const auto day = std::chrono::floor<std::chrono::days>(time);
-    const std::chrono::year_month_day date{day};
-    const std::chrono::hh_mm_ss of_day{time - day};
-    const auto two = [](std::int64_t n) { return std::to_string(100 + n).substr(1); };
-    return std::to_string(int{date.year()}) + '-' + two(unsigned{date.month()}) + '-' +
-           two(unsigned{date.day()}) + 'T' + two(of_day.hours().count()) + ':' +
-           two(of_day.minutes().count()) + ':' + two(of_day.seconds().count()) + 'Z';
+    return clock == TraceClock::relative || at < 0.0 ? seconds_text(at) : utc_text(std::llround(at));
 }
 
 // Periods with one kind of problem, added in order of time.

@@ -129,7 +129,7 @@ TEST_CASE("traffic history: shards in any order are one trace, plain and compres
     CHECK(history->traffic.windows[0].isl == 1000.0);
     CHECK(history->traffic.windows[2].osl == 50.0);
     CHECK(history->isl.requests() == 36);
-    CHECK(history->isl.mean() == 750.0);
+    CHECK(history->isl.buckets().requests == Counts{0, 18, 0, 18});
     CHECK(bare(history->remarks(), folder) == Lines{"c.jsonl: is empty"});
     CHECK(bare({history->summary()}, folder) ==
           Lines{"3 windows of 180 s, 36 requests, from a.jsonl and 2 more files (Mooncake JSONL)"});

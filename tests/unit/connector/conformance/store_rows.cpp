@@ -4,8 +4,8 @@
 #include "connector/file/file_store.hpp"
 #include "connector/file/file_store_thread.hpp"
 #include "net/http/loopback.hpp"
-#include "port/memory_store.hpp"
 #include "store_host.hpp"
+#include "support/memory_store.hpp"
 #include "support/temp_folder.hpp"
 
 namespace dynaplan::connector {

@@ -11,7 +11,7 @@
 
 #include "connector/global/global_store.hpp"
 #include "net/http/http_server.hpp"
-#include "port/memory_store.hpp"
+#include "support/memory_store.hpp"
 #include "support/temp_folder.hpp"
 #include "wire/kube/scale_request_json.hpp"
 

@@ -12,7 +12,7 @@
 
 #include "connector/gated_store.hpp"
 #include "net/kube/kube_host.hpp"
-#include "port/memory_store.hpp"
+#include "support/memory_store.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::connector;

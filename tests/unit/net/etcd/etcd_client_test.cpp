@@ -106,14 +106,7 @@ TEST_CASE("etcd client: a lease is granted, renewed, asked about and revoked wit
     const auto keep = [&] {
         return awaited<Kept>(loop, [&](auto done) { client.keep_alive(lease.lease, done); });
     };
-    const auto renewed = std::chrono::steady_clock::now();
     CHECK(keep().value() == 30s);
-    const auto time =
-        awaited<EtcdResult<EtcdLeaseTime>>(loop, [&](auto done) { client.lease_time(lease.lease, done); });
-    REQUIRE(time);
-    CHECK(time->granted == 30s);
-    CHECK(time->left >= 29s - (std::chrono::steady_clock::now() - renewed));  // etcd rounds down
-    CHECK(time->keys == std::vector<std::string>{"k"});
     CHECK(revoke(loop, client, lease.lease));
     CHECK(list(loop, client, {"k", ""})->pairs.empty());
     CHECK_FALSE(keep().value());

@@ -20,7 +20,6 @@ TEST_CASE("etcd json: keys and values are base64, numbers are texts, an absent e
     CHECK(etcd_probe_request() == R"({"key":"AA==","count_only":true})");
     CHECK(etcd_grant_request(10s) == R"({"TTL":"10"})");
     CHECK(etcd_lease_request(7) == R"({"ID":"7"})");
-    CHECK(etcd_lease_time_request(7) == R"({"ID":"7","keys":true})");
     CHECK(etcd_watch_request({"a", ""}, 6) == R"({"create_request":{"key":"YQ==","start_revision":"6"}})");
     CHECK(etcd_authenticate_request("ro\"ot", "x") == R"({"name":"ro\"ot","password":"x"})");
 }
@@ -99,13 +98,6 @@ TEST_CASE("etcd json: a keep-alive without a time says that the lease is gone") 
     REQUIRE(gone);
     CHECK_FALSE(*gone);
     CHECK_FALSE(read_etcd_keep_alive(R"({"error":{"grpc_code":14,"message":"stopped"}})"));
-    const auto left = read_etcd_lease_time(R"({"ID":"12","TTL":"4","grantedTTL":"5","keys":["YQ=="]})");
-    REQUIRE(left);
-    CHECK(left->left == 4s);
-    CHECK(left->keys == std::vector<std::string>{"a"});
-    const auto none = read_etcd_lease_time(R"({"ID":"12","TTL":"-1"})");
-    REQUIRE(none);
-    CHECK_FALSE(none->left);
 }
 
 TEST_CASE("etcd json: a watch's line tells events, a cancellation, or its end") {

@@ -27,11 +27,11 @@ struct Told {
     }
 };
 
-std::optional<std::chrono::seconds> left(asio::io_context& loop, EtcdClient& client, std::int64_t lease) {
-    const auto time =
-        awaited<EtcdResult<EtcdLeaseTime>>(loop, [&](auto done) { client.lease_time(lease, done); });
-    REQUIRE(time);
-    return time->left;
+bool exists(asio::io_context& loop, EtcdClient& client, std::int64_t lease) {
+    using Kept = EtcdResult<std::optional<std::chrono::seconds>>;
+    const auto kept = awaited<Kept>(loop, [&](auto done) { client.keep_alive(lease, done); });
+    REQUIRE(kept);
+    return kept->has_value();
 }
 
 }  // namespace
@@ -53,7 +53,7 @@ TEST_CASE("etcd lease: it is renewed at a third of its time, and outlives it") {
     CHECK(lease.held() == told.granted->lease);
     CHECK(lease.counts().renewals >= 3);
     CHECK(lease.counts().failures == 0);
-    CHECK(left(loop, client, told.granted->lease));
+    CHECK(exists(loop, client, told.granted->lease));
     CHECK(told.lost.empty());
 }
 
@@ -131,7 +131,7 @@ TEST_CASE("etcd lease: given up it is gone at once, and the wait for that is bou
     lease.revoke(5s, [&] { ++said; });
     CHECK_FALSE(lease.held());
     REQUIRE(run_until(loop, [&] { return said == 1; }));
-    CHECK_FALSE(left(loop, client, told.granted->lease));
+    CHECK_FALSE(exists(loop, client, told.granted->lease));
 
     told.granted.reset();
     lease.start(60s);

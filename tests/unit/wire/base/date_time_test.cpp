@@ -56,3 +56,12 @@ TEST_CASE("dates: anything else is none") {
         CHECK(!read_date_time(text));
     }
 }
+
+TEST_CASE("dates: a time is written in UTC, also before 1970 and after the year 32767") {
+    CHECK(wire::utc_text(1'700'158'546) == "2023-11-16T18:15:46Z");
+    CHECK(wire::utc_text(951'782'400) == "2000-02-29T00:00:00Z");
+    CHECK(wire::utc_text(253'402'300'799) == "9999-12-31T23:59:59Z");
+    CHECK(wire::utc_text(1'700'158'546'000) == "55845-11-17T22:46:40Z");
+    CHECK(wire::utc_text_ms(1'700'158'546'007) == "2023-11-16T18:15:46.007Z");
+    CHECK(wire::utc_text_ms(-1) == "1969-12-31T23:59:59.999Z");
+}

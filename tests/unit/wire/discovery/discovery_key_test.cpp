@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 
 namespace dynaplan::wire {

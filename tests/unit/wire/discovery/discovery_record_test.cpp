@@ -4,6 +4,7 @@
 #include <string>
 #include <variant>
 
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/plane/envelope.hpp"
 
@@ -130,13 +131,6 @@ TEST_CASE("record: the three transports of a channel, and what to do about each"
     CHECK(through.transport.xsub_endpoints == std::vector<std::string>{"tcp://a:1"});
     CHECK(through.transport.xpub_endpoints == std::vector<std::string>{"tcp://a:2", "tcp://b:2"});
     CHECK(use_of(through, fpm_topic) == ChannelUse::broker);
-}
-
-TEST_CASE("record: repeats are dropped only where there is more than one way to subscribe") {
-    ChannelTransport transport{ChannelTransport::Kind::zmq_broker, "", {"a", "b"}, {"c"}};
-    CHECK_FALSE(transport.deduplicate());
-    transport.xpub_endpoints.emplace_back("d");
-    CHECK(transport.deduplicate());
 }
 
 TEST_CASE("record: a transport that says too little makes the record unreadable") {

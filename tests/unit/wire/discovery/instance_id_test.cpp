@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "support/wire_tools.hpp"
 #include "wire/discovery/instance_id.hpp"
 
 namespace dynaplan::wire {

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "support/wire_tools.hpp"
 #include "wire/discovery/model_card.hpp"
 
 namespace dynaplan::wire {

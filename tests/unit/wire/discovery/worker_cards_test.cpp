@@ -10,7 +10,6 @@ namespace dynaplan::wire {
 namespace {
 
 using Kind = WorkerChange::Kind;
-using Listing = std::vector<std::pair<std::string, WorkerCard>>;
 
 constexpr std::uint64_t big = (1ULL << 63U) + 1;
 
@@ -29,7 +28,6 @@ TEST_CASE("worker cards: a worker appears with its first card and goes with its 
     WorkerCards cards;
     CHECK(cards.put("k/1", card(big, "base")) == WorkerChanges{{Kind::added, big}});
     CHECK(cards.put("k/1/lora", card(big, "lora", false)) == WorkerChanges{});
-    CHECK(cards.workers() == std::vector<std::uint64_t>{big});
     CHECK(cards.card_count() == 2);
 
     SUBCASE("an adapter that is unloaded does not end it") {
@@ -42,7 +40,6 @@ TEST_CASE("worker cards: a worker appears with its first card and goes with its 
         CHECK(model_of(cards, big) == "lora");
         CHECK(cards.remove("k/1/lora") == WorkerChanges{{Kind::removed, big}});
     }
-    CHECK(cards.workers().empty());
     CHECK(cards.card_count() == 0);
     CHECK(model_of(cards, big) == "unknown");
 }
@@ -84,7 +81,7 @@ TEST_CASE("worker cards: workers of neighbouring ids above 2^53 are two") {
     WorkerCards cards;
     cards.put("a", card(even, "x"));
     CHECK(cards.put("b", card(even + 1, "x")) == WorkerChanges{{Kind::added, even + 1}});
-    CHECK(cards.workers() == std::vector<std::uint64_t>{even, even + 1});
+    CHECK(model_of(cards, even) == "x");
 }
 
 TEST_CASE("worker cards: a key that names another worker leaves the old one first") {
@@ -94,37 +91,7 @@ TEST_CASE("worker cards: a key that names another worker leaves the old one firs
     CHECK(cards.card_count() == 1);
     cards.put("l", card(1, "m"));
     CHECK(cards.put("l", card(2, "n")) == WorkerChanges{{Kind::removed, 1}});
-    CHECK(cards.workers() == std::vector<std::uint64_t>{2});
-}
-
-TEST_CASE("worker cards: a whole listing removes what is not in it, and adds what is new") {
-    WorkerCards cards;
-    cards.put("k/1", card(1, "m"));
-    cards.put("k/2", card(2, "m"));
-    cards.put("k/3", card(3, "m"));
-    const Listing listing{{"k/2", card(2, "m")}, {"k/3", card(3, "other")}, {"k/4", card(4, "m")}};
-    CHECK(cards.replace_all(listing) ==
-          WorkerChanges{{Kind::removed, 1}, {Kind::changed, 3}, {Kind::added, 4}});
-    CHECK(cards.workers() == std::vector<std::uint64_t>{2, 3, 4});
-    CHECK(cards.card_count() == 3);
-    CHECK(cards.replace_all(listing) == WorkerChanges{});
-    CHECK(cards.remove("k/1") == WorkerChanges{});
-    CHECK(cards.replace_all({}) == WorkerChanges{{Kind::removed, 2}, {Kind::removed, 3}, {Kind::removed, 4}});
-    CHECK(cards.card_count() == 0);
-}
-
-TEST_CASE("worker cards: a worker whose cards are replaced in one listing stays") {
-    WorkerCards cards;
-    cards.put("old", card(1, "m"));
-    CHECK(cards.replace_all({{"new", card(1, "m")}}) == WorkerChanges{});
-    CHECK(cards.remove("old") == WorkerChanges{});
-    CHECK(cards.remove("new") == WorkerChanges{{Kind::removed, 1}});
-}
-
-TEST_CASE("worker cards: of a key that a listing repeats the last entry counts") {
-    WorkerCards cards;
-    CHECK(cards.replace_all({{"k", card(1, "m")}, {"k", card(2, "m")}}) == WorkerChanges{{Kind::added, 2}});
-    CHECK(cards.workers() == std::vector<std::uint64_t>{2});
+    CHECK(model_of(cards, 1) == "unknown");
 }
 
 TEST_CASE("worker cards: keys with zero bytes are keys like others") {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "fpm_bytes.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_decode.hpp"
 #include "wire/fpm/fpm_encode.hpp"
 #include "wire/fpm/fpm_fields.hpp"

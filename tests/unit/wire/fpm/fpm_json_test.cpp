@@ -5,6 +5,7 @@
 #include <string>
 
 #include "fpm_bytes.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_json.hpp"
 
 namespace dynaplan::wire {

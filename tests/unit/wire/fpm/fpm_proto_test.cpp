@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "../proto_page.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"
 #include "wire/fpm/fpm_fields.hpp"
@@ -90,7 +91,7 @@ TEST_CASE("proto/fpm_trace.md: the sample line is read and written again") {
     const auto samples = blocks_of("fpm_trace.md", "jsonl");
     REQUIRE(samples.size() == 1);
     TraceRecord record;
-    REQUIRE(parse_trace_line(samples[0], record).has_value());
+    REQUIRE(TraceLineParser{}.parse(samples[0], record).has_value());
     CHECK(record.component == "backend");
     std::string written;
     append_trace_line(written, record);

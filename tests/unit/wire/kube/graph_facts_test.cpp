@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "wire/kube/graph_cost.hpp"
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_state.hpp"
 
@@ -25,10 +26,12 @@ std::string decode_pool(const std::string& members) {
 std::string gpus(const std::string& resources, std::int64_t nodes = 0) {
     const std::string multinode =
         nodes == 0 ? "" : R"(,"multinode":{"nodeCount":)" + std::to_string(nodes) + "}";
-    const auto found =
-        gpus_of(services(decode_pool(R"("resources":)" + resources + multinode)), Role::decode, "");
-    if (!found) return std::string{to_string(found.error().fault)};
-    return std::to_string(found->per_pod.count()) + " " + std::to_string(found->per_replica().count());
+    const WorkerGraph graph = services(decode_pool(R"("resources":)" + resources + multinode));
+    const GraphPool& pool = graph.pools.at(0);
+    const auto per_pod = CostTracker{CostRules{.count_nodes = false}}.update(graph, pool).gpus;
+    const auto per_replica = CostTracker{CostRules{.count_nodes = true}}.update(graph, pool).gpus;
+    if (!per_pod || !per_replica) return pool.gpus ? "gpu_count_invalid" : "gpu_count_not_found";
+    return std::to_string(per_pod->count()) + " " + std::to_string(per_replica->count());
 }
 
 TEST_CASE("graph: a present limit decides, else the request; only whole numbers above 0 count") {
@@ -46,7 +49,7 @@ TEST_CASE("graph: a present limit decides, else the request; only whole numbers 
 TEST_CASE("graph: a replica of several nodes has the GPUs of all of them") {
     CHECK(gpus(R"({"limits":{"gpu":"8"}})", 4) == "8 32");
     const WorkerGraph graph = services(decode_pool(R"("resources":{"limits":{"gpu":8}},"multinode":{})"));
-    CHECK(gpus_of(graph, Role::decode, "")->nodes == 2);  // the operator's default
+    CHECK(graph.pools.at(0).nodes == 2);  // the operator's default
 }
 
 TEST_CASE("graph: the model of the needed roles, with the configured name as judge and stand-in") {
@@ -115,7 +118,6 @@ TEST_CASE("graph: counts of a role while it grows, rolls, and is not there") {
     CHECK(counts(R"("replicas":3)", R"({"updatedReplicas":1,"readyReplicas":3})").rolling);
     CHECK(counts(R"("replicas":null)", "null") == RoleCounts{Replicas{0}, Replicas{1}, false});
     CHECK(counts_of(services("{}"), Role::decode, "") == RoleCounts{});
-    CHECK_FALSE(counts_stable(services("{}"), {{false, true}, {}}));
 }
 
 }  // namespace

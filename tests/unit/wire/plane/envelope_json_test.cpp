@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "wire/plane/envelope_json.hpp"
+#include "support/envelope_json.hpp"
 
 namespace dynaplan::wire {
 namespace {

@@ -8,11 +8,12 @@
 #include <vector>
 
 #include "../proto_page.hpp"
+#include "support/envelope_json.hpp"
+#include "support/wire_tools.hpp"
 #include "wire/discovery/discovery_key.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/instance_id.hpp"
 #include "wire/plane/broker_url.hpp"
-#include "wire/plane/envelope_json.hpp"
 #include "wire/plane/nats_subject.hpp"
 #include "wire/plane/zmq_frames.hpp"
 
@@ -212,7 +213,7 @@ TEST_CASE("proto/event-plane.md: the sample values agree with their keys and are
     CHECK(use(4) == ChannelUse::connect);
     CHECK(use(5) == ChannelUse::not_zmq);
     CHECK(use(6) == ChannelUse::broker);
-    CHECK(std::get<ChannelRecord>(records[6]).transport.deduplicate());
+    CHECK(std::get<ChannelRecord>(records[6]).transport.xpub_endpoints.size() > 1);
 }
 
 TEST_CASE("proto/event-plane.md: the values of the sample card") {

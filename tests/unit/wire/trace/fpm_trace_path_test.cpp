@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "support/wire_tools.hpp"
 #include "wire/trace/fpm_trace_path.hpp"
 
 namespace dynaplan::wire {

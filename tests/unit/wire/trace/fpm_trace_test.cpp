@@ -23,7 +23,7 @@ TraceRecord sample() {
 
 std::string cause(std::string_view line) {
     TraceRecord record;
-    const TraceLineResult parsed = parse_trace_line(line, record);
+    const TraceLineResult parsed = TraceLineParser{}.parse(line, record);
     return parsed ? "" : describe(parsed.error());
 }
 
@@ -39,16 +39,17 @@ TEST_CASE("trace line: what is written is read back") {
     CHECK(line.back() == '\n');
     CHECK(line.find('\n') == line.size() - 1);
     TraceRecord back;
-    REQUIRE(parse_trace_line(line, back).has_value());
+    REQUIRE(TraceLineParser{}.parse(line, back).has_value());
     CHECK(back == sample());
 }
 
 TEST_CASE("trace line: order of members, spaces and unknown members do not matter") {
     TraceRecord record;
-    REQUIRE(parse_trace_line(
-                R"( { "event" : {"fpm":{"dp_rank":1,"worker_id":"9"}, "more":[], "observed_at_unix_ms":5,
+    REQUIRE(TraceLineParser{}
+                .parse(
+                    R"( { "event" : {"fpm":{"dp_rank":1,"worker_id":"9"}, "more":[], "observed_at_unix_ms":5,
         "schema":"dynamo.fpm.trace.v1"}, "else": null } )",
-                record)
+                    record)
                 .has_value());
     TraceRecord expected;
     expected.observed_at_unix_ms = 5;

@@ -157,7 +157,7 @@ TEST_CASE("FPM traces: an invalid line is explained by its field") {
         const std::string line =
             R"({"event":{"schema":"dynamo.fpm.trace.v1","observed_at_unix_ms":5,)" + members + "}}";
         TraceRecord record;
-        const auto parsed = parse_trace_line(line, record);
+        const auto parsed = TraceLineParser{}.parse(line, record);
         return parsed ? "valid" : explain_trace_line(parsed.error(), line);
     };
     CHECK(explained(R"("source":{"producer_id":7})") == "source.producer_id must be a string");

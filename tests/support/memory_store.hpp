@@ -1,4 +1,4 @@
-// The store in memory, for those who compare another store with it.
+// The store in memory, for the tests of adapters, which may not include the layer `decision`.
 #pragma once
 
 #include "decision/memory_store.hpp"

@@ -1,4 +1,4 @@
-#include "wire/plane/envelope_json.hpp"
+#include "support/envelope_json.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // Mean and population variance of counts in one pass (Welford). Engines report the variance of prompt and
-// context lengths this way; the simulator does too.
+// context lengths this way.
 #pragma once
 
 #include <cstdint>
