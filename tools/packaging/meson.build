@@ -9,12 +9,9 @@ doc_dir = get_option('datadir') / 'doc/dynaplan'
 foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'THIRD_PARTY_NOTICES.txt']
   install_data(meson.project_source_root() / name, install_dir: doc_dir)
 endforeach
-foreach name : ['docs', 'proto', 'tools/monitoring']
+foreach name : ['docs', 'proto', 'tools/deploy', 'tools/monitoring']
   install_subdir(meson.project_source_root() / name, install_dir: doc_dir / name, strip_directory: true)
 endforeach
-# The chart's alert rules are a symbolic link, which install_subdir warns about.
-install_subdir('../deploy', install_dir: doc_dir / 'tools', exclude_files: 'helm/dynaplan/files/alert-rules.yaml')
-install_data('../monitoring/alert-rules.yaml', install_dir: doc_dir / 'tools/deploy/helm/dynaplan/files')
 foreach name : ['tests/scenario', 'tests/stored']
   install_data(meson.project_source_root() / name / 'README.md', install_dir: doc_dir / name)
 endforeach

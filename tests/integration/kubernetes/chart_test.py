@@ -1,6 +1,7 @@
 """The Helm chart, installed on the API server."""
 
 import json
+import shutil
 
 import yaml
 
@@ -59,8 +60,9 @@ class Chart(PodCase):
 
     def test_the_packaged_chart_installs_with_monitoring_and_a_volume(self):
         self.cluster.define([schemaless(kind, ["v1"], {}, "monitoring.coreos.com") for kind in ("ServiceMonitor", "PrometheusRule")])
-        self.helm("lint", "--strict", CHART)
-        self.run_tool("helm", "package", CHART, "--destination", self.folder)
+        copy = shutil.copytree(ROOT / CHART, self.folder / "dynaplan", symlinks=True)
+        self.helm("lint", "--strict", copy)
+        self.run_tool("helm", "package", copy, "--destination", self.folder)
         enabled = {"enabled": True, "labels": {"release": "prometheus"}}
         self.install(next(self.folder.glob("*.tgz")), serviceMonitor=enabled, prometheusRule=enabled,
                      persistence={"enabled": True, "storageClass": "fast", "size": "2Gi"})
@@ -101,6 +103,34 @@ class Chart(PodCase):
         self.assertEqual((config["metric_reporting_prometheus_port"], container["ports"][0]["containerPort"]), (9100, 9100))
         self.assertIsNone(config["journal"]["dir"])
 
+    def test_names_labels_and_annotations_reach_every_object(self):
+        digest, note = "sha256:" + "0" * 64, {"annotations": {"note": "own"}}
+        spread = [{"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "ScheduleAnyway"}]
+        values = {"fullnameOverride": "scaler", "nameOverride": "planner", "commonLabels": {"team": "a"}, "replicas": 2,
+                  "commonAnnotations": {"note": "common"}, "image": REQUIRED["image"] | {"digest": digest}, "serviceAccount": note,
+                  "service": note, "persistence": note | {"enabled": True, "accessMode": "ReadWriteMany"},
+                  "topologySpreadConstraints": spread, "extraEnvFrom": [{"secretRef": {"name": "s"}}]}
+        self.install(**values)
+        for resource in ("configmaps", "deployments", "poddisruptionbudgets", "roles", "rolebindings", "services", "serviceaccounts",
+                         "persistentvolumeclaims"):
+            metadata = self.api.get(resource, "scaler")["metadata"]
+            own = resource in ("services", "serviceaccounts", "persistentvolumeclaims")
+            self.assertEqual((metadata["labels"]["team"], metadata["labels"]["app.kubernetes.io/name"], metadata["annotations"]["note"]),
+                             ("a", "planner", "own" if own else "common"), resource)
+        pod = self.api.get("deployments", "scaler")["spec"]["template"]
+        container = pod["spec"]["containers"][0]
+        self.assertEqual((pod["metadata"]["labels"]["team"], pod["spec"]["topologySpreadConstraints"]), ("a", spread))
+        self.assertEqual((container["image"].partition("@")[2], container["envFrom"]), (digest, values["extraEnvFrom"]))
+
+    def test_booleans_written_as_strings_give_the_same_role(self):
+        def rules(advisory, deletion_cost):
+            kubernetes = {"decode_workload": "deployment/a", "pod_deletion_cost": deletion_cost}
+            self.install(graph="", config={"advisory": advisory, "ttft_ms": "300", "kubernetes": kubernetes})
+            return self.api.get("roles", "dynaplan")["rules"]
+        self.assertEqual(rules("false", "no"), rules(False, False))
+        self.assertEqual(rules("Yes", "on"), rules(True, True))
+        self.assertNotEqual(rules(False, False), rules(True, False))
+
     def test_the_role_names_each_workload(self):
         for kind, group, resource in (("sts", "apps", "statefulsets"), ("LeaderWorkerSet", "leaderworkerset.x-k8s.io", "leaderworkersets"),
                                       ("pools.v1beta1.example.com", "example.com", "pools")):
@@ -136,6 +166,7 @@ class Chart(PodCase):
                                 ({"graph": "", "config": {"kubernetes": {"decode_workload": "pool/a"}}}, "PLURAL.GROUP/NAME"),
                                 ({"extraArgs": ["--set", "kubernetes.namespace=llm"]}, "set config.kubernetes.namespace"),
                                 ({"extraEnv": [{"name": "DYN_PARENT_DGD_K8S_NAMESPACE", "value": "llm"}]}, "kubernetes.namespace"),
+                                ({"config": {"max_gpu_budgets": 8}}, "max_gpu_budgets"), ({"config": {"ttft": "fast"}}, "ttft"),
                                 ({"config": {"metric_reporting_prometheus_port": 9000}}, "metrics.port")):
             with self.subTest(values):
                 result = self.helm("template", CHART, check=False, **values)

@@ -2,11 +2,20 @@
 # To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
 graph: ""
 
+# Replace "dynaplan" in the names of objects, or the whole name.
+nameOverride: ""
+fullnameOverride: ""
+# Added to every object and to the pods.
+commonLabels: {}
+commonAnnotations: {}
+
 image:
   # Required. Build the image from tools/deploy/Dockerfile.
   repository: ""
   # Defaults to the chart's appVersion.
   tag: ""
+  # Such as sha256:0123..., to pin the image. It takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -14,6 +23,8 @@ imagePullSecrets: []
 replicas: 1
 
 # The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/reference/configuration.md.
+# Helm checks its names, types and ranges, unless extraArgs has --allow-unknown. `dynaplan config check` also checks
+# the rules between fields.
 config:
   journal:
     # Per replica. It must fit in the volume, or in the node's ephemeral storage.
@@ -22,6 +33,7 @@ config:
 # Additions to the container, for example credentials from a Secret or a volume with a profile.
 extraArgs: []
 extraEnv: []
+extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
@@ -34,11 +46,13 @@ persistence:
   # More than one replica requires ReadWriteMany.
   accessMode: ReadWriteOnce
   size: 6Gi
+  annotations: {}
 
 serviceAccount:
   create: true
   # Defaults to the Deployment's name. Required if create is false.
   name: ""
+  annotations: {}
 # A Role in the namespace of the graph or workloads.
 rbac:
   create: true
@@ -47,6 +61,9 @@ rbac:
 metrics:
   # Serves /metrics and the probes.
   port: 9085
+# The Service for that port.
+service:
+  annotations: {}
 
 # These two require the Prometheus Operator. Set the labels that your Prometheus selects.
 serviceMonitor:
@@ -78,5 +95,6 @@ podLabels: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+topologySpreadConstraints: []
 # By default, replicas prefer different nodes.
 affinity: {}

@@ -1,24 +1,32 @@
 {{- define "dynaplan.name" -}}
-{{- $name := contains "dynaplan" .Release.Name | ternary .Release.Name (printf "%s-dynaplan" .Release.Name) -}}
-{{- $name | replace "." "-" -}}
+{{- $chart := .Values.nameOverride | default "dynaplan" -}}
+{{- $name := contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart) -}}
+{{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 63 | trimSuffix "-" -}}
 {{- end }}
 
 {{- define "dynaplan.selector" -}}
-app.kubernetes.io/name: dynaplan
+app.kubernetes.io/name: {{ .Values.nameOverride | default "dynaplan" | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{/* Ends with the labels, so that a template can append its own. */}}
+{{/* Takes the root context and a map that may set an object's name, namespace, labels and annotations. */}}
 {{- define "dynaplan.metadata" -}}
-namespace: {{ .Release.Namespace | quote }}
-{{ include "dynaplan.labels" . }}
+{{- $root := first . -}}
+{{- $own := last . | default dict -}}
+{{- $standard := dict "app.kubernetes.io/version" $root.Chart.AppVersion "app.kubernetes.io/managed-by" $root.Release.Service -}}
+name: {{ $own.name | default (include "dynaplan.name" $root) | quote }}
+namespace: {{ $own.namespace | default $root.Release.Namespace | quote }}
+labels:
+  {{- merge (include "dynaplan.selector" $root | fromYaml) ($own.labels | default dict) ($root.Values.commonLabels | default dict) $standard | toYaml | nindent 2 }}
+{{- with merge dict ($own.annotations | default dict) ($root.Values.commonAnnotations | default dict) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- end }}
 
-{{- define "dynaplan.labels" -}}
-labels:
-  {{- include "dynaplan.selector" . | nindent 2 }}
-  app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-  app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{/* Not empty if the planner reads the value as true. It also accepts booleans written as strings. */}}
+{{- define "dynaplan.isTrue" -}}
+{{- if has (toString . | trim | lower) (list "true" "yes" "on" "1" "t" "y") }}true{{ end -}}
 {{- end }}
 
 {{/* The namespace of the graph or workloads, their Services and the Lease. */}}
@@ -65,7 +73,7 @@ labels:
 {{- end -}}
 {{- $_ := set $config "metric_reporting_prometheus_port" .Values.metrics.port -}}
 {{- if and (gt (int .Values.replicas) 1) (ne (dig "decisions" "store" "" $config) "etcd") -}}
-{{- if eq (toString $kubernetes.leader_election) "false" -}}
+{{- if not (or (kindIs "invalid" $kubernetes.leader_election) (include "dynaplan.isTrue" $kubernetes.leader_election)) -}}
 {{- fail "more than one replica requires leader election: remove config.kubernetes.leader_election" -}}
 {{- end -}}
 {{- $_ := set $config "kubernetes" (set $kubernetes "leader_election" true) -}}

@@ -21,6 +21,7 @@ leaderworkersets.leaderworkerset.x-k8s.io
 
 {{- define "dynaplan.workloadRules" -}}
 {{- $config := .Values.config -}}
+{{- $advisory := include "dynaplan.isTrue" $config.advisory -}}
 {{- $workloads := include "dynaplan.workloads" . | splitList " " -}}
 {{- range $workloads }}
 {{- if not (contains "/" .) }}
@@ -34,7 +35,7 @@ leaderworkersets.leaderworkerset.x-k8s.io
 - apiGroups: [{{ quote $resource._1 }}]
   resources: [{{ $resource._0 }}/scale]
   resourceNames: [{{ base . | quote }}]
-  verbs: [get{{ if not $config.advisory }}, patch{{ end }}]
+  verbs: [get{{ if not $advisory }}, patch{{ end }}]
 {{- end }}
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
@@ -47,11 +48,11 @@ leaderworkersets.leaderworkerset.x-k8s.io
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [create]
-{{- if not $config.advisory }}
+{{- if not $advisory }}
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [list]
-{{- if $config.kubernetes.pod_deletion_cost }}
+{{- if include "dynaplan.isTrue" $config.kubernetes.pod_deletion_cost }}
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, patch]

@@ -1,8 +1,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "dynaplan.name" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . dict) | nindent 2 }}
 data:
   planner.yaml: |
     {{- include "dynaplan.config" . | nindent 4 }}

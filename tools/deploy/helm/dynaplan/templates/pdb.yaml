@@ -2,8 +2,7 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "dynaplan.name" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . dict) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

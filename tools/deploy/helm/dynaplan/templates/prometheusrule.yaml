@@ -2,13 +2,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "dynaplan.name" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "dynaplan.metadata" (list . .Values.prometheusRule) | nindent 2 }}
 spec:
   groups:
-    {{- $rules := .Files.Get "files/alert-rules.yaml" | fromYaml }}
-    {{- required "files/alert-rules.yaml must link to tools/monitoring/alert-rules.yaml" $rules.groups | toYaml | nindent 4 }}
+    {{- (.Files.Get "files/alert-rules.yaml" | fromYaml).groups | toYaml | nindent 4 }}
 {{- end }}

@@ -8,9 +8,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ quote $namespace }}
-  {{- include "dynaplan.labels" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . (dict "name" $name "namespace" $namespace)) | nindent 2 }}
 rules:
   {{- if include "dynaplan.workloads" . }}
   {{- include "dynaplan.workloadRules" . | trim | nindent 2 }}
@@ -43,9 +41,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ quote $namespace }}
-  {{- include "dynaplan.labels" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . (dict "name" $name "namespace" $namespace)) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

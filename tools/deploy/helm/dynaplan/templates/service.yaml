@@ -1,8 +1,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "dynaplan.name" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . .Values.service) | nindent 2 }}
 spec:
   selector:
     {{- include "dynaplan.selector" . | nindent 4 }}

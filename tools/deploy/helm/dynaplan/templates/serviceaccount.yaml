@@ -2,6 +2,5 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "dynaplan.serviceAccount" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
+  {{- include "dynaplan.metadata" (list . .Values.serviceAccount) | nindent 2 }}
 {{- end }}

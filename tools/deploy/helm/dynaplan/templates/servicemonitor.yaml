@@ -2,11 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "dynaplan.name" . }}
-  {{- include "dynaplan.metadata" . | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "dynaplan.metadata" (list . .Values.serviceMonitor) | nindent 2 }}
 spec:
   selector:
     matchLabels:
