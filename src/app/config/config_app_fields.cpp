@@ -1,7 +1,5 @@
 // The typed rows beside the core's. Sources: Dynamo's PlannerConfig and environment variables (April and
 // August 2026), and the design's sections 6 to 8 for ours.
-#include "app/config/config_gateway.hpp"
-#include "app/config/config_scrape.hpp"
 #include "app/config/config_table.hpp"
 #include "core/fields/config_field_row.hpp"
 
@@ -61,6 +59,11 @@ constexpr double port_max = 65535;
 template <auto... path>
 AppField row(std::string_view section, std::string_view name, Traits traits, std::string_view help) {
     return fields::row_of<AppConfig, path...>(section, name, std::move(traits), help);
+}
+
+template <auto... path>
+auto& list_at(AppConfig& config) {
+    return fields::member<path...>(config);
 }
 
 std::vector<AppField> deployment_rows() {
@@ -410,66 +413,60 @@ std::span<const ListField> list_fields() {
         {.path = "bus.endpoints",
          .help = "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id}. With "
                  "discovery.backend static and a worker_id in every entry, other workers are ignored.",
-         .endpoints = [](AppConfig& c) -> std::vector<BusEndpoint>& { return c.bus.endpoints; }},
+         .endpoints = &list_at<&C::bus, &BusConfig::endpoints>},
         {.path = "scrape.targets",
          .help = "Inference servers whose metrics replace the bus and discovery. Each entry "
                  "is a URL, {url, worker_id}, {file} or {service, port, path}, and can have a role. See "
                  "docs/guides/engines.md.",
-         .targets = [](AppConfig& c) -> std::vector<ScrapeEntry>& { return c.scrape.targets; }},
+         .targets = &list_at<&C::scrape, &ScrapeConfig::targets>},
         {.path = "schedules",
          .help = "Time ranges with a minimum or an expected load. Reloaded on SIGHUP. See "
                  "docs/guides/schedules.md.",
-         .schedules = [](AppConfig& c) -> std::vector<schedule::Entry>& { return c.schedules; }},
+         .schedules = &list_at<&C::schedules>},
         {.path = "discovery.workers",
          .help = "Workers for discovery.backend static; all others are ignored. Each entry is a worker_id or "
                  "{worker_id, role, rank_first, ranks, capabilities}. Omitted capabilities default to those "
                  "of the role.",
-         .workers = [](AppConfig& c) -> std::vector<ListedWorker>& { return c.discovery.workers; }},
+         .workers = &list_at<&C::discovery, &DiscoveryConfig::workers>},
         {.path = "etcd.endpoints",
          .environment = "ETCD_ENDPOINTS",
          .help = "URLs of the etcd members.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.etcd.endpoints; }},
+         .texts = &list_at<&C::etcd, &EtcdConfig::endpoints>},
         {.path = "http.allowed_hosts",
          .help = "Names accepted in the Host header, besides loopback names, when the API has no token; "
                  "\"*\" accepts any.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.http.allowed_hosts; }},
+         .texts = &list_at<&C::http, &HttpConfig::allowed_hosts>},
         {.path = "scale_requests.managed_namespaces",
          .help = "Dynamo namespaces whose planners can scale their own graph. \"*\" allows all; an empty "
                  "list allows none.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& {
-             return c.scale_requests.managed_namespaces;
-         }},
+         .texts = &list_at<&C::scale_requests, &ScaleRequestsConfig::managed_namespaces>},
         {.path = "scale_requests.trusted_namespaces",
          .help = "Dynamo namespaces whose planners can scale any graph.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& {
-             return c.scale_requests.trusted_namespaces;
-         }},
+         .texts = &list_at<&C::scale_requests, &ScaleRequestsConfig::trusted_namespaces>},
         {.path = "scale_requests.pools",
          .help = "Shared pools, each {graph, role, replicas, gpus}: graph is NAMESPACE/NAME, replicas is the "
                  "initial count, and gpus is per replica. If empty, the graphs are read from Kubernetes.",
-         .pools = [](AppConfig& c) -> std::vector<ListedPool>& { return c.scale_requests.pools; }},
+         .pools = &list_at<&C::scale_requests, &ScaleRequestsConfig::pools>},
         {.path = "traffic.scrape_urls",
          .help = "Frontend or router metrics URLs to scrape directly instead of querying Prometheus. Setting "
                  "it enables a traffic source.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.traffic.scrape_urls; }},
+         .texts = &list_at<&C::traffic, &TrafficConfig::scrape_urls>},
         {.path = "gateway.scrape_urls",
          .help = "Metrics URL of each process of the gateway.",
-         .texts = [](AppConfig& c) -> std::vector<std::string>& { return c.gateway.scrape_urls; }},
+         .texts = &list_at<&C::gateway, &GatewayConfig::scrape_urls>},
         {.path = "gateway.labels",
          .help = "Labels that select the backend, cluster or pool, such as {proxy: engines}. Values are "
                  "plain text.",
-         .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& { return c.gateway.labels; }},
+         .pairs = &list_at<&C::gateway, &GatewayConfig::labels>},
         {.path = "traffic.headers",
          .environment = "DYNAPLAN_TRAFFIC_HEADERS",
          .help = "Headers for each request to Prometheus or traffic.scrape_urls, such as X-Scope-OrgID. "
                  "Values are never shown. As text: NAME=VALUE&NAME=VALUE, or a JSON object.",
-         .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& { return c.traffic.headers; }},
+         .pairs = &list_at<&C::traffic, &TrafficConfig::headers>},
         {.path = "metric_pulling_prometheus_extra_query_params",
          .environment = "PROMETHEUS_EXTRA_QUERY_PARAMS",
          .help = "Parameters added to each Prometheus query. The environment variable takes a query string.",
-         .pairs = [](AppConfig& c) -> std::map<std::string, std::string>& {
-             return c.metrics.pulling_query_params;
-         }},
+         .pairs = &list_at<&C::metrics, &MetricsConfig::pulling_query_params>},
     };
     return rows;
 }

@@ -25,21 +25,6 @@ bool is_name(std::string_view name) {
            });
 }
 
-std::optional<double> number_of(const FieldValue& v) {
-    static const FieldInfo info{
-        .name = "weight", .type = FieldType::number, .minimum = 0.0, .above_minimum = true};
-    const auto value = parse_setting(info, v);
-    if (!value) return std::nullopt;
-    return std::get<double>(*value);
-}
-
-std::optional<std::int64_t> whole_of(const FieldValue& v) {
-    static const FieldInfo info{.name = "min_gpu_budget", .type = FieldType::integer};
-    const auto value = parse_setting(info, v);
-    if (!value) return std::nullopt;
-    return std::get<std::int64_t>(*value);
-}
-
 // Takes the first value of the key out of the map.
 std::optional<Node> take(Node& map, std::string_view key) {
     const auto at = std::ranges::find(map.keys, key);
@@ -53,7 +38,6 @@ std::optional<Node> take(Node& map, std::string_view key) {
 
 DeploymentEntry entry_of(Node node, const std::string& place, std::vector<PlacedProblem>& problems) {
     DeploymentEntry entry;
-    entry.line = node.line;
     const auto problem = [&](const std::string& what) { problems.push_back({place, node.line, what}); };
     const auto name = node.kind == Kind::map ? take(node, "name") : std::nullopt;
     const auto* text = name ? std::get_if<std::string>(&name->scalar) : nullptr;
@@ -63,9 +47,10 @@ DeploymentEntry entry_of(Node node, const std::string& place, std::vector<Placed
     }
     entry.name = *text;
     if (const auto weight = take(node, "weight")) {
-        const auto value = weight->kind == Kind::scalar ? number_of(weight->scalar) : std::nullopt;
+        const auto value =
+            parse_single({.type = FieldType::number, .minimum = 0.0, .above_minimum = true}, *weight);
         if (!value) problem("deployments: " + entry.name + ": weight: must be a number above 0");
-        entry.weight = value.value_or(1.0);
+        if (value) entry.weight = std::get<double>(*value);
     }
     entry.own = Document{place, std::move(node)};
     return entry;
@@ -161,9 +146,9 @@ SplitDocument split_document(Document document, std::vector<PlacedProblem>& prob
                 problems.push_back({place, line, "deployments: " + name + " is listed twice"});
         }
         if (const auto least = take(document.root, "min_gpu_budget")) {
-            const auto value = least->kind == Kind::scalar ? whole_of(least->scalar) : std::nullopt;
+            const auto value = parse_single({.type = FieldType::integer}, *least);
             if (!value) problems.push_back({place, least->line, "min_gpu_budget: must be a whole number"});
-            split.least_gpus = value.value_or(-1);
+            if (value) split.least_gpus = std::get<std::int64_t>(*value);
         }
     } else if (list) {
         problems.push_back({place, list->line, "deployments: must be a list of 1 to 1000 deployments"});
@@ -175,10 +160,7 @@ SplitDocument split_document(Document document, std::vector<PlacedProblem>& prob
 void gather_entry(const DeploymentEntry& entry, bool allow_unknown, Gathered& out) {
     gather_document(entry.own, allow_unknown, out);
     for (const auto& [path, setting] : out.settings) {
-        if (of_process(path))
-            out.problems.push_back(
-                {setting.origin.place, setting.origin.line,
-                 setting.origin.name + ": applies to the whole process; set it at the top level"});
+        if (of_process(path)) out.refuse(path, "applies to the whole process; set it at the top level");
     }
 }
 
@@ -210,14 +192,11 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
             if (!problems.empty()) return loaded;
         }
     }
-    if (names.empty()) {
-        loaded.list.push_back(load_config(request));
-    } else {
-        for (const std::string& name : names) {
-            ConfigRequest one = request;
-            one.deployment = name;
-            loaded.list.push_back(load_config(one));
-        }
+    if (names.empty()) loaded.list.push_back(load_config(request));
+    for (const std::string& name : names) {
+        ConfigRequest one = request;
+        one.deployment = name;
+        loaded.list.push_back(load_config(one));
     }
     for (const LoadedConfig& one : loaded.list) {
         add_new(one.problems, loaded.problems);

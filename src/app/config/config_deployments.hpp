@@ -18,7 +18,6 @@ namespace dynaplan::app {
 
 struct DeploymentEntry {
     std::string name;
-    int line = 0;
     double weight = 1.0;
     Document own;  // what it overrides
 };

@@ -36,12 +36,8 @@ public:
     }
 
 private:
-    [[nodiscard]] const Setting* find(const std::string& path) const {
-        const auto found = gathered_.settings.find(path);
-        return found == gathered_.settings.end() ? nullptr : &found->second;
-    }
     [[nodiscard]] bool written(const std::string& path) const {
-        const Setting* setting = find(path);
+        const Setting* setting = gathered_.find(path);
         return setting != nullptr && setting->origin.kind != Origin::Kind::environment;
     }
     [[nodiscard]] bool has_variable(std::string_view name) const {
@@ -49,16 +45,6 @@ private:
     }
     [[nodiscard]] const Origin& origin(const std::string& path) const {
         return gathered_.settings.at(path).origin;
-    }
-    [[nodiscard]] PlacedProblem placed(const std::string& path, const std::string& message) const {
-        const Origin& at = origin(path);
-        return {at.place, at.line, at.name + ": " + message};
-    }
-    void refuse(const std::string& path, const std::string& message) {
-        gathered_.problems.push_back(placed(path, message));
-    }
-    void warn(const std::string& path, const std::string& message) {
-        gathered_.warnings.push_back(line_of(placed(path, message)));
     }
 
     void use_event_plane(const Origin& cause) {
@@ -69,13 +55,12 @@ private:
 
     // The operator sets no variable for Dynamo's defaults: the ZeroMQ event plane and discovery in etcd.
     void infer_sources() {
-        if (!config_.scrape.targets.empty()) return;
-        if (const Setting* list = find("bus.endpoints"); list != nullptr && !list->node.items.empty()) return;
+        if (!config_.scrape.targets.empty() || gathered_.has_items("bus.endpoints")) return;
         if (has_variable("DYN_EVENT_PLANE")) use_event_plane(variable_origin("DYN_EVENT_PLANE"));
         // A planner that answers scale requests may have no engines of its own.
         if (config_.scale_requests.enabled && config_.bus.plane == Plane::engine) return;
         if (config_.deployment.graph_name) use_event_plane(variable_origin("DYN_PARENT_DGD_K8S_NAME"));
-        if (find("discovery.backend") != nullptr) {
+        if (gathered_.find("discovery.backend") != nullptr) {
             if (is_dynamo_discovery(config_.discovery.backend)) use_event_plane(origin("discovery.backend"));
             return;
         }
@@ -120,10 +105,11 @@ private:
             !has_variable("ETCD_ENDPOINTS"))
             return;
         if (const std::string reason = reason_for_file_store(); !reason.empty()) {
-            warn("environment", "decisions stay in the file store because " + reason +
-                                    ", so VirtualConnector clients do not see them. Set decisions.store: "
-                                    "etcd to publish them in etcd (ids are not carried over), or "
-                                    "decisions.store: file to silence this warning");
+            gathered_.warn("environment",
+                           "decisions stay in the file store because " + reason +
+                               ", so VirtualConnector clients do not see them. Set decisions.store: "
+                               "etcd to publish them in etcd (ids are not carried over), or "
+                               "decisions.store: file to silence this warning");
             return;
         }
         config_.decisions.store = StoreKind::etcd;
@@ -135,7 +121,7 @@ private:
         const std::string path = "metric_pulling_prometheus_request_timeout_seconds";
         const Seconds timeout{*config_.metrics.pulling_request_timeout_s};
         if (written("traffic.query_timeout_s") && config_.traffic.query_timeout != timeout) {
-            warn(path, "is overridden by traffic.query_timeout_s");
+            gathered_.warn(path, "is overridden by traffic.query_timeout_s");
             return;
         }
         config_.traffic.query_timeout = timeout;
@@ -151,21 +137,22 @@ private:
             loaded_.origins["traffic_wait_s"] = origin(path);
         }
         if (planner.traffic_wait < timeout / share) {
-            warn(path, "is limited by traffic_wait_s (" + text_of(planner.traffic_wait.count()) +
-                           " s); raise " +
-                           (written("traffic_wait_s") ? "traffic_wait_s" : "throughput_adjustment_interval"));
+            gathered_.warn(
+                path, "is limited by traffic_wait_s (" + text_of(planner.traffic_wait.count()) +
+                          " s); raise " +
+                          (written("traffic_wait_s") ? "traffic_wait_s" : "throughput_adjustment_interval"));
         }
     }
 
     void check_scale_interval() {
         const std::string path = "scheduling.scale_interval_seconds";
-        const Setting* setting = find(path);
+        const Setting* setting = gathered_.find(path);
         const double* step = setting != nullptr ? std::get_if<double>(&setting->value) : nullptr;
         if (step == nullptr) return;
         const auto check = [&](const std::string& name, Seconds interval) {
             if (!divides(*step, interval))
-                refuse(path, "must divide " + name + " (" + text_of(interval.count()) +
-                                 " s) or be null, not " + text_of(*step));
+                gathered_.refuse(path, "must divide " + name + " (" + text_of(interval.count()) +
+                                           " s) or be null, not " + text_of(*step));
         };
         check("load_adjustment_interval", config_.planner.load_adjustment_interval);
         if (config_.planner.enable_throughput_scaling)
@@ -175,10 +162,10 @@ private:
     void check_power() {
         const PlannerConfig& planner = config_.planner;
         if (planner.enable_power_awareness && planner.mode == Mode::agg)
-            refuse("enable_power_awareness",
-                   "the power budget is not supported in mode agg; use max_gpu_budget");
+            gathered_.refuse("enable_power_awareness",
+                             "the power budget is not supported in mode agg; use max_gpu_budget");
         if (planner.total_gpu_power_limit && !planner.enable_power_awareness)
-            warn("total_gpu_power_limit", "has no effect without enable_power_awareness: true");
+            gathered_.warn("total_gpu_power_limit", "has no effect without enable_power_awareness: true");
     }
 
     // One warning per missing feature, however many of its fields are set.
@@ -193,8 +180,7 @@ private:
             if (!inserted) entry->second.name += ", " + path;
         }
         for (const auto& [reason, at] : features)
-            gathered_.warnings.push_back(
-                line_of({at.place, at.line, at.name + ": ignored: " + std::string{reason}}));
+            gathered_.warnings.push_back(line_of(placed(at, "ignored: " + std::string{reason})));
     }
 
     const Environment& environment_;

@@ -7,7 +7,6 @@
 
 namespace dynaplan::app {
 
-std::vector<AppField> gateway_rows();
 std::vector<Problem> gateway_setting_problems(const AppConfig&);
 
 }  // namespace dynaplan::app

@@ -11,44 +11,29 @@ namespace {
 
 using Kind = Node::Kind;
 
-void report(Gathered& out, const Origin& at, const std::string& name, const std::string& what) {
-    out.problems.push_back({at.place, at.line, name + ": " + what});
-}
-
-bool asks_for_nothing(const Node& node) {
-    if (node.kind != Kind::scalar) return node.items.empty();
-    return std::holds_alternative<std::monostate>(node.scalar);
+void report(Gathered& out, const Origin& at, const std::string& what) {
+    out.problems.push_back(placed(at, what));
 }
 
 // Dynamo's own value of a field that we do not have: is it at its default?
-void check_later(const LaterField& f, const Node& node, const Origin& at, Gathered& out) {
-    const auto refuse = [&] {
-        const std::string standard = f.structured ? "remove it" : "leave it at " + text_of(f.standard);
-        report(out, at, at.name, std::string{f.missing} + "; " + standard);
-    };
-    if (f.structured) {
-        if (asks_for_nothing(node)) {
-            out.settings.erase(f.path());
-        } else if (!f.harmless) {
-            refuse();
-        } else if (node.kind == Kind::scalar) {
-            report(out, at, at.name, "must be a map, a list or null");
-        } else {
-            out.settings[f.path()] = Setting{find_row(f.path()), at, true, {}};  // only its presence is kept
-        }
-        return;
+void check_later(const Row& row, const Node& node, const Origin& at, Gathered& out) {
+    const LaterField& f = *row.later;
+    const std::string missing = std::string{f.missing} + "; ";
+    if (!f.structured) {
+        const auto value = parse_single(f.info, node);
+        if (!value) return report(out, at, value.error().message);
+        if (!f.harmless && *value != f.standard)
+            report(out, at, missing + "leave it at " + text_of(f.standard));
+        out.settings[f.path()] = Setting{row, at, *value, {}};
+    } else if (node.items.empty() && node.scalar == FieldValue{}) {
+        out.settings.erase(f.path());
+    } else if (!f.harmless) {
+        report(out, at, missing + "remove it");
+    } else if (node.kind == Kind::scalar) {
+        report(out, at, "must be a map, a list or null");
+    } else {
+        out.settings[f.path()] = Setting{row, at, true, {}};  // only its presence is kept
     }
-    if (node.kind != Kind::scalar) {
-        report(out, at, at.name, "must be a single value");
-        return;
-    }
-    const auto value = parse_setting(f.info, node.scalar);
-    if (!value) {
-        report(out, at, at.name, value.error().message);
-        return;
-    }
-    if (!f.harmless && *value != f.standard) refuse();
-    out.settings[f.path()] = Setting{find_row(f.path()), at, *value, {}};
 }
 
 std::size_t name_rank(const Row& row, const std::string& name) {
@@ -70,41 +55,22 @@ void keep(Setting setting, Gathered& out) {
     out.settings[path] = std::move(setting);
 }
 
-// Dynamo's word for a discovery that only its own process can read.
-bool is_mem_discovery(const Row& row, const FieldValue& v) {
-    const auto* text = std::get_if<std::string>(&v);
-    return row.path() == "discovery.backend" && text != nullptr && *text == "mem";
-}
-
 void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
-    if (row.later != nullptr) {
-        check_later(*row.later, node, at, out);
-        return;
-    }
-    if (row.list != nullptr) {
-        keep(Setting{row, at, {}, node}, out);
-        return;
-    }
+    if (row.later != nullptr) return check_later(row, node, at, out);
+    if (row.list != nullptr) return keep(Setting{row, at, {}, node}, out);
+    auto value = parse_single(*row.info(), node);
+    if (value) return keep(Setting{row, at, std::move(*value), {}}, out);
+    std::string message = value.error().message;
     if (node.kind != Kind::scalar) {
-        report(out, at, at.name,
-               node.kind == Kind::list ? "must be a single value, not a list"
-                                       : "must be a single value, not a map");
-        return;
+        message += node.kind == Kind::list ? ", not a list" : ", not a map";
+    } else if (row.info()->secret) {  // the usual message quotes the value
+        message = "must be text; put it in quotes";
+    } else if (row.path() == "discovery.backend" && text_of(node.scalar) == "mem") {  // Dynamo has it
+        message +=
+            "; mem is private to one process: use etcd or file, or use engines and list the workers in "
+            "bus.endpoints";
     }
-    auto value = parse_setting(*row.info(), node.scalar);
-    if (!value && row.info()->secret) {  // the usual message quotes the value
-        report(out, at, at.name, "must be text; put it in quotes");
-        return;
-    }
-    if (!value) {
-        const std::string remedy = is_mem_discovery(row, node.scalar)
-                                       ? "; mem is private to one process: use etcd or file, or use engines "
-                                         "and list the workers in bus.endpoints"
-                                       : "";
-        report(out, at, at.name, value.error().message + remedy);
-        return;
-    }
-    keep(Setting{row, at, std::move(*value), {}}, out);
+    report(out, at, message);
 }
 
 // Explains a missing space, and the names that other autoscalers use.
@@ -116,7 +82,8 @@ std::string known_mistake(const std::string& name) {
     return {};
 }
 
-void unknown(const std::string& name, const Origin& at, bool allow_unknown, Gathered& out) {
+void unknown(Origin at, bool allow_unknown, Gathered& out) {
+    const std::string& name = at.name = printable(at.name);
     // A file with more unknown names than this is something else, and comparing costs.
     constexpr int suggestions_max = 100;
     std::string what = "unknown field";
@@ -126,51 +93,32 @@ void unknown(const std::string& name, const Origin& at, bool allow_unknown, Gath
         if (const auto near = nearest_row(name); !near.empty()) what += "; did you mean " + near + "?";
     }
     if (allow_unknown) {
-        out.warnings.push_back(line_of({at.place, at.line, name + ": " + what}));
+        out.warnings.push_back(line_of(placed(at, what)));
     } else {
-        report(out, at, name, what);
+        report(out, at, what);
     }
 }
 
-class DocumentWalk {
-public:
-    DocumentWalk(const Document& document, bool allow_unknown, Gathered& out)
-        : place_{document.place}, allow_unknown_{allow_unknown}, out_{out} {}
-
-    void map(const Node& node, const std::string& prefix) {
-        std::set<std::string> seen;
-        for (std::size_t i = 0; i < node.items.size(); ++i) {
-            const std::string name = prefix + node.keys[i];
-            const Node& value = node.items[i];
-            const Origin at{Origin::Kind::file, place_, value.line, name};
-            if (!seen.insert(node.keys[i]).second) {
-                report(out_, at, printable(name), "is given twice");
-            } else {
-                one(name, value, at);
-            }
-        }
-    }
-
-private:
-    void one(const std::string& name, const Node& value, const Origin& at) {
-        if (const Row row = find_row(name); row.found()) {
-            take(row, value, at, out_);
-        } else if (is_section(name)) {
+// `section` has the place of the document, and the dotted prefix of the map's keys.
+void gather_map(const Node& map, const Origin& section, bool allow_unknown, Gathered& out) {
+    std::set<std::string> seen;
+    for (std::size_t i = 0; i < map.items.size(); ++i) {
+        const Node& value = map.items[i];
+        const Origin at{Origin::Kind::file, section.place, value.line, section.name + map.keys[i]};
+        if (!seen.insert(map.keys[i]).second) {
+            report(out, {at.kind, at.place, at.line, printable(at.name)}, "is given twice");
+        } else if (const Row row = find_row(at.name); row.found()) {
+            take(row, value, at, out);
+        } else if (!is_section(at.name)) {
+            unknown(at, allow_unknown, out);
+        } else if (value.kind == Kind::map) {
+            gather_map(value, {at.kind, at.place, at.line, at.name + "."}, allow_unknown, out);
+        } else if (value.scalar != FieldValue{} || value.kind == Kind::list) {
             // A section whose lines are all commented out reads as null.
-            if (value.kind == Kind::map) {
-                map(value, name + ".");
-            } else if (!std::holds_alternative<std::monostate>(value.scalar) || value.kind == Kind::list) {
-                report(out_, at, name, "is a section and must be a map of fields");
-            }
-        } else {
-            unknown(printable(name), at, allow_unknown_, out_);
+            report(out, at, "is a section and must be a map of fields");
         }
     }
-
-    const std::string& place_;
-    bool allow_unknown_;
-    Gathered& out_;
-};
+}
 
 // A flag's text for a list: JSON, or values with commas between.
 Node node_of_text(const Row& row, const std::string& text) {
@@ -241,23 +189,44 @@ void gather_environment(const Environment& environment, Gathered& out) {
 }
 
 void gather_document(const Document& document, bool allow_unknown, Gathered& out) {
-    DocumentWalk{document, allow_unknown, out}.map(document.root, "");
+    gather_map(document.root, {Origin::Kind::file, document.place, 0, ""}, allow_unknown, out);
 }
 
 void gather_overrides(const std::vector<Override>& overrides, Gathered& out) {
     for (const Override& o : overrides) {
         const Origin at{Origin::Kind::flag, o.flag, 0, o.field};
-        const Row row = find_row(o.field);
-        if (!row.found()) {
-            if (is_section(o.field)) {
-                report(out, at, o.field, "is a section; specify one of its fields");
-            } else {
-                unknown(printable(o.field), at, false, out);
-            }
-            continue;
+        if (const Row row = find_row(o.field); row.found()) {
+            take(row, node_of_text(row, o.value), at, out);
+        } else if (is_section(o.field)) {
+            report(out, at, "is a section; specify one of its fields");
+        } else {
+            unknown(at, false, out);
         }
-        take(row, node_of_text(row, o.value), at, out);
     }
+}
+
+const Setting* Gathered::find(const std::string& path) const {
+    const auto found = settings.find(path);
+    return found == settings.end() ? nullptr : &found->second;
+}
+
+bool Gathered::has_items(const std::string& path) const {
+    const Setting* setting = find(path);
+    return setting != nullptr && !setting->node.items.empty();
+}
+
+void Gathered::refuse(const std::string& path, const std::string& message, const std::string& place) {
+    const Setting* s = find(path);
+    problems.push_back(placed(s != nullptr ? s->origin : Origin{{}, place, 0, path}, message));
+}
+
+void Gathered::warn(const std::string& path, const std::string& message, const std::string& place) {
+    const Setting* s = find(path);
+    warnings.push_back(line_of(placed(s != nullptr ? s->origin : Origin{{}, place, 0, path}, message)));
+}
+
+PlacedProblem placed(const Origin& at, const std::string& message) {
+    return {at.place, at.line, at.name + ": " + message};
 }
 
 std::string line_of(const PlacedProblem& p) {

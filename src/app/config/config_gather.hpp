@@ -29,6 +29,13 @@ struct Gathered {
     std::vector<PlacedProblem> problems;
     std::vector<std::string> warnings;
     int suggestions = 0;  // made for unknown names so far
+
+    [[nodiscard]] const Setting* find(const std::string& path) const;  // null if it was not written
+    // Has a list been written with something in it, be it sound or not?
+    [[nodiscard]] bool has_items(const std::string& path) const;
+    // These name the place where the field was written, else `place`.
+    void refuse(const std::string& path, const std::string& message, const std::string& place = {});
+    void warn(const std::string& path, const std::string& message, const std::string& place = {});
 };
 
 // Later calls override earlier ones: environment, then the document, then flags.
@@ -36,6 +43,8 @@ void gather_environment(const Environment&, Gathered&);
 void gather_document(const Document&, bool allow_unknown, Gathered&);
 void gather_overrides(const std::vector<Override>&, Gathered&);
 
+// A message about the field that was written there.
+PlacedProblem placed(const Origin&, const std::string& message);
 std::string line_of(const PlacedProblem&);  // "place:line: message"
 
 }  // namespace dynaplan::app

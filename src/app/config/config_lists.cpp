@@ -1,27 +1,89 @@
 #include "app/config/config_lists.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <span>
 
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "app/config/target_file.hpp"
+#include "core/fields/config_field_row.hpp"
 
 namespace dynaplan::app {
 namespace {
 
-using Problems = std::vector<PlacedProblem>;
+using Json = nlohmann::ordered_json;
+using Texts = std::vector<std::string>;
+using Pairs = std::map<std::string, std::string>;
 
-constexpr std::array scrape_texts{
-    std::pair{"url", &ScrapeEntry::url},         std::pair{"file", &ScrapeEntry::file},
-    std::pair{"service", &ScrapeEntry::service}, std::pair{"port", &ScrapeEntry::port},
-    std::pair{"path", &ScrapeEntry::path},       std::pair{"worker_id", &ScrapeEntry::worker_id}};
+// One description of a list's entries, for reading, printing and the schema.
+template <class Entry>
+struct EntryTable {
+    EntryForm form;
+    std::vector<FieldOf<Entry>> fields;
+    // The rules between the fields. `complete` is false if a field could not be read.
+    Result<void> (*check)(Entry&, bool complete) = nullptr;
+};
 
-Result<void> normalize_entry(ScrapeEntry& entry) {
+// An optional field is left out, not set to null.
+template <class Entry, auto member>
+FieldOf<Entry> entry_row(std::string_view name) {
+    auto row = fields::row_of<Entry, member>("", name, {}, "");
+    row.nullable = false;
+    return row;
+}
+
+template <class Entry>
+FieldOf<Entry> role_row() {
+    return {
+        {.name = "role", .type = FieldType::enumeration, .values = {"prefill", "decode", "agg"}},
+        [](const Entry& e) { return e.role ? FieldValue{std::string{to_string(*e.role)}} : FieldValue{}; },
+        [](Entry& e, const FieldValue& v) { e.role = role_from(text_of(v)); }};
+}
+
+FieldValue count_value(std::int64_t count) { return count; }
+FieldValue count_value(Gpus gpus) { return gpus.count(); }
+
+// It has the bounds of the same field in `capabilities.decode`.
+template <auto member>
+FieldOf<ListedWorker> capability_row(std::string_view name) {
+    FieldOf<ListedWorker> row{*find_field("capabilities.decode." + std::string{name})};
+    row.section = "capabilities";
+    row.name = name;
+    row.help = {};
+    row.get = [](const ListedWorker& w) {
+        return w.capabilities.*member ? count_value(*(w.capabilities.*member)) : FieldValue{};
+    };
+    row.set = [](ListedWorker& w, const FieldValue& v) {
+        if (const auto* count = std::get_if<std::int64_t>(&v)) (w.capabilities.*member).emplace(*count);
+    };
+    return row;
+}
+
+Result<void> check_endpoint(BusEndpoint& endpoint, bool) {
+    const std::string& url = endpoint.url;
+    const auto has_scheme = [&url](std::string_view s) { return url.starts_with(s) && url != s; };
+    const auto address = has_scheme("tcp://") ? host_port(url.substr(6)) : std::nullopt;
+    if (has_scheme("ipc://") || has_scheme("inproc://") || (address && address->port > 0)) return {};
+    return failure("url must be tcp://host:port or ipc://path, not \"" + printable(url) + "\"");
+}
+
+Result<void> check_pool(ListedPool& pool, bool complete) {
+    if (!complete) return {};
+    if (std::ranges::count(pool.graph, '/') != 1 || pool.graph.starts_with('/') || pool.graph.ends_with('/'))
+        return failure("graph must be NAMESPACE/NAME");
+    if (!pool.role) return failure("has no role");
+    if (pool.gpus <= 0) return failure("gpus must be above 0 (GPUs per replica)");
+    if (pool.replicas < 0) return failure("replicas must not be negative");
+    return {};
+}
+
+EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&);
+
+// Also completes the URL.
+Result<void> check_target(ScrapeEntry& entry, bool complete) {
+    if (!complete) return {};
     if ((entry.url ? 1 : 0) + (entry.file ? 1 : 0) + (entry.service ? 1 : 0) != 1)
         return failure("must have exactly one of url, file and service");
     if (entry.port && !entry.service) return failure("port applies only to a service");
@@ -29,8 +91,8 @@ Result<void> normalize_entry(ScrapeEntry& entry) {
     if (entry.path && (!entry.path->starts_with('/') || !target_url("http://pod" + *entry.path)))
         return failure("path must start with / and have no spaces, such as /v1/metrics");
     if (entry.worker_id && !entry.url) return failure("worker_id applies only to a url");
-    for (const auto& [name, member] : scrape_texts) {
-        if (entry.*member == "") return failure(std::string{name} + " must not be empty");
+    for (const auto& field : table_of(std::vector<ScrapeEntry>{}).fields) {
+        if (text_of(field.get(entry)).empty()) return failure(field.path() + " must not be empty");
     }
     if (!entry.url) return {};
     const auto url = target_url(*entry.url);
@@ -39,375 +101,257 @@ Result<void> normalize_entry(ScrapeEntry& entry) {
     return entry.worker_id ? check_worker_id(*entry.worker_id) : Result<void>{};
 }
 
+EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&) {
+    using E = ScrapeEntry;
+    return {{.single = true, .expected = "text", .schema = R"({
+                "properties": {"port": {"type": ["string", "integer"]}, "worker_id": {"type": ["string", "integer"]}},
+                "oneOf": [{"required": ["url"]}, {"required": ["file"]}, {"required": ["service"]}]})"},
+            {entry_row<E, &E::url>("url"), entry_row<E, &E::file>("file"),
+             entry_row<E, &E::service>("service"), entry_row<E, &E::port>("port"),
+             entry_row<E, &E::path>("path"), entry_row<E, &E::worker_id>("worker_id"), role_row<E>()},
+            check_target};
+}
+
+EntryTable<BusEndpoint> table_of(const std::vector<BusEndpoint>&) {
+    using E = BusEndpoint;
+    return {{.single = true, .required = "url", .expected = "{url, role, worker_id} or a url"},
+            {entry_row<E, &E::url>("url"), role_row<E>(), entry_row<E, &E::worker_id>("worker_id")},
+            check_endpoint};
+}
+
+EntryTable<ListedWorker> table_of(const std::vector<ListedWorker>&) {
+    using E = ListedWorker;
+    using C = Capabilities;
+    return {
+        {.single = true,
+         .required = "worker_id",
+         .expected = "{worker_id, role, ...} or a worker_id",
+         .schema = R"({"properties": {"worker_id": {"type": ["string", "integer"]},
+                                          "rank_first": {"minimum": 0}, "ranks": {"minimum": 1}}})"},
+        {entry_row<E, &E::worker_id>("worker_id"), role_row<E>(), entry_row<E, &E::rank_first>("rank_first"),
+         entry_row<E, &E::ranks>("ranks"), capability_row<&C::num_gpu>("num_gpu"),
+         capability_row<&C::max_num_batched_tokens>("max_num_batched_tokens"),
+         capability_row<&C::max_num_seqs>("max_num_seqs"),
+         capability_row<&C::context_length>("context_length"),
+         capability_row<&C::max_kv_tokens>("max_kv_tokens")}};
+}
+
+EntryTable<ListedPool> table_of(const std::vector<ListedPool>&) {
+    using E = ListedPool;
+    return {{.expected = "{graph, role, replicas, gpus}", .schema = R"({
+                "properties": {"graph": {"pattern": "^[^/]+/[^/]+$"}, "replicas": {"minimum": 0}, "gpus": {"minimum": 1}},
+                "required": ["graph", "role", "gpus"]})"},
+            {entry_row<E, &E::graph>("graph"), role_row<E>(), entry_row<E, &E::replicas>("replicas"),
+             entry_row<E, &E::gpus>("gpus")},
+            check_pool};
+}
+
+// schedule::read_entry reads these, because the API takes them too.
+EntryTable<schedule::Entry> table_of(const std::vector<schedule::Entry>&) {
+    const auto rows = schedule::entry_fields();
+    return {{.required = "name"}, {rows.begin(), rows.end()}};
+}
+
+// Calls `visit` with the list that the field names.
+template <class Visit>
+void visit_list(const ListField& f, AppConfig& config, Visit visit) {
+    const auto each = [&](auto... list) { ((list != nullptr ? visit(list(config)) : void()), ...); };
+    each(f.texts, f.pairs, f.endpoints, f.workers, f.targets, f.pools, f.schedules);
+}
+
 // One field of the file that holds a list; its items are named by their place in it.
 class ListReader {
 public:
-    ListReader(const Setting& setting, Problems& problems) : setting_{setting}, problems_{problems} {}
+    ListReader(const Setting& setting, const PlannerConfig& planner, std::vector<PlacedProblem>& problems)
+        : origin_{setting.origin}, planner_{planner}, problems_{problems} {}
 
-    void texts(std::vector<std::string>& out) {
-        std::vector<std::string> read;
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            const Node& item = setting_.node.items[i];
-            if (auto text = text_item(item, at(i))) read.push_back(std::move(*text));
-        }
-        out = std::move(read);
-    }
-
-    void pairs(std::map<std::string, std::string>& out) {
-        std::map<std::string, std::string> read;
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            const std::string& key = setting_.node.keys[i];
-            const std::string where = "." + printable(key);
-            if (auto text = text_item(setting_.node.items[i], where)) {
-                if (!read.emplace(key, std::move(*text)).second) {
-                    problem(setting_.node.items[i], where, "is given twice");
-                }
-            }
-        }
-        out = std::move(read);
-    }
-
-    void endpoints(std::vector<BusEndpoint>& out) {
-        std::vector<BusEndpoint> read;
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            if (auto endpoint = endpoint_item(setting_.node.items[i], at(i)))
-                read.push_back(std::move(*endpoint));
-        }
-        out = std::move(read);
-    }
-
-    void workers(std::vector<ListedWorker>& out) {
-        std::vector<ListedWorker> read;
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            if (auto worker = worker_item(setting_.node.items[i], at(i))) read.push_back(std::move(*worker));
-        }
-        out = std::move(read);
-    }
-
-    void pools(std::vector<ListedPool>& out) {
-        std::vector<ListedPool> read;
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            if (auto pool = pool_item(setting_.node.items[i], at(i))) read.push_back(std::move(*pool));
-        }
-        out = std::move(read);
-    }
-
-    void targets(std::vector<ScrapeEntry>& out) {
+    void read(const Node& map, Pairs& out) {
         out.clear();
-        for (std::size_t i = 0; i < setting_.node.items.size(); ++i) {
-            if (auto entry = target_item(setting_.node.items[i], at(i))) out.push_back(std::move(*entry));
+        for (std::size_t i = 0; i < map.items.size(); ++i) {
+            const Node& item = map.items[i];
+            const std::string where = "." + printable(map.keys[i]);
+            if (is_text(item, where) && !out.emplace(map.keys[i], text_of(item.scalar)).second)
+                problem(item, where, "is given twice");
         }
+    }
+
+    template <class Entry>
+    void read(const Node& list, std::vector<Entry>& out) {
+        out.clear();
+        if (std::is_same_v<Entry, schedule::Entry> && list.items.size() > schedule::max_entries)
+            return problem(list, "", "must have at most 100 entries");
+        for (std::size_t i = 0; i < list.items.size(); ++i)
+            add(list.items[i], "[" + std::to_string(i) + "]", out);
     }
 
     void problem(const Node& node, const std::string& where, const std::string& what) {
-        const int line = setting_.origin.line == 0 ? 0 : std::max(node.line, setting_.origin.line);
-        problems_.push_back({setting_.origin.place, line, setting_.origin.name + where + ": " + what});
+        const int line = origin_.line == 0 ? 0 : std::max(node.line, origin_.line);
+        problems_.push_back({origin_.place, line, origin_.name + where + ": " + what});
     }
 
 private:
-    static std::string at(std::size_t i) { return "[" + std::to_string(i) + "]"; }
-
-    std::optional<std::string> text_item(const Node& item, const std::string& where) {
-        if (item.kind != Node::Kind::scalar || std::holds_alternative<std::monostate>(item.scalar)) {
-            problem(item, where, "must be text");
-            return std::nullopt;
-        }
-        return text_of(item.scalar);
+    void add(const Node& item, const std::string& where, Texts& out) {
+        if (is_text(item, where)) out.push_back(text_of(item.scalar));
     }
 
-    std::optional<BusEndpoint> endpoint_item(const Node& item, const std::string& where) {
-        BusEndpoint endpoint;
-        bool good = false;
-        if (item.kind == Node::Kind::list) {
-            problem(item, where, "must be {url, role, worker_id} or a url");
-        } else if (item.kind == Node::Kind::map) {
-            good = endpoint_map(item, where, endpoint);
-        } else if (auto url = text_item(item, where)) {
-            good = true;
-            endpoint.url = std::move(*url);
-            check_url(item, where, endpoint.url, good);
+    template <class Entry>
+    void add(const Node& item, const std::string& where, std::vector<Entry>& out) {
+        const auto [form, rows, check] = table_of(out);
+        const std::size_t before = problems_.size();
+        Entry entry;
+        if (item.kind == Node::Kind::map) {
+            read_members(item, where, "", rows, entry);
+            if (*form.required != '\0' && std::ranges::count(item.keys, form.required) == 0)
+                return problem(item, where, std::string{"has no "} + form.required);
+        } else if (item.kind == Node::Kind::list || !form.single) {
+            return problem(item, where, std::string{"must be "} + form.expected);
+        } else if (is_text(item, where)) {
+            rows.front().set(entry, text_of(item.scalar));
+        } else {
+            return;
         }
-        return good ? std::optional{std::move(endpoint)} : std::nullopt;
+        const auto valid = check != nullptr ? check(entry, problems_.size() == before) : Result<void>{};
+        if (!valid) problem(item, where, valid.error().message);
+        if (problems_.size() == before) out.push_back(std::move(entry));
     }
 
-    // Calls `take(name, value, where)` for each member of a map that has one of these names, once. False,
-    // with the problems told, where another name stands, one stands twice, or a value was not taken.
-    template <class Take>
-    bool members(const Node& item, const std::string& where, std::span<const std::string> names, Take take) {
-        bool good = true;
+    void add(const Node& item, const std::string& where, std::vector<schedule::Entry>& out) {
+        const auto is_scalar = [](const Node& value) { return value.kind == Node::Kind::scalar; };
+        if (item.kind != Node::Kind::map || !std::ranges::all_of(item.items, is_scalar))
+            return problem(item, where,
+                           "must be a map of single values, such as {name, cron, duration_s, min_endpoint}");
+        std::vector<NamedValue> values;
+        for (std::size_t k = 0; k < item.items.size(); ++k)
+            values.emplace_back(item.keys[k], item.items[k].scalar);
+        auto entry = schedule::read_entry(values, planner_);
+        if (entry && std::ranges::count(out, entry->name, &schedule::Entry::name) > 0)
+            entry = tl::unexpected{std::vector<Problem>{{"name", "is used twice; choose another"}}};
+        if (entry) return out.push_back(std::move(*entry));
+        for (const Problem& p : entry.error()) {
+            constexpr std::size_t max_length = 300;
+            const auto k =
+                static_cast<std::size_t>(std::ranges::find(item.keys, p.field) - item.keys.begin());
+            problem(k < item.items.size() ? item.items[k] : item,
+                    p.field.empty() ? where : where + "." + printable(p.field),
+                    printable(p.message, max_length));
+        }
+    }
+
+    // Reads the map of an entry, or of one of its sections.
+    template <class Entry>
+    void read_members(const Node& map, const std::string& where, std::string_view section,
+                      const std::vector<FieldOf<Entry>>& rows, Entry& entry) {
+        Texts names;
+        for (const auto& row : rows) {
+            if (row.section == section || section.empty())
+                names.emplace_back(row.section == section ? row.name : row.section);
+        }
         std::set<std::string_view> seen;
-        for (std::size_t i = 0; i < item.items.size(); ++i) {
-            const std::string& key = item.keys[i];
+        for (std::size_t i = 0; i < map.items.size(); ++i) {
+            const std::string& key = map.keys[i];
+            const Node& item = map.items[i];
             const std::string name = where + "." + printable(key);
-            if (std::ranges::find(names, key) == names.end()) {
+            const auto row = std::ranges::find_if(
+                rows, [&](const auto& r) { return r.section == section && r.name == key; });
+            if (std::ranges::count(names, key) == 0) {
                 const auto near = nearest_name(key, names);
-                problem(item.items[i], name,
-                        "unknown field" + (near.empty() ? "" : "; did you mean " + near + "?"));
-                good = false;
+                problem(item, name, "unknown field" + (near.empty() ? "" : "; did you mean " + near + "?"));
             } else if (!seen.insert(key).second) {
-                problem(item.items[i], name, "is given twice");
-                good = false;
+                problem(item, name, "is given twice");
+            } else if (row != rows.end()) {
+                if (const auto value = read_value(item, name, *row)) row->set(entry, *value);
+            } else if (item.kind == Node::Kind::map) {
+                read_members(item, name, key, rows, entry);
             } else {
-                good = take(key, item.items[i], name) && good;
+                problem(item, name, "must be a map");
             }
         }
-        return good;
     }
 
-    bool endpoint_map(const Node& item, const std::string& where, BusEndpoint& endpoint) {
-        static const std::vector<std::string> names{"url", "role", "worker_id"};
-        bool good = members(item, where, names,
-                            [&](const std::string& key, const Node& value, const std::string& name) {
-                                if (key == "role") return role_item(value, name, endpoint.role);
-                                auto text = text_item(value, name);
-                                if (!text) return false;
-                                if (key == "url")
-                                    endpoint.url = std::move(*text);
-                                else
-                                    endpoint.worker_id = std::move(*text);
-                                return true;
-                            });
-        if (std::ranges::find(item.keys, "url") == item.keys.end()) {
-            problem(item, where, "has no url");
-            return false;
-        }
-        check_url(item, where, endpoint.url, good);
-        return good;
-    }
-
-    bool role_item(const Node& item, const std::string& where, std::optional<Role>& out) {
-        const auto text = text_item(item, where);
-        if (!text) return false;
-        out = role_from(*text);
-        if (!out) problem(item, where, "must be prefill, decode or agg, not \"" + printable(*text) + "\"");
-        return out.has_value();
-    }
-
-    std::optional<ListedWorker> worker_item(const Node& item, const std::string& where) {
-        static const std::vector<std::string> names{"worker_id", "role", "rank_first", "ranks",
-                                                    "capabilities"};
-        ListedWorker worker;
-        if (item.kind == Node::Kind::list) {
-            problem(item, where, "must be {worker_id, role, ...} or a worker_id");
+    std::optional<FieldValue> read_value(const Node& item, const std::string& where, const FieldInfo& field) {
+        Result<FieldValue> value = FieldValue{text_of(item.scalar)};
+        if (field.type == FieldType::integer) {
+            value = parse_single(field, item);
+        } else if (!is_text(item, where)) {
             return std::nullopt;
+        } else if (field.name == "role" && !role_from(text_of(item.scalar))) {
+            value =
+                failure("must be prefill, decode or agg, not \"" + printable(text_of(item.scalar)) + "\"");
         }
-        if (item.kind == Node::Kind::scalar) {
-            auto id = text_item(item, where);
-            if (!id) return std::nullopt;
-            worker.worker_id = std::move(*id);
-            return worker;
-        }
-        const bool good = members(item, where, names,
-                                  [&](const std::string& key, const Node& value, const std::string& name) {
-                                      if (key == "role") return role_item(value, name, worker.role);
-                                      if (key == "rank_first")
-                                          return whole_item(value, name, worker.rank_first);
-                                      if (key == "ranks") return whole_item(value, name, worker.ranks);
-                                      if (key == "capabilities")
-                                          return capabilities_item(value, name, worker.capabilities);
-                                      auto id = text_item(value, name);
-                                      if (id) worker.worker_id = std::move(*id);
-                                      return id.has_value();
-                                  });
-        if (std::ranges::find(item.keys, "worker_id") != item.keys.end())
-            return good ? std::optional{std::move(worker)} : std::nullopt;
-        problem(item, where, "has no worker_id");
+        if (value) return *value;
+        problem(item, where, value.error().message);
         return std::nullopt;
     }
 
-    std::optional<ListedPool> pool_item(const Node& item, const std::string& where) {
-        static const std::vector<std::string> names{"graph", "role", "replicas", "gpus"};
-        if (item.kind != Node::Kind::map) {
-            problem(item, where, "must be {graph, role, replicas, gpus}");
-            return std::nullopt;
-        }
-        ListedPool pool;
-        bool good = members(item, where, names,
-                            [&](const std::string& key, const Node& value, const std::string& name) {
-                                if (key == "role") return role_item(value, name, pool.role);
-                                if (key == "replicas") return whole_item(value, name, pool.replicas);
-                                if (key == "gpus") return whole_item(value, name, pool.gpus);
-                                auto graph = text_item(value, name);
-                                if (graph) pool.graph = std::move(*graph);
-                                return graph.has_value();
-                            });
-        const auto demand = [&](bool holds, const char* what) {
-            if (good && !holds) problem(item, where, what);
-            good = good && holds;
-        };
-        const auto slash = pool.graph.find('/');
-        demand(slash != std::string::npos && slash > 0 && slash + 1 < pool.graph.size() &&
-                   pool.graph.find('/', slash + 1) == std::string::npos,
-               "graph must be NAMESPACE/NAME");
-        demand(pool.role.has_value(), "has no role");
-        demand(pool.gpus > 0, "gpus must be above 0 (GPUs per replica)");
-        demand(pool.replicas >= 0, "replicas must not be negative");
-        return good ? std::optional{std::move(pool)} : std::nullopt;
+    bool is_text(const Node& item, const std::string& where) {
+        const bool text = item.kind == Node::Kind::scalar && item.scalar != FieldValue{};
+        if (!text) problem(item, where, "must be text");
+        return text;
     }
 
-    std::optional<ScrapeEntry> target_item(const Node& item, const std::string& where) {
-        static const std::vector<std::string> names{"url",  "file", "service",  "port",
-                                                    "path", "role", "worker_id"};
-        ScrapeEntry entry;
-        const auto take = [&](const std::string& key, const Node& value, const std::string& name) {
-            for (const auto& [field, member] : scrape_texts) {
-                if (key == field) return (entry.*member = text_item(value, name)).has_value();
-            }
-            return role_item(value, name, entry.role);
-        };
-        const bool good =
-            item.kind == Node::Kind::map ? members(item, where, names, take) : take("url", item, where);
-        if (!good) return std::nullopt;
-        const auto valid = normalize_entry(entry);
-        if (valid) return entry;
-        problem(item, where, valid.error().message);
-        return std::nullopt;
-    }
-
-    bool whole_item(const Node& item, const std::string& where, std::int64_t& out) {
-        static const FieldInfo whole{.type = FieldType::integer};
-        return coerced(item, where, whole, [&](const FieldValue& v) { out = std::get<std::int64_t>(v); });
-    }
-
-    // Their rules stand in the table of fields; a configuration of its own takes them in.
-    bool capabilities_item(const Node& item, const std::string& where, Capabilities& out) {
-        if (item.kind != Node::Kind::map) {
-            problem(item, where, "must be a map");
-            return false;
-        }
-        PlannerConfig one;
-        const bool good =
-            members(item, where, capability_names(),
-                    [&](const std::string& key, const Node& value, const std::string& name) {
-                        const Field& field = capability_field(key);
-                        return coerced(value, name, field, [&](const FieldValue& v) { field.set(one, v); });
-                    });
-        out = one.capabilities.decode;
-        out.num_gpu = one.gpus(Role::decode);
-        return good;
-    }
-
-    template <class Take>
-    bool coerced(const Node& item, const std::string& where, const FieldInfo& info, Take take) {
-        if (item.kind != Node::Kind::scalar) {
-            problem(item, where, "must be a single value");
-            return false;
-        }
-        const auto value = parse_setting(info, item.scalar);
-        if (!value) {
-            problem(item, where, value.error().message);
-            return false;
-        }
-        take(*value);
-        return true;
-    }
-
-    void check_url(const Node& item, const std::string& where, const std::string& url, bool& good) {
-        if (good_url(url)) return;
-        problem(item, where, "url must be tcp://host:port or ipc://path, not \"" + printable(url) + "\"");
-        good = false;
-    }
-
-    static bool good_url(const std::string& url) {
-        const auto starts = [&url](std::string_view prefix) { return url.rfind(prefix, 0) == 0; };
-        if (starts("ipc://")) return url.size() > 6;
-        if (starts("inproc://")) return url.size() > 9;
-        if (!starts("tcp://")) return false;
-        const auto address = host_port(url.substr(6));
-        return address && address->port > 0;
-    }
-
-    const Setting& setting_;
-    Problems& problems_;
+    const Origin& origin_;
+    const PlannerConfig& planner_;
+    std::vector<PlacedProblem>& problems_;
 };
 
-nlohmann::ordered_json json_of(const ListedWorker& worker) {
-    nlohmann::ordered_json out{{"worker_id", worker.worker_id}};
-    if (worker.role) out["role"] = to_string(*worker.role);
-    if (worker.rank_first != 0) out["rank_first"] = worker.rank_first;
-    if (worker.ranks != 1) out["ranks"] = worker.ranks;
-    const Capabilities& c = worker.capabilities;
-    if (c == Capabilities{}) return out;
-    nlohmann::ordered_json& capabilities = out["capabilities"];
-    if (c.num_gpu) capabilities["num_gpu"] = c.num_gpu->count();
-    if (c.max_num_batched_tokens) capabilities["max_num_batched_tokens"] = *c.max_num_batched_tokens;
-    if (c.max_num_seqs) capabilities["max_num_seqs"] = *c.max_num_seqs;
-    if (c.context_length) capabilities["context_length"] = *c.context_length;
-    if (c.max_kv_tokens) capabilities["max_kv_tokens"] = *c.max_kv_tokens;
-    return out;
+template <class List>
+concept HasTable = requires(const List& list) {
+    table_of(list);
+};
+
+// An entry that can be a single value is shown without the numbers that it has by default.
+template <class Entry>
+Json entries_json(const std::vector<Entry>& entries) {
+    const EntryTable<Entry> table = table_of(entries);
+    Json list = Json::array();
+    for (const Entry& entry : entries) {
+        Json& map = list.emplace_back();
+        for (const auto& row : table.fields) {
+            const FieldValue value = row.get(entry);
+            const bool text = std::holds_alternative<std::string>(value);
+            if (value == FieldValue{} || (table.form.single && !text && value == row.get({}))) continue;
+            (row.section.empty() ? map : map[std::string{row.section}])[std::string{row.name}] =
+                text ? Json(text_of(value)) : Json::parse(text_of(value));
+        }
+    }
+    return list;
 }
 
 }  // namespace
 
 void take_list(const ListField& f, const Setting& s, AppConfig& config,
                std::vector<PlacedProblem>& problems) {
-    ListReader reader{s, problems};
+    ListReader reader{s, config.planner, problems};
     const bool wants_map = f.pairs != nullptr;
-    const bool none =
-        s.node.kind == Node::Kind::scalar && std::holds_alternative<std::monostate>(s.node.scalar);
-    if (!none && s.node.kind != (wants_map ? Node::Kind::map : Node::Kind::list)) {
-        reader.problem(s.node, "", wants_map ? "must be a map of strings" : "must be a list");
-        return;
-    }
-    if (f.texts != nullptr) reader.texts(f.texts(config));
-    if (f.endpoints != nullptr) reader.endpoints(f.endpoints(config));
-    if (f.pairs != nullptr) reader.pairs(f.pairs(config));
-    if (f.workers != nullptr) reader.workers(f.workers(config));
-    if (f.targets != nullptr) reader.targets(f.targets(config));
-    if (f.pools != nullptr) reader.pools(f.pools(config));
-    if (f.schedules != nullptr) take_schedules(s, config, problems);
+    const bool none = s.node.kind == Node::Kind::scalar && s.node.scalar == FieldValue{};
+    if (!none && s.node.kind != (wants_map ? Node::Kind::map : Node::Kind::list))
+        return reader.problem(s.node, "", wants_map ? "must be a map of strings" : "must be a list");
+    visit_list(f, config, [&](auto& list) { reader.read(s.node, list); });
 }
 
 std::string list_text(const ListField& f, const AppConfig& config) {
     AppConfig copy = config;  // the accessors are for writing
-    nlohmann::ordered_json json;
-    if (f.texts != nullptr) json = f.texts(copy);
-    if (f.pairs != nullptr) json = f.pairs(copy);
-    if (f.endpoints != nullptr) {
-        json = nlohmann::ordered_json::array();
-        for (const BusEndpoint& e : f.endpoints(copy)) {
-            nlohmann::ordered_json one{{"url", e.url}};
-            if (e.role) one["role"] = to_string(*e.role);
-            if (e.worker_id) one["worker_id"] = *e.worker_id;
-            json.push_back(one);
+    Json json;
+    visit_list(f, copy, [&]<class List>(const List& list) {
+        if constexpr (HasTable<List>) {
+            json = entries_json(list);
+        } else {
+            json = list;
         }
-    }
-    if (f.workers != nullptr) {
-        json = nlohmann::ordered_json::array();
-        for (const ListedWorker& w : f.workers(copy)) json.push_back(json_of(w));
-    }
-    if (f.targets != nullptr) {
-        json = nlohmann::ordered_json::array();
-        for (const ScrapeEntry& entry : f.targets(copy)) {
-            nlohmann::ordered_json& one = json.emplace_back();
-            for (const auto& [name, member] : scrape_texts) {
-                if (const auto& text = entry.*member) one[name] = *text;
-            }
-            if (entry.role) one["role"] = to_string(*entry.role);
+    });
+    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+EntryShape entry_shape(const ListField& f) {
+    AppConfig config;
+    EntryShape shape;
+    visit_list(f, config, [&]<class List>(const List& list) {
+        if constexpr (HasTable<List>) {
+            const auto table = table_of(list);
+            shape = {table.form, {table.fields.begin(), table.fields.end()}};
         }
-    }
-    if (f.pools != nullptr) {
-        json = nlohmann::ordered_json::array();
-        for (const ListedPool& p : f.pools(copy))
-            json.push_back({{"graph", p.graph},
-                            {"role", to_string(p.role.value_or(Role::decode))},
-                            {"replicas", p.replicas},
-                            {"gpus", p.gpus}});
-    }
-    if (f.schedules != nullptr) {
-        json = nlohmann::ordered_json::array();
-        for (const schedule::Entry& entry : f.schedules(copy)) {
-            nlohmann::ordered_json& one = json.emplace_back();
-            for (const auto& field : schedule::entry_fields()) {
-                const FieldValue value = field.get(entry);
-                if (value == FieldValue{}) continue;
-                one[field.path()] = field.type == FieldType::text
-                                        ? nlohmann::ordered_json(text_of(value))
-                                        : nlohmann::ordered_json::parse(text_of(value));
-            }
-        }
-    }
-    return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    });
+    return shape;
 }
 
 std::optional<HostPort> host_port(const std::string& listen) {

@@ -30,20 +30,15 @@ public:
         gather_environment(request_.environment, gathered_);
         if (request_.config) {
             auto document = read_document(*request_.config);
-            if (document) {
-                place_ = document->place;
-                const SplitDocument split = split_document(std::move(*document), gathered_.problems);
-                gather_document(split.common, request_.allow_unknown, gathered_);
-                if (!split.entries.empty() && !take_entry(split)) {
-                    finish();
-                    return;
-                }
-            } else {
+            if (!document) {
                 gathered_.problems.push_back({"", 0, document.error().message});
                 gather_overrides(request_.overrides, gathered_);
-                finish();  // the rules would speak of a configuration that was never read
-                return;
+                return finish();  // the rules would speak of a configuration that was never read
             }
+            place_ = document->place;
+            const SplitDocument split = split_document(std::move(*document), gathered_.problems);
+            gather_document(split.common, request_.allow_unknown, gathered_);
+            if (!split.entries.empty() && !take_entry(split)) return finish();
         }
         gather_overrides(request_.overrides, gathered_);
         take_shared_budget();
@@ -59,18 +54,9 @@ public:
     }
 
 private:
-    [[nodiscard]] const Setting* find(const std::string& path) const {
-        const auto found = gathered_.settings.find(path);
-        return found == gathered_.settings.end() ? nullptr : &found->second;
-    }
-
-    // The place of a field that was written, else the configuration as a whole.
+    [[nodiscard]] const Setting* find(const std::string& path) const { return gathered_.find(path); }
     void problem(const std::string& path, const std::string& message) {
-        if (const Setting* s = find(path)) {
-            gathered_.problems.push_back({s->origin.place, s->origin.line, s->origin.name + ": " + message});
-        } else {
-            gathered_.problems.push_back({place_, 0, path + ": " + message});
-        }
+        gathered_.refuse(path, message, place_);
     }
 
     // What the deployment that is meant overrides. False where none is.
@@ -156,9 +142,8 @@ private:
     }
 
     [[nodiscard]] bool has_traffic_source() const {
-        const Setting* pages = find("traffic.scrape_urls");
         return request_.traffic_source || find("metric_pulling_prometheus_endpoint") != nullptr ||
-               (pages != nullptr && !pages->node.items.empty());
+               gathered_.has_items("traffic.scrape_urls");
     }
 
     void take_planner() {
@@ -168,13 +153,10 @@ private:
         if (!dynamo && !has_traffic_source()) planner.enable_throughput_scaling = false;
         preset_ = planner.preset;
 
-        std::vector<NamedValue> values;
-        for (const auto& [path, s] : gathered_.settings) {
-            if (s.row.planner == nullptr) continue;
-            values.emplace_back(path, s.value);
-        }
         // Unsound values have been reported where they were written; the rules below see the sound rest.
-        for (const auto& [path, value] : values) find_field(path)->set(planner, value);
+        for (const auto& [path, s] : gathered_.settings) {
+            if (s.row.planner != nullptr) s.row.planner->set(planner, s.value);
+        }
         force_easy_target(planner);
         for (const Problem& p : find_problems(planner)) problem(p.field, p.message);
         out_.config.planner = planner;
@@ -185,7 +167,7 @@ private:
         drop_replaced_sources(gathered_);
         keep_one_login(gathered_);
         // Whoever lists where reports come from is not asking for what DYN_EVENT_PLANE says.
-        const bool listed = names_any("bus.endpoints");
+        const bool listed = gathered_.has_items("bus.endpoints");
         if (const Setting* s = find("bus.transport");
             listed && s != nullptr && s->origin.kind == Kind::environment)
             gathered_.settings.erase("bus.transport");
@@ -218,12 +200,6 @@ private:
                     "conflicts with http.listen (" + printable(listen) + "); set only one of them");
     }
 
-    // Has a list been written with something in it, be it sound or not?
-    [[nodiscard]] bool names_any(const std::string& path) const {
-        const Setting* s = find(path);
-        return s != nullptr && !s->node.items.empty();
-    }
-
     void check_rest() {
         const AppConfig& c = out_.config;
         if (c.deployment.environment == DeployedBy::global_planner &&
@@ -236,7 +212,7 @@ private:
         for (const Problem& p : workload_problems(c)) problem(p.field, p.message);
         for (const Problem& p : gateway_setting_problems(c)) problem(p.field, p.message);
         const bool listed = c.discovery.backend == DiscoveryBackend::static_list;
-        if (listed && !names_any("bus.endpoints") && !names_any("discovery.workers"))
+        if (listed && !gathered_.has_items("bus.endpoints") && !gathered_.has_items("discovery.workers"))
             problem("discovery.workers", "is required by discovery.backend static");
         if (!listed && !c.discovery.workers.empty())
             problem("discovery.workers", "requires discovery.backend static");
@@ -276,10 +252,7 @@ private:
     void warn() {
         const PlannerConfig& p = out_.config.planner;
         const auto say = [this](const std::string& path, const std::string& message) {
-            const Setting* s = find(path);
-            if (s == nullptr) return;
-            out_.warnings.push_back(
-                line_of({s->origin.place, s->origin.line, s->origin.name + ": " + message}));
+            if (const Setting* s = find(path)) out_.warnings.push_back(line_of(placed(s->origin, message)));
         };
         for (const Field& field : planner_fields()) {
             const Setting* s = find(field.path());
@@ -375,20 +348,17 @@ private:
         const PlannerConfig dynamo = config_of(Preset::dynamo);
         const PlannerConfig dynaplan = config_of(Preset::dynaplan);
         const std::string name = preset_ == Preset::dynamo ? "dynamo" : "dynaplan";
+        const auto mark = [&](const std::string& path) {
+            out_.origins.emplace(path, Origin{Kind::preset, name, 0, path});
+        };
         for (const Field& f : planner_fields()) {
-            const std::string path = f.path();
-            if (path == "preset" || out_.origins.contains(path)) continue;
-            if (f.get(dynamo) != f.get(dynaplan)) out_.origins[path] = Origin{Kind::preset, name, 0, path};
+            if (f.name != "preset" && f.get(dynamo) != f.get(dynaplan)) mark(f.path());
         }
-        for (const auto* path : {"enable_throughput_scaling", "enable_load_scaling", "load_predictor"}) {
-            if (!out_.origins.contains(path)) out_.origins[path] = Origin{Kind::preset, name, 0, path};
-        }
-        if (!out_.origins.contains("environment")) {
-            const bool graph = out_.config.deployment.graph_name.has_value();
-            out_.origins["environment"] =
-                graph ? Origin{Kind::environment, "DYN_PARENT_DGD_K8S_NAME", 0, "environment"}
-                      : Origin{Kind::preset, name, 0, "environment"};
-        }
+        if (out_.config.deployment.graph_name)
+            out_.origins.emplace("environment",
+                                 Origin{Kind::environment, "DYN_PARENT_DGD_K8S_NAME", 0, "environment"});
+        mark("environment");
+        mark("enable_throughput_scaling");  // its default also depends on the traffic source
     }
 
     const ConfigRequest& request_;

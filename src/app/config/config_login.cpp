@@ -4,7 +4,6 @@
 #include <cctype>
 #include <string>
 #include <string_view>
-#include <variant>
 
 namespace dynaplan::app {
 
@@ -60,11 +59,10 @@ void keep_one_login(Gathered& gathered) {
     const auto strength = [&](const std::vector<std::string>& way) {
         Kind strongest = Kind::standard;
         for (const std::string& path : way) {
-            const auto found = gathered.settings.find(path);
-            const bool there = found != gathered.settings.end() &&
-                               !std::holds_alternative<std::monostate>(found->second.value);
-            if (!there) return Kind::standard;  // half a login is none
-            strongest = std::max(strongest, found->second.origin.kind);
+            const Setting* setting = gathered.find(path);
+            if (setting == nullptr || setting->value == FieldValue{})
+                return Kind::standard;  // half a login is none
+            strongest = std::max(strongest, setting->origin.kind);
         }
         return strongest;
     };

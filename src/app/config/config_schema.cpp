@@ -51,57 +51,21 @@ Json list_type(const ListField& f) {
     if (f.pairs != nullptr)
         return {{"type", {"object", "null"}}, {"additionalProperties", {{"type", "string"}}}};
     if (f.texts != nullptr) return {{"type", "array"}, {"items", {{"type", "string"}}}};
-    const Json role{{"enum", {"prefill", "decode", "agg"}}};
-    if (f.workers != nullptr) {
-        Json capabilities{
-            {"type", "object"}, {"properties", Json::object()}, {"additionalProperties", false}};
-        for (const std::string& name : capability_names())
-            capabilities["properties"][name] = type_of(capability_field(name));
-        const Json worker{{"type", "object"},
-                          {"properties",
-                           {{"worker_id", {{"type", {"string", "integer"}}}},
-                            {"role", role},
-                            {"rank_first", {{"type", "integer"}, {"minimum", 0}}},
-                            {"ranks", {{"type", "integer"}, {"minimum", 1}}},
-                            {"capabilities", capabilities}}},
-                          {"required", {"worker_id"}},
-                          {"additionalProperties", false}};
-        return {{"type", "array"}, {"items", {{"anyOf", {{{"type", {"string", "integer"}}}, worker}}}}};
+    const auto [form, rows] = entry_shape(f);
+    Json entry;
+    for (const FieldInfo& row : rows) {
+        Json& map = row.section.empty() ? entry : entry["properties"][std::string{row.section}];
+        map["type"] = "object";
+        Json& property = map["properties"][std::string{row.name}] = type_of(row);
+        if (!row.help.empty()) property["description"] = row.help;
+        map["additionalProperties"] = false;
     }
-    if (f.targets != nullptr) {
-        Json entry{{"type", "object"}, {"properties", {{"role", role}}}, {"additionalProperties", false}};
-        for (const char* name : {"url", "file", "service"}) {
-            entry["properties"][name]["type"] = "string";
-            entry["oneOf"].push_back(Json{{"required", Json::array({name})}});
-        }
-        entry["properties"]["path"]["type"] = "string";
-        for (const char* name : {"port", "worker_id"})
-            entry["properties"][name]["type"] = Json::array({"string", "integer"});
-        return {{"type", "array"}, {"items", {{"anyOf", {{{"type", "string"}}, entry}}}}};
-    }
-    if (f.schedules != nullptr) {
-        Json entry{{"type", "object"}, {"required", {"name"}}, {"additionalProperties", false}};
-        for (const auto& field : schedule::entry_fields())
-            (entry["properties"][field.path()] = type_of(field))["description"] = field.help;
-        return {{"type", "array"}, {"maxItems", schedule::max_entries}, {"items", entry}};
-    }
-    if (f.pools != nullptr) {
-        const Json pool{{"type", "object"},
-                        {"properties",
-                         {{"graph", {{"type", "string"}, {"pattern", "^[^/]+/[^/]+$"}}},
-                          {"role", role},
-                          {"replicas", {{"type", "integer"}, {"minimum", 0}}},
-                          {"gpus", {{"type", "integer"}, {"minimum", 1}}}}},
-                        {"required", {"graph", "role", "gpus"}},
-                        {"additionalProperties", false}};
-        return {{"type", "array"}, {"items", pool}};
-    }
-    const Json endpoint{
-        {"type", "object"},
-        {"properties", {{"url", {{"type", "string"}}}, {"role", role}, {"worker_id", {{"type", "string"}}}}},
-        {"required", {"url"}},
-        {"additionalProperties", false}};
-    return {{"type", "array"}, {"items", {{"anyOf", {{{"type", "string"}}, endpoint}}}}};
+    if (*form.required != '\0') entry["required"] = Json::array({form.required});
+    entry.merge_patch(Json::parse(form.schema));
+    if (form.single) entry = Json{{"anyOf", {entry["properties"].front(), entry}}};
+    Json list{{"type", "array"}, {"items", entry}};
+    if (f.schedules != nullptr) list["maxItems"] = schedule::max_entries;
+    return list;
 }
 
 // A field that is not there yet may only stand at its default.
@@ -142,25 +106,16 @@ Json describe(const Row& row) {
     return out;
 }
 
-// The object that holds a dotted name's last part; made when it is not there.
-Json& properties_for(Json& root, const std::string& path) {
-    Json* at = &root;
-    for (std::size_t from = 0;;) {
-        const auto dot = path.find('.', from);
-        if (dot == std::string::npos) return (*at)["properties"];
-        Json& section = (*at)["properties"][path.substr(from, dot - from)];
-        if (section.is_null()) {
-            section = {{"type", {"object", "null"}},
-                       {"additionalProperties", false},
-                       {"properties", Json::object()}};
-        }
-        at = &section;
-        from = dot + 1;
+// Also makes the sections of the dotted name.
+void add(Json& parent, const std::string& path, const Json& what) {
+    const auto dot = path.find('.');
+    Json& member = parent["properties"][path.substr(0, dot)];
+    if (dot == std::string::npos) {
+        member = what;
+        return;
     }
-}
-
-void add(Json& root, const std::string& path, Json what) {
-    properties_for(root, path)[path.substr(path.rfind('.') + 1)] = std::move(what);
+    if (member.is_null()) member = {{"type", {"object", "null"}}, {"additionalProperties", false}};
+    add(member, path.substr(dot + 1), what);
 }
 
 }  // namespace
@@ -182,7 +137,7 @@ std::string config_schema() {
             Json named = row.later != nullptr ? later_type(*row.later) : type_of(*info);
             named["description"] = "Alias of " + row.path() + ".";
             named["deprecated"] = true;
-            add(root, std::string{alias}, std::move(named));
+            add(root, std::string{alias}, named);
         }
     }
     root["properties"]["deployments"] = {

@@ -6,19 +6,10 @@
 namespace dynaplan::app {
 namespace {
 
-PlacedProblem at_setting(const Setting& setting, const std::string& message) {
-    return {setting.origin.place, setting.origin.line, setting.origin.name + ": " + message};
-}
-
 // The output of `config show` spells out every default and must load without complaints.
 bool changes_default(const Setting& setting) {
     if (setting.row.app != nullptr) return setting.value != setting.row.app->get(AppConfig{});
     return !setting.node.items.empty();
-}
-
-bool lists_targets(const Gathered& gathered) {
-    const auto targets = gathered.settings.find("scrape.targets");
-    return targets != gathered.settings.end() && changes_default(targets->second);
 }
 
 }  // namespace
@@ -46,42 +37,32 @@ std::vector<AppField> scrape_rows() {
 }
 
 void drop_replaced_sources(Gathered& gathered) {
-    if (!lists_targets(gathered)) return;
+    if (!gathered.has_items("scrape.targets")) return;
     std::erase_if(gathered.settings, [&](const auto& entry) {
         const auto& [path, setting] = entry;
         if (!path.starts_with("bus.") && !path.starts_with("discovery.")) return false;
         if (!changes_default(setting)) return true;
         const bool names_engines = setting.row.list != nullptr || path == "discovery.backend";
         if (names_engines && setting.origin.kind != Origin::Kind::environment) {
-            gathered.problems.push_back(
-                at_setting(setting, "conflicts with scrape.targets; remove one of them"));
+            gathered.refuse(path, "conflicts with scrape.targets; remove one of them");
         } else {
-            gathered.warnings.push_back(line_of(at_setting(setting, "has no effect with scrape.targets")));
+            gathered.warn(path, "has no effect with scrape.targets");
         }
         return true;
     });
 }
 
 void check_scrape_settings(const AppConfig& config, bool has_traffic_source, Gathered& gathered) {
-    if (!lists_targets(gathered)) {
+    if (!gathered.has_items("scrape.targets")) {
         for (const auto& [path, setting] : gathered.settings) {
             if (path.starts_with("scrape.") && changes_default(setting))
-                gathered.warnings.push_back(
-                    line_of(at_setting(setting, "has no effect without scrape.targets")));
+                gathered.warn(path, "has no effect without scrape.targets");
         }
         return;
     }
-    const auto placed = [&](const std::string& path, const std::string& message) {
-        const auto found = gathered.settings.find(path);
-        if (found != gathered.settings.end()) return at_setting(found->second, message);
-        return PlacedProblem{gathered.settings.at("scrape.targets").origin.place, 0, path + ": " + message};
-    };
-    const auto refuse = [&](const std::string& path, const std::string& message) {
-        gathered.problems.push_back(placed(path, message));
-    };
-    const auto warn = [&](const std::string& path, const std::string& message) {
-        gathered.warnings.push_back(line_of(placed(path, message)));
-    };
+    const std::string place = gathered.settings.at("scrape.targets").origin.place;
+    const auto refuse = [&](const char* path, const std::string& why) { gathered.refuse(path, why, place); };
+    const auto warn = [&](const char* path, const std::string& why) { gathered.warn(path, why, place); };
     const PlannerConfig& planner = config.planner;
     const ScrapeConfig& scrape = config.scrape;
     if (scrape.targets.size() > max_scrape_targets)

@@ -1,13 +1,9 @@
 // The fields of the `scrape` section, and their conflicts with other settings.
 #pragma once
 
-#include <vector>
-
 #include "app/config/config_gather.hpp"
 
 namespace dynaplan::app {
-
-std::vector<AppField> scrape_rows();
 
 // Call before the settings are applied. With scrape.targets, it drops those of the bus and discovery.
 void drop_replaced_sources(Gathered&);

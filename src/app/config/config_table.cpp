@@ -4,25 +4,20 @@
 #include <algorithm>
 #include <set>
 
-#include "core/assert.hpp"
-
 namespace dynaplan::app {
 namespace {
 
 // control_api_port is the port of http.listen under Dynamo's name; app/config/config_load applies it.
 const LaterField& control_api_port() {
-    static const auto row = [] {
-        LaterField f;
-        f.info.name = "control_api_port";
-        f.info.type = FieldType::integer;
-        f.info.minimum = 0;
-        f.info.maximum = 65535;
-        f.info.unit = "port";
-        f.info.help = "Dynamo's name for the port of http.listen, on loopback. 0 disables the server.";
-        f.standard = std::int64_t{9086};
-        f.harmless = true;
-        return f;
-    }();
+    static const LaterField row{
+        .info = {.name = "control_api_port",
+                 .type = FieldType::integer,
+                 .unit = "port",
+                 .minimum = 0,
+                 .maximum = 65535,
+                 .help = "Dynamo's name for the port of http.listen, on loopback. 0 disables the server."},
+        .standard = std::int64_t{9086},
+        .harmless = true};
     return row;
 }
 
@@ -98,17 +93,5 @@ std::string nearest_row(std::string_view wrong) {
 }
 
 std::vector<Row> all_rows() { return index().rows; }
-
-std::span<const std::string> capability_names() {
-    static const std::vector<std::string> names{"num_gpu", "max_num_batched_tokens", "max_num_seqs",
-                                                "context_length", "max_kv_tokens"};
-    return names;
-}
-
-const Field& capability_field(std::string_view name) {
-    const Field* field = find_field("capabilities.decode." + std::string{name});
-    DYNAPLAN_ASSERT(field != nullptr);
-    return *field;
-}
 
 }  // namespace dynaplan::app

@@ -42,11 +42,11 @@ struct LaterField {
 };
 
 std::span<const AppField> app_fields();
-std::vector<AppField> kubernetes_rows();  // among them
+// Among them:
+std::vector<AppField> gateway_rows();
+std::vector<AppField> scrape_rows();
+std::vector<AppField> kubernetes_rows();
 std::span<const ListField> list_fields();
-// Those of one engine, as a worker of the static list has them: the rows of `capabilities.decode`.
-std::span<const std::string> capability_names();
-const Field& capability_field(std::string_view name);
 std::span<const LaterField> later_fields();
 
 // What a dotted name stands for. At most one pointer is set; none: no such field.

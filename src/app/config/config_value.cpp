@@ -39,6 +39,11 @@ Result<FieldValue> parse_setting(const FieldInfo& field, const FieldValue& value
     return failure(name_unicode_spaces(parsed.error().message) + (hint.empty() ? "" : "; " + hint));
 }
 
+Result<FieldValue> parse_single(const FieldInfo& field, const Node& node) {
+    if (node.kind != Node::Kind::scalar) return failure("must be a single value");
+    return parse_setting(field, node.scalar);
+}
+
 std::string unit_warning(const FieldInfo& field, const FieldValue& value, bool from_flag) {
     const auto number = positive_number(value);
     if (!number) return {};

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "app/config/config_node.hpp"
 #include "core/fields/config_field.hpp"
 
 namespace dynaplan::app {
@@ -10,6 +11,8 @@ namespace dynaplan::app {
 // Like coerce(), but numeric fields accept digit separators (400_000) and errors carry hints. This is
 // separate because the results of coerce() are journaled and must replay unchanged.
 Result<FieldValue> parse_setting(const FieldInfo&, const FieldValue&);
+// Also refuses a list or a map.
+Result<FieldValue> parse_single(const FieldInfo&, const Node&);
 
 // A warning if the value looks like it has the wrong unit, otherwise empty.
 // Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
