@@ -9,17 +9,10 @@
 #include <vector>
 
 #include "app/cli/command_config.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_control.hpp"
 #include "app/cli/decisions/command_decisions.hpp"
-#include "app/cli/forecast/command_forecast.hpp"
 #include "app/cli/help.hpp"
-#include "app/cli/live/command_publish.hpp"
-#include "app/cli/live/command_record.hpp"
-#include "app/cli/live/command_serve.hpp"
-#include "app/cli/profile/command_profile.hpp"
-#include "app/cli/replay/command_replay.hpp"
-#include "app/cli/replay/command_report.hpp"
-#include "app/cli/replay/command_step.hpp"
 #include "app/cli/simulate/command_simulate.hpp"
 #include "app/cli/usage_error.hpp"
 #include "app/version.hpp"

@@ -4,15 +4,13 @@
 #include <cstdio>
 #include <memory>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/config/config_deployments.hpp"
 #include "app/config/config_describe.hpp"
 
 namespace dynaplan::app {
 namespace {
-
-constexpr int done = 0;
-constexpr int wrong_configuration = 2;
 
 void print_lines(const std::vector<std::string>& lines, std::string_view kind, std::string& to) {
     for (const std::string& line : lines) to += std::string{kind} + line + "\n";
@@ -55,28 +53,28 @@ void add_file(CLI::App& app, Arguments& a) {
 int run_config_check(const ConfigRequest& request, Printed& printed, PreflightFunction run_preflight,
                      PreflightMode mode) {
     const LoadedDeployments loaded = load_deployments(request);
-    if (refused(loaded, printed)) return wrong_configuration;
+    if (refused(loaded, printed)) return exit_code::usage;
     const Preflight found =
         run_preflight != nullptr ? run_preflight(loaded, request.environment, mode) : Preflight{};
     print_lines(found.warnings, "warning: ", printed.err);
     print_lines(found.deferred, "warning: serve would not start here: ", printed.err);
     print_lines(found.problems, "", printed.err);
-    if (!found.problems.empty()) return wrong_configuration;
+    if (!found.problems.empty()) return exit_code::usage;
     const bool is_inline = request.config && request.config->find_first_of("{[") == 0;
     printed.out += (request.config && !is_inline ? *request.config : "configuration") + ": valid\n";
-    return done;
+    return exit_code::done;
 }
 
 int run_config_show(const ConfigRequest& request, bool json, Printed& printed) {
     const LoadedConfig loaded = load_config(request);
-    if (refused(loaded, printed)) return wrong_configuration;
+    if (refused(loaded, printed)) return exit_code::usage;
     printed.out += json ? show_config_json(loaded) : show_config(loaded);
-    return done;
+    return exit_code::done;
 }
 
 int run_config_schema(Printed& printed) {
     printed.out += config_schema();
-    return done;
+    return exit_code::done;
 }
 
 void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_preflight) {

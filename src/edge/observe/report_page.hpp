@@ -11,7 +11,7 @@
 
 namespace dynaplan::observe {
 
-// `data`: the document of report::page_data(), that of a forecast's trial (app/cli/forecast/forecast_page),
+// `data`: the document of report::page_data(), that of a forecast's trial (app/cli/forecast),
 // or that of a simulation (app/cli/simulate/simulate_json).
 std::string report_page(std::string_view data);
 // The page of a running planner: it asks the server that it came from for its data (/v1/events, /v1/run), and

@@ -48,7 +48,6 @@ public:
         last_ = at;
     }
     void take(const Event&, const Effects&);
-    void take(const Moment& m) { take(m.event, m.effects); }
     // Keeps the last diagnostics up to that time: Unix time, or seconds since the start.
     void explain(TimePoint at) { explain_at_ = at; }
     // The Unix time of time 0, for a run that counts from its start.

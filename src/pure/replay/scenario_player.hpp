@@ -25,12 +25,10 @@
 #include "core/config.hpp"
 #include "core/result.hpp"
 #include "decision/coordinator.hpp"
-#include "replay/event_feed.hpp"
 #include "replay/refusals.hpp"
 #include "replay/run_report.hpp"
 #include "replay/session.hpp"
 #include "replay/spool.hpp"
-#include "replay/tape.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::replay {
@@ -60,7 +58,7 @@ public:
     // Makes the configuration from the JSON text of a `config` line, or without one from an empty text.
     using Configure = std::function<Result<ScenarioConfig>(std::string_view)>;
     // Called once, before the first event: for whoever keeps a journal of the run.
-    using Begin = std::function<Tape*(Session&, const ScenarioConfig&, TimePoint)>;
+    using Begin = std::function<void(Session&, TimePoint)>;
 
     ScenarioPlayer(std::string name, Assume assume, RunReport& report, Refusals& refusals,
                    Configure configure, Begin begin, Spool effects = {});
@@ -89,7 +87,6 @@ private:
     std::optional<ScenarioConfig> config_;
     std::optional<Seconds> timeout_;
     std::unique_ptr<Session> session_;
-    std::optional<EventFeed> feed_;
     wire::StepLineParser parser_;
     Event event_;
     std::string why_;

@@ -4,6 +4,9 @@
 #include <cmath>
 #include <utility>
 
+#include "replay/run_report.hpp"
+#include "replay/time_gate.hpp"
+
 namespace dynaplan::replay {
 
 Session::Session(const PlannerConfig& config, Assume assume, decision::CoordinatorConfig coordinator)
@@ -50,6 +53,33 @@ void Session::run_before(TimePoint limit, bool inclusive, std::vector<Moment>& o
 void Session::advance(TimePoint until, std::vector<Moment>& out) {
     if (started_) run_before(until, true, out);
     now_ = std::max(now_, until);
+}
+
+void Session::begin_segment(std::string& journal, const wire::JournalHeader& header, TimePoint first) {
+    journal_ = &journal;
+    writer_.append_header(journal, header);
+    writer_.append_checkpoint(journal, first, save_planner(), save_coordinator());
+}
+
+Result<void> Session::run(const Event& event) {
+    moments_.clear();
+    if (std::string problem = time_problem(event.at, now_, started_); !problem.empty())
+        return failure(std::move(problem));
+    if (report_ != nullptr) report_->began(event.at);
+    Result<void> fed;
+    if (!feed_quietly(event, moments_)) {
+        fed = feed(event, moments_);
+    } else if (moments_.empty()) {
+        if (report_ != nullptr) report_->quiet_pass(event.at);
+        if (journal_ != nullptr) writer_.append_event(*journal_, event);
+    }
+    for (const Moment& moment : moments_) {
+        if (report_ != nullptr) report_->take(moment.event, moment.effects);
+        if (journal_ == nullptr) continue;
+        writer_.append_event(*journal_, moment.event);
+        for (const Effect& effect : moment.effects) writer_.append_effect(*journal_, effect);
+    }
+    return fed;
 }
 
 Result<void> Session::feed(const Event& event, std::vector<Moment>& out) {

@@ -1,5 +1,5 @@
-// The core with a coordinator on a memory store, in virtual time: what `step`, `replay`, scenarios and closed
-// loops drive.
+// The core with a coordinator on a memory store, in virtual time: what `step` and `replay` drive with traces,
+// scenarios, and journals under another configuration.
 //
 // feed() takes one event. Before it, every wake-up of planner and coordinator due strictly before the event
 // runs, each at its own time; then the event is taken, and what the core proposes goes to the coordinator at
@@ -24,6 +24,7 @@
 #include "decision/coordinator.hpp"
 #include "decision/memory_store.hpp"
 #include "plan/planner.hpp"
+#include "wire/journal/journal_writer.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
@@ -41,6 +42,8 @@ struct Moment {
     std::vector<wire::ProposalFate> fates;  // one per effect
 };
 
+class RunReport;
+
 class Session {
 public:
     explicit Session(const PlannerConfig&, Assume = Assume::nothing, decision::CoordinatorConfig = {});
@@ -52,6 +55,16 @@ public:
     using Refresh = std::function<ScheduleSet(ScheduleSet, TimePoint now)>;
     void follow_schedule(ScheduleSet first, Refresh refresh, Seconds interval);
 
+    // Where run() tells what happens. Both outlive the session. A segment begins with a checkpoint.
+    void report_to(RunReport& report) { report_ = &report; }
+    void begin_segment(std::string& journal, const wire::JournalHeader&, TimePoint first);
+
+    // Takes an event from outside. It refuses a time that the schedule cannot follow; see feed() for the
+    // rest.
+    Result<void> run(const Event&);
+    // What the last run() gave, in order; empty when the event caused nothing.
+    [[nodiscard]] const std::vector<Moment>& moments() const { return moments_; }
+
     // Appends to `out`. An error (a decision that was never published, say) leaves the core as it was.
     Result<void> feed(const Event&, std::vector<Moment>& out);
     // Wake-ups due at or before `until`.
@@ -61,6 +74,7 @@ public:
     bool feed_quietly(const Event&, std::vector<Moment>& out);
 
     [[nodiscard]] TimePoint next_wake() const;
+    [[nodiscard]] bool started() const { return started_; }
     [[nodiscard]] TimePoint now() const { return now_; }
     [[nodiscard]] plan::Planner& planner() { return planner_; }
     [[nodiscard]] const decision::Coordinator& coordinator() const { return coordinator_; }
@@ -87,6 +101,10 @@ private:
     Refresh refresh_;
     Seconds refresh_interval_{0.0};
     TimePoint refresh_at_ = plan::Agenda::never;
+    std::vector<Moment> moments_;
+    RunReport* report_ = nullptr;
+    std::string* journal_ = nullptr;
+    wire::JournalWriter writer_;
 };
 
 }  // namespace dynaplan::replay

@@ -23,79 +23,48 @@ void StepFilter::take(std::string_view bytes, std::string& out) {
         const bool complete = end != std::string_view::npos;
         const std::string_view piece = bytes.substr(0, end);
         bytes.remove_prefix(complete ? end + 1 : bytes.size());
-        if (complete && partial_.empty() && !too_long_) {
+        if (complete && partial_.empty()) {
             take_line(piece, out);
             continue;
         }
-        if (!too_long_ && partial_.size() + piece.size() <= wire::step_line_bytes_max) {
-            partial_ += piece;
-        } else {
-            too_long_ = true;
-            partial_.clear();
-        }
+        // One byte beyond the limit shows that the line is too long.
+        partial_ += piece.substr(0, wire::step_line_bytes_max + 1 - partial_.size());
         if (complete) finish(out);
     }
 }
 
 void StepFilter::finish(std::string& out) {
-    if (too_long_) {
-        ++place_;
-        ++lines_;
-        refuse("too_long", "the line is longer than 1 MiB", out);
-        done(session_.now(), out);
-    } else if (!partial_.empty()) {
-        take_line(partial_, out);
-    }
+    if (!partial_.empty()) take_line(partial_, out);
     partial_.clear();
-    too_long_ = false;
 }
 
 void StepFilter::take_line(std::string_view line, std::string& out) {
     ++place_;
-    if (line.find_first_not_of(white) == std::string_view::npos) return;
+    const bool too_long = line.size() > wire::step_line_bytes_max;
+    if (!too_long && line.find_first_not_of(white) == std::string_view::npos) return;
     ++lines_;
-    if (line.size() > wire::step_line_bytes_max) {
-        refuse("too_long", "the line is longer than 1 MiB", out);
-        return done(session_.now(), out);
-    }
+    const auto skip = [&](std::string_view cause, std::string_view message) {
+        refuse(cause, message, out);
+        done(session_.now(), out);
+    };
+    if (too_long) return skip("too_long", "the line is longer than 1 MiB");
     const auto parsed = parser_.parse(line, event_);
-    if (!parsed) {
-        refuse("malformed", parsed.error().message, out);
-        return done(session_.now(), out);
-    }
+    if (!parsed) return skip("malformed", parsed.error().message);
     if (parsed->fpm_refused) {
         const std::string cause{wire::to_string(*parsed->fpm_refused)};
-        refuse("bad_fpm: " + cause, "fpm: " + cause, out);
-        return done(session_.now(), out);
+        return skip("bad_fpm: " + cause, "fpm: " + cause);
     }
     if (std::holds_alternative<DecisionPublished>(event_.body) ||
-        std::holds_alternative<DecisionRefused>(event_.body)) {
-        refuse("malformed",
-               "event: 'published' and 'refused' are generated internally and are not valid input", out);
-        return done(session_.now(), out);
-    }
-    if (started_ && event_.at < session_.now()) {
-        refuse("earlier", "t: is earlier than on the previous line", out);
-        return done(session_.now(), out);
-    }
-    if (const std::string problem = time_problem(event_.at, session_.now(), started_); !problem.empty()) {
-        refuse("time_jump", "t: " + problem, out);
-        return done(session_.now(), out);
-    }
-    started_ = true;
-    moments_.clear();
-    if (session_.feed_quietly(event_, moments_)) {
-        answer(out);
-    } else {
-        const auto fed = session_.feed(event_, moments_);
-        answer(out);
-        if (!fed) refuse("refused", fed.error().message, out);
-    }
-    done(event_.at, out);
-}
-
-void StepFilter::answer(std::string& out) {
-    for (const Moment& moment : moments_) {
+        std::holds_alternative<DecisionRefused>(event_.body))
+        return skip("malformed",
+                    "event: 'published' and 'refused' are generated internally and are not valid input");
+    if (session_.started() && event_.at < session_.now())
+        return skip("earlier", "t: is earlier than on the previous line");
+    if (const std::string problem = time_problem(event_.at, session_.now(), session_.started());
+        !problem.empty())
+        return skip("time_jump", "t: " + problem);
+    const auto fed = session_.run(event_);
+    for (const Moment& moment : session_.moments()) {
         for (std::size_t i = 0; i < moment.effects.size(); ++i) {
             const Effect& effect = moment.effects[i];
             if (const auto* refused = std::get_if<ConfigRefused>(&effect.body))
@@ -104,17 +73,19 @@ void StepFilter::answer(std::string& out) {
             out += '\n';
         }
     }
+    if (!fed) refuse("refused", fed.error().message, out);
+    done(event_.at, out);
 }
 
 void StepFilter::refuse(std::string_view cause, std::string_view message, std::string& out) {
     refusals_.add(cause, input_name, place_, message);
-    wire::append_error(out, started_ ? std::optional{session_.now()} : std::nullopt, message);
+    wire::append_error(out, session_.started() ? std::optional{session_.now()} : std::nullopt, message);
     out += '\n';
 }
 
 // Before the first line that had a time there is none to give: null, as a number that is not finite is.
 void StepFilter::done(TimePoint at, std::string& out) {
-    wire::append_done(out, started_ ? at : at_seconds(std::numeric_limits<double>::quiet_NaN()));
+    wire::append_done(out, session_.started() ? at : at_seconds(std::numeric_limits<double>::quiet_NaN()));
     out += '\n';
 }
 

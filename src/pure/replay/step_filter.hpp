@@ -9,7 +9,6 @@
 #include <limits>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/config.hpp"
 #include "core/event.hpp"
@@ -35,19 +34,15 @@ public:
     [[nodiscard]] Session& session() { return session_; }
 
 private:
-    void answer(std::string& out);
     void refuse(std::string_view cause, std::string_view message, std::string& out);
     void done(TimePoint at, std::string& out);
 
     Session session_;
     wire::StepLineParser parser_;
     Event event_;
-    std::vector<Moment> moments_;
-    bool started_ = false;
     std::uint64_t lines_ = 0;
     std::uint64_t place_ = 0;  // line number, blank lines counted
     std::string partial_;      // the beginning of a line whose end has not come
-    bool too_long_ = false;    // its bytes are thrown away
     Refusals refusals_;
 };
 

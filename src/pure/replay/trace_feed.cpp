@@ -7,8 +7,8 @@
 namespace dynaplan::replay {
 
 Result<void> TraceFeed::pass_on(const Event& event) {
-    Result<void> fed = feed_.feed(event);
-    for (const Moment& moment : feed_.moments()) {
+    Result<void> fed = session_.run(event);
+    for (const Moment& moment : session_.moments()) {
         if (std::holds_alternative<TrafficObserved>(moment.event.body)) wanted_ = false;
         for (const Effect& effect : moment.effects) {
             if (std::holds_alternative<TrafficWanted>(effect.body)) wanted_ = true;

@@ -10,7 +10,6 @@
 
 #include "core/event.hpp"
 #include "core/result.hpp"
-#include "replay/event_feed.hpp"
 #include "replay/session.hpp"
 
 namespace dynaplan::replay {
@@ -19,7 +18,7 @@ class TraceFeed {
 public:
     static constexpr Seconds kept_for{2.0};
 
-    TraceFeed(Session& session, EventFeed& feed) : session_{session}, feed_{feed} {}
+    explicit TraceFeed(Session& session) : session_{session} {}
 
     Result<void> feed(const Event&);
     // After the last event: what is due at its time, and what is still kept.
@@ -30,7 +29,6 @@ private:
     Result<void> release();
 
     Session& session_;
-    EventFeed& feed_;
     std::optional<Event> kept_;  // a traffic line
     bool wanted_ = false;        // a tick waits for traffic
 };

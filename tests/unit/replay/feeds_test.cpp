@@ -85,8 +85,8 @@ TEST_CASE("traces: a traffic line that stands just before its question is the an
         config.enable_throughput_scaling = true;
         Session session{config, Assume::acknowledged};
         RunReport report;
-        EventFeed events{session, report, nullptr};
-        TraceFeed feed{session, events};
+        session.report_to(report);
+        TraceFeed feed{session};
         REQUIRE(feed.feed(Event{TimePoint{}, BusChanged{true}}));
         REQUIRE(feed.feed(traffic_at(180.0 - early)));
         REQUIRE(feed.feed(Event{at_seconds(181.0), BusChanged{true}}));

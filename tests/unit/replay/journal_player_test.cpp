@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "replay/event_feed.hpp"
 #include "replay/journal_player.hpp"
 #include "trace_samples.hpp"
 #include "wire/journal/journal_writer.hpp"
@@ -35,19 +34,19 @@ struct Run {
 
     explicit Run(int count = 1) {
         Session session{decode_config(), Assume::acknowledged};
-        Tape tape;
-        EventFeed feed{session, report, &tape};
+        session.report_to(report);
+        std::string bytes;
         constexpr int passes = 300;
         for (int i = 0; i < passes; ++i) {
             if (i % (passes / count) == 0) {
-                if (i > 0) segments.push_back(std::exchange(tape.bytes(), {}));
+                if (i > 0) segments.push_back(std::exchange(bytes, {}));
                 wire::JournalHeader header;
                 header.segment = static_cast<std::uint64_t>(i / (passes / count));
-                tape.begin(header, session, session.now());
+                session.begin_segment(bytes, header, session.now());
             }
-            REQUIRE(feed.feed(pass_event(i)));
+            REQUIRE(session.run(pass_event(i)));
         }
-        segments.push_back(std::exchange(tape.bytes(), {}));
+        segments.push_back(std::exchange(bytes, {}));
     }
 };
 
@@ -103,17 +102,15 @@ TEST_CASE("journal: a later checkpoint with another state is a difference") {
     const Run run{2};
     // The second segment's checkpoint of a run that missed the last event of the first segment.
     Session other{decode_config(), Assume::acknowledged};
-    RunReport ignored;
-    Tape tape;
-    EventFeed feed{other, ignored, nullptr};
-    for (int i = 0; i < 149; ++i) REQUIRE(feed.feed(pass_event(i)));
+    std::string bytes;
+    for (int i = 0; i < 149; ++i) REQUIRE(other.run(pass_event(i)));
     wire::JournalHeader header;
     header.segment = 1;
-    tape.begin(header, other, other.now());
+    other.begin_segment(bytes, header, other.now());
     RunReport report;
     JournalPlayer player{report};
     CHECK(play(player, run.segments[0]) == Status::end);
-    CHECK(play(player, tape.bytes()) == Status::diverged);
+    CHECK(play(player, bytes) == Status::diverged);
 }
 
 TEST_CASE("journal: effects that differ, are missing or too many are found, with both sides") {

@@ -1,11 +1,9 @@
-#include "app/cli/forecast/command_forecast.hpp"
-
+// `dynaplan forecast TRACE`: what each predictor would have been worth on the traffic of the past.
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstdio>
 #include <ctime>
 #include <memory>
 #include <optional>
@@ -13,13 +11,15 @@
 #include <utility>
 #include <vector>
 
-#include "app/cli/forecast/forecast_page.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/trace_flags.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
 #include "app/input/traffic_history.hpp"
 #include "core/fields/config_field.hpp"
+#include "core/plural.hpp"
 #include "forecast/backtest.hpp"
+#include "observe/report_page.hpp"
 
 namespace dynaplan::app {
 
@@ -41,6 +41,15 @@ struct Arguments {
     std::optional<std::string> html;
 };
 
+// One predictor on one trace.
+struct ForecastTrial {
+    std::string predictor;
+    forecast::BacktestScore score;
+    double ms_per_forecast = 0.0;
+    std::string reason;                // at the end: who forecasts, where several share the work
+    nlohmann::ordered_json forecasts;  // where a page is wanted
+};
+
 std::vector<double> values_of(const std::vector<Traffic>& windows, const std::string& series) {
     std::vector<double> values;
     for (const Traffic& t : windows) {
@@ -54,18 +63,13 @@ std::vector<double> values_of(const std::vector<Traffic>& windows, const std::st
     return values;
 }
 
-PlannerConfig config_for(const std::string& predictor, const Arguments& a) {
+// The first quarter is only learnt from.
+ForecastTrial try_predictor(const std::string& predictor, const std::vector<double>& values,
+                            const Arguments& a, Progress& progress) {
     PlannerConfig config = config_of(Preset::dynaplan);
     config.throughput_adjustment_interval = Seconds{a.interval_s};
     config.policy.forecast_study = ForecastStudy::when_asked;
     find_field("load_predictor")->set(config, predictor);
-    return config;
-}
-
-// The first quarter is only learnt from.
-ForecastTrial try_predictor(const std::string& predictor, const std::vector<double>& values,
-                            const Arguments& a, Progress& progress) {
-    const PlannerConfig config = config_for(predictor, a);
     const auto make = [&config](forecast::Studies) { return forecast::make_predictor(config); };
     forecast::Backtest test{values,
                             make,
@@ -73,10 +77,10 @@ ForecastTrial try_predictor(const std::string& predictor, const std::vector<doub
                              .quantile = a.quantile,
                              .first = static_cast<std::int64_t>(values.size()) / 4}};
     const std::clock_t begun = std::clock();  // of the processor: what neighbours take does not count
-    std::vector<forecast::Backtest::Told> told;
+    auto told = nlohmann::ordered_json::array();
     while (!test.done() && !interrupted()) {
         test.step();
-        if (a.html) told.push_back(test.told());
+        if (a.html) told.push_back({test.told().index, test.told().middle, test.told().provisioned});
         progress.show(predictor, static_cast<std::uint64_t>(test.steps_done()),
                       static_cast<std::uint64_t>(test.steps()));
     }
@@ -85,16 +89,29 @@ ForecastTrial try_predictor(const std::string& predictor, const std::vector<doub
     return {predictor, test.score(), took_ms / steps, test.outlook().predictor().reason(), std::move(told)};
 }
 
+std::string horizon_text(const Arguments& a) {
+    return fmt::format("{} of {:g} s ahead", pluralized(a.horizon, "window"), a.interval_s);
+}
+
+// The traffic that came, beside what each predictor had said. The page is that of the report, with a script
+// of its own (observe/page/forecast.js).
 Result<void> write_page(const std::vector<ForecastTrial>& rows, const std::vector<double>& values,
                         const Arguments& a) {
+    nlohmann::ordered_json data{{"values", values},
+                                {"interval_s", a.interval_s},
+                                {"quantile", a.quantile},
+                                {"about", a.series + " of " + a.trace + ", " + horizon_text(a)},
+                                {"unit", a.series == "num_req" ? "requests" : "tokens"}};
+    for (const ForecastTrial& r : rows) {
+        const std::string about =
+            fmt::format("MAPE {:.1f} %; {:.1f} % of actual values were at or below the p{:g} forecast",
+                        100.0 * r.score.mape, 100.0 * r.score.coverage, 100.0 * a.quantile);
+        data["predictors"].push_back({{"name", r.predictor}, {"about", about}, {"forecasts", r.forecasts}});
+    }
+    const std::string text = data.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
     auto file = OutputFile::create(*a.html);
     if (!file) return tl::unexpected{file.error()};
-    const std::string about = fmt::format("{} of {}, {} window{} of {:g} s ahead", a.series, a.trace,
-                                          a.horizon, a.horizon == 1 ? "" : "s", a.interval_s);
-    const std::string page = forecast_page(
-        {values, a.interval_s, a.quantile, about, a.series == "num_req" ? "requests" : "tokens"}, rows);
-    if (const auto written = file->write(page); !written) return written;
-    return file->close();
+    return file->write(observe::report_page(text)).and_then([&] { return file->close(); });
 }
 
 std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
@@ -109,8 +126,7 @@ std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
                            r.score.surplus, r.score.shortage, r.ms_per_forecast,
                            r.predictor == best->predictor && rows.size() > 1 ? "  <- lowest loss" : "");
     }
-    out += fmt::format("{} forecasts of {}, {} window{} of {:g} s ahead\n", rows.front().score.evaluated,
-                       a.series, a.horizon, a.horizon == 1 ? "" : "s", a.interval_s);
+    out += fmt::format("{} forecasts of {}, {}\n", rows.front().score.evaluated, a.series, horizon_text(a));
     for (const ForecastTrial& r : rows) {
         if (!r.reason.empty()) out += fmt::format("{} (final state): {}\n", r.predictor, r.reason);
     }
@@ -149,57 +165,41 @@ Result<AppConfig> prometheus_settings(const Arguments& a) {
 }
 
 int run(const Arguments& a) {
-    constexpr int failed = 1;
-    constexpr int stopped = 130;
     const Seconds interval{a.interval_s};
     const HistoryRequest request{a.trace, a.history, a.reader, interval};
     const auto config = check_history_request(request).and_then([&] { return prometheus_settings(a); });
-    if (!config) {
-        constexpr int invalid_usage = 2;
-        std::fprintf(stderr, "forecast: %s\n", config.error().message.c_str());
-        return invalid_usage;
-    }
+    if (!config) return tell_failure("forecast", config.error().message, exit_code::usage);
     const auto into_windows = [&](RequestFiles rows) {
         return traffic_history_of(std::move(rows), interval, {});
     };
     const auto history = is_http_url(a.trace)
                              ? read_prometheus_history(request, *config).and_then(into_windows)
                              : read_traffic_history(a.trace, interval, {}, a.reader);
-    if (!history) {
-        std::fprintf(stderr, "forecast: %s\n", history.error().message.c_str());
-        return failed;
-    }
-    for (const std::string& line : history->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
-    for (const std::string& remark : history->remarks())
-        std::fprintf(stderr, "warning: %s\n", remark.c_str());
-    std::fprintf(stderr, "%s\n", history->summary().c_str());
+    if (!history) return tell_failure("forecast", history.error().message);
+    tell_lines("", history->assumptions);
+    tell_lines("warning: ", history->remarks());
+    tell_lines("", {history->summary()});
     const std::vector<double> values = values_of(history->traffic.windows, a.series);
     constexpr std::size_t values_least = 16;
-    if (values.size() < values_least) {
-        std::fprintf(stderr,
-                     "forecast: too few windows (%zu, at least %zu required); use a longer trace or a "
-                     "shorter --interval\n",
-                     values.size(), values_least);
-        return failed;
-    }
+    if (values.size() < values_least)
+        return tell_failure(
+            "forecast",
+            fmt::format(
+                "too few windows ({}, at least {} required); use a longer trace or a shorter --interval",
+                values.size(), values_least));
     watch_interrupt();
     Progress progress;
     std::vector<ForecastTrial> rows;
     for (const std::string& name : predictors) {
         if (a.predictor == "all" || a.predictor == name)
             rows.push_back(try_predictor(name, values, a, progress));
-        if (interrupted()) return stopped;
+        if (interrupted()) return exit_code::interrupted;
     }
     progress.clear();
-    if (a.html) {
-        if (const auto written = write_page(rows, values, a); !written) {
-            std::fprintf(stderr, "forecast: %s\n", written.error().message.c_str());
-            return failed;
-        }
-    }
-    const std::string answer = a.json ? json(rows, a, history->unknown) : text(rows, a);
-    std::fwrite(answer.data(), 1, answer.size(), stdout);
-    return 0;
+    if (const auto written = a.html ? write_page(rows, values, a) : Result<void>{}; !written)
+        return tell_failure("forecast", written.error().message);
+    print_output(a.json ? json(rows, a, history->unknown) : text(rows, a));
+    return exit_code::done;
 }
 
 }  // namespace

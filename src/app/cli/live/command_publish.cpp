@@ -1,5 +1,4 @@
-#include "app/cli/live/command_publish.hpp"
-
+// `dynaplan publish`: sends recorded FPMs to a bus, as engines would.
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/help.hpp"
 #include "app/cli/live/publish_outlet.hpp"
 #include "app/config/config_load.hpp"
@@ -106,29 +106,20 @@ Result<std::uint64_t> publish_file(const std::string& path, Sender& sender) {
     if (!input) return failure(input.error().message);
     wire::TraceReader reader;
     std::uint64_t refused = 0;
-    for (bool ended = false; !ended && !interrupted();) {
-        const auto piece = input->read();
-        if (!piece) return failure(piece.error().message);
-        piece->empty() ? reader.finish() : reader.feed(*piece);
-        using Step = wire::TraceReader::Step;
-        for (bool more = true; more && !interrupted();) {
-            switch (reader.next()) {
-                case Step::record:
-                    if (const auto taken = sender.take(reader.record()); !taken)
-                        return tl::unexpected{taken.error()};
-                    break;
-                case Step::other: break;  // lines of the step protocol are not for a bus
-                case Step::refused: ++refused; break;
-                case Step::need_more: more = false; break;
-                case Step::end:
-                    more = false;
-                    ended = true;
-                    break;
-            }
+    using Step = wire::TraceReader::Step;
+    // Lines of the step protocol are not for a bus.
+    for (Step step = reader.next(); step != Step::end && !interrupted(); step = reader.next()) {
+        if (step == Step::need_more) {
+            const auto piece = input->read();
+            if (!piece) return failure(piece.error().message);
+            piece->empty() ? reader.finish() : reader.feed(*piece);
+        } else if (step == Step::record) {
+            if (const auto taken = sender.take(reader.record()); !taken) return tl::unexpected{taken.error()};
+        } else if (step == Step::refused) {
+            ++refused;
         }
     }
-    refused += reader.counts().damages;
-    return refused;
+    return refused + reader.counts().damages;
 }
 
 // What the environment says counts as far as the command line has not said another way to log in.
@@ -150,45 +141,35 @@ bus::NatsLogin with_environment(bus::NatsLogin login) {
 }
 
 int run_publish(const PublishOptions& options) {
-    constexpr int interrupted_work = 130;
-    constexpr int timed_out = 4;
     watch_interrupt();
     const auto outlet = open_outlet(options.outlet);
-    if (!outlet) {
-        std::fprintf(stderr, "publish: %s\n", outlet.error().message.c_str());
-        return 1;
-    }
-    std::printf("publishing on %s\n", (*outlet)->where().c_str());
-    std::fflush(stdout);
+    if (!outlet) return tell_failure("publish", outlet.error().message);
+    print_output("publishing on " + (*outlet)->where() + "\n");
     if (!wait_for_readers(**outlet, options)) {
-        if (interrupted()) return interrupted_work;
+        if (interrupted()) return exit_code::interrupted;
         std::fprintf(
             stderr,
             "publish: no subscriber connected within %g s; check that bus.endpoints of serve includes %s\n",
             options.wait_s, (*outlet)->where().c_str());
-        return timed_out;
+        return exit_code::timed_out;
     }
     Sender sender{**outlet, options};
     int code = 0;
     for (const std::string& path : expand_paths(options.files)) {
         const Result<std::uint64_t> refused = publish_file(path, sender);
         if (!refused) {
-            std::fprintf(stderr, "publish: %s\n", refused.error().message.c_str());
-            code = 1;
+            code = tell_failure("publish", refused.error().message);
         } else if (*refused > 0) {
             std::fprintf(stderr, "publish: %s: invalid lines or corrupt sections skipped: %llu\n",
                          path.c_str(), static_cast<unsigned long long>(*refused));
         }
     }
-    if (const auto finished = (*outlet)->finish(); !finished) {
-        std::fprintf(stderr, "publish: %s\n", finished.error().message.c_str());
-        code = 1;
-    }
-    std::printf("published %s%s\n", pluralized(sender.sent(), "FPM").c_str(),
-                sender.left_out() > 0
-                    ? (", skipped " + std::to_string(sender.left_out()) + " from other components").c_str()
-                    : "");
-    return interrupted() ? interrupted_work : code;
+    if (const auto finished = (*outlet)->finish(); !finished)
+        code = tell_failure("publish", finished.error().message);
+    const std::string skipped = ", skipped " + std::to_string(sender.left_out()) + " from other components";
+    print_output("published " + pluralized(sender.sent(), "FPM") + (sender.left_out() > 0 ? skipped : "") +
+                 "\n");
+    return interrupted() ? exit_code::interrupted : code;
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
-#include "app/cli/live/command_record.hpp"
-
+// `dynaplan record`: writes what a fleet reports to one journal file.
 #include <csignal>
 
 #include <chrono>
@@ -20,6 +19,7 @@
 #include "app/adapters/live_traffic.hpp"
 #include "app/adapters/preflight.hpp"
 #include "app/adapters/source_parts.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/input/files.hpp"
@@ -37,7 +37,6 @@ namespace dynaplan::app {
 
 namespace {
 
-constexpr int wrong_usage = 2;
 constexpr std::size_t piece_bytes = std::size_t{1} << 20U;
 constexpr std::chrono::milliseconds write_every{200};
 
@@ -205,10 +204,10 @@ int run_record(const ConfigFlags& flags, const RecordOptions& options) {
     for (const std::string& warning : flags.warnings()) spdlog::warn("{}", warning);
     for (const std::string& warning : loaded.warnings) spdlog::warn("{}", warning);
     for (const std::string& problem : loaded.problems) spdlog::error("{}", problem);
-    if (!loaded.ok()) return wrong_usage;
+    if (!loaded.ok()) return exit_code::usage;
     const std::vector<std::string> problems = source_problems(loaded.config);
     for (const std::string& problem : problems) spdlog::error("{}", problem);
-    if (!problems.empty()) return wrong_usage;
+    if (!problems.empty()) return exit_code::usage;
     auto file = OutputFile::create(options.out);
     if (!file) {
         spdlog::error("{}", file.error().message);

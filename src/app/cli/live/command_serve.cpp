@@ -1,12 +1,11 @@
-#include "app/cli/live/command_serve.hpp"
-
+// `dynaplan serve`: loads and checks the configuration, then runs the planner.
 #include <spdlog/spdlog.h>
 #include <CLI/CLI.hpp>
 
-#include <cstdio>
 #include <memory>
 #include <string>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/serve/config_preflight.hpp"
 #include "app/serve/serve.hpp"
@@ -17,19 +16,16 @@ namespace dynaplan::app {
 namespace {
 
 int run_serve(const ConfigFlags& flags) {
-    for (const std::string& warning : flags.warnings())
-        std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    tell_lines("warning: ", flags.warnings());
     const ConfigRequest request = flags.request(process_environment(), false);
-    constexpr int wrong_usage = 2;
-    if (request.deployment) {
-        std::fprintf(stderr,
-                     "--deployment: not supported by serve, which runs all deployments; remove the flag\n");
-        return wrong_usage;
-    }
+    if (request.deployment)
+        return tell_failure("--deployment",
+                            "not supported by serve, which runs all deployments; remove the flag",
+                            exit_code::usage);
     const LoadedDeployments loaded = load_deployments(request);
-    for (const std::string& warning : loaded.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
-    for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
-    if (!loaded.ok()) return wrong_usage;
+    tell_lines("warning: ", loaded.warnings);
+    tell_lines("", loaded.problems);
+    if (!loaded.ok()) return exit_code::usage;
     log_to_stderr(loaded.list.front().config.log);
     const Preflight found = preflight(loaded, request.environment, PreflightMode::serve);
     for (const std::string& warning : found.warnings) spdlog::warn("{}", warning);

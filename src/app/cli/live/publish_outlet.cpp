@@ -25,8 +25,10 @@ std::uint64_t publisher_id() {
 
 class HopOutlet final : public Outlet {
 public:
-    Result<void> open(const std::string& bind) {
-        auto publisher = bus::ZmqPublisher::bind(context_, bind, false);
+    explicit HopOutlet(const OutletRequest& request) : bind_{request.bind} {}
+
+    Result<void> open() {
+        auto publisher = bus::ZmqPublisher::bind(context_, bind_, false);
         if (!publisher) return tl::unexpected{publisher.error()};
         publisher_ = std::move(*publisher);
         return {};
@@ -38,6 +40,7 @@ public:
     }
 
 private:
+    std::string bind_;
     zmq::context_t context_{1};
     std::unique_ptr<bus::ZmqPublisher> publisher_;
 };
@@ -145,27 +148,17 @@ private:
 };
 
 template <class Kind>
-Result<std::unique_ptr<Outlet>> opened(std::unique_ptr<Kind> outlet, Result<void> result) {
-    if (!result) return tl::unexpected{result.error()};
+Result<std::unique_ptr<Outlet>> opened(const OutletRequest& request) {
+    auto outlet = std::make_unique<Kind>(request);
+    if (const auto result = outlet->open(); !result) return tl::unexpected{result.error()};
     return std::unique_ptr<Outlet>{std::move(outlet)};
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Outlet>> open_outlet(const OutletRequest& request) {
-    if (request.bus == "nats") {
-        auto outlet = std::make_unique<NatsOutlet>(request);
-        auto result = outlet->open();
-        return opened(std::move(outlet), std::move(result));
-    }
-    if (request.plane == "event") {
-        auto outlet = std::make_unique<EventOutlet>(request);
-        auto result = outlet->open();
-        return opened(std::move(outlet), std::move(result));
-    }
-    auto outlet = std::make_unique<HopOutlet>();
-    auto result = outlet->open(request.bind);
-    return opened(std::move(outlet), std::move(result));
+    if (request.bus == "nats") return opened<NatsOutlet>(request);
+    return request.plane == "event" ? opened<EventOutlet>(request) : opened<HopOutlet>(request);
 }
 
 }  // namespace dynaplan::app

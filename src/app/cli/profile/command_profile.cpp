@@ -1,12 +1,11 @@
-#include "app/cli/profile/command_profile.hpp"
-
+// `dynaplan profile show|query`: what a profiling sweep says.
 #include <CLI/CLI.hpp>
 
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/profile/command_profile_query.hpp"
 #include "core/config.hpp"
 
@@ -35,7 +34,7 @@ struct Arguments {
 };
 
 // What can be answered is answered, what cannot be read is said: exit code 1 then.
-int run(const Arguments& a, const auto& print) {
+int run(const Arguments& a, const auto& write) {
     ReadyProfile ready{load_profile(a.where), {}, {}};
     LoadedProfile& loaded = ready.loaded;
     if (loaded.prefill.sweep) ready.prefill.emplace(*loaded.prefill.sweep);
@@ -48,12 +47,21 @@ int run(const Arguments& a, const auto& print) {
         }
     }
     if (ready.prefill || ready.decode) {
-        const std::string text = print(ready);
-        std::fwrite(text.data(), 1, text.size(), stdout);
-        std::fflush(stdout);
+        std::string json;
+        ProfileOutput out{{}, wire::JsonWriter{json}};
+        out.json.begin_object();
+        write(out, ready);
+        for (const auto& [name, lines] :
+             {std::pair{"notes", &loaded.notes}, {"problems", &loaded.problems}}) {
+            out.json.key(name).begin_array();
+            for (const std::string& line : *lines) out.json.value(line);
+            out.json.end_array();
+        }
+        out.json.end_object();
+        print_output(a.json ? json + '\n' : out.text);
     }
-    for (const std::string& note : loaded.notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
-    for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
+    tell_lines("warning: ", loaded.notes);
+    tell_lines("", loaded.problems);
     return loaded.problems.empty() ? 0 : 1;
 }
 
@@ -68,10 +76,7 @@ void add_show(CLI::App& profile, int& exit_code) {
     CLI::App* show = profile.add_subcommand("show", "Print the measured latency and throughput by load");
     const auto a = std::make_shared<Arguments>();
     add_where(*show, *a);
-    show->callback([a, &exit_code] {
-        exit_code =
-            run(*a, [&](const ReadyProfile& p) { return a->json ? profile_json(p) : profile_text(p); });
-    });
+    show->callback([a, &exit_code] { exit_code = run(*a, show_profile); });
 }
 
 void add_query(CLI::App& profile, int& exit_code) {
@@ -82,32 +87,23 @@ void add_query(CLI::App& profile, int& exit_code) {
     const CLI::Range tokens{1.0, 1e9};
     const CLI::Range positive{1e-6, 1e9};
     const CLI::Range gpus{std::int64_t{1}, std::int64_t{100'000}};
-    query->add_option("--isl", a->isl, "Input length in tokens")->required()->check(tokens)->type_name("N");
-    query->add_option("--osl", a->osl, "Output length in tokens")->required()->check(tokens)->type_name("N");
-    query->add_option("--ttft", a->ttft_ms, "TTFT target")
-        ->check(positive)
-        ->capture_default_str()
-        ->type_name("MS");
-    query->add_option("--itl", a->itl_ms, "ITL target")
-        ->check(positive)
-        ->capture_default_str()
-        ->type_name("MS");
-    query->add_option("--rate", a->rate, "Requests per second")->check(positive)->type_name("R");
-    query->add_option("--prefill-gpus", a->prefill_gpus, "GPUs per prefill replica")
-        ->check(gpus)
-        ->capture_default_str()
-        ->type_name("N");
-    query->add_option("--decode-gpus", a->decode_gpus, "GPUs per decode replica")
-        ->check(gpus)
-        ->capture_default_str()
-        ->type_name("N");
+    const auto add = [query](const char* name, auto& value, const char* type, const CLI::Range& range,
+                             const char* help) {
+        return query->add_option(name, value, help)->check(range)->type_name(type);
+    };
+    add("--isl", a->isl, "N", tokens, "Input length in tokens")->required();
+    add("--osl", a->osl, "N", tokens, "Output length in tokens")->required();
+    add("--ttft", a->ttft_ms, "MS", positive, "TTFT target")->capture_default_str();
+    add("--itl", a->itl_ms, "MS", positive, "ITL target")->capture_default_str();
+    add("--rate", a->rate, "R", positive, "Requests per second");
+    add("--prefill-gpus", a->prefill_gpus, "N", gpus, "GPUs per prefill replica")->capture_default_str();
+    add("--decode-gpus", a->decode_gpus, "N", gpus, "GPUs per decode replica")->capture_default_str();
     query->add_option("--preset", a->preset, "Rule for choosing the load of a decode engine")
         ->check(CLI::IsMember({"dynaplan", "dynamo"}))
         ->capture_default_str();
     query->callback([a, &exit_code] {
-        exit_code = run(*a, [&](const ReadyProfile& p) {
-            return a->json ? answer_json(p, a->query()) : answer_text(p, a->query());
-        });
+        exit_code =
+            run(*a, [&](ProfileOutput& out, const ReadyProfile& p) { query_profile(out, p, a->query()); });
     });
 }
 

@@ -9,8 +9,8 @@
 #include "core/role.hpp"
 #include "core/units.hpp"
 #include "profile/decode_interpolator.hpp"
-#include "profile/need.hpp"
 #include "profile/prefill_interpolator.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::app {
 
@@ -31,18 +31,11 @@ struct ProfileQuery {
     profile::BestLoad best_load = profile::BestLoad::highest_throughput;
 };
 
-struct ProfileAnswer {
-    std::optional<profile::Need> prefill;
-    std::optional<profile::Need> decode;
-    double context_length = 0.0;  // tokens
-    profile::DecodeLoad load;     // behind `decode`
-    double concurrency = 0.0;     // requests on one decode engine at that load
+struct ProfileOutput {
+    std::string text;
+    wire::JsonWriter json;  // inside an object
 };
-ProfileAnswer answer(const ReadyProfile&, const ProfileQuery&);
-
-std::string profile_text(const ReadyProfile&);
-std::string profile_json(const ReadyProfile&);
-std::string answer_text(const ReadyProfile&, const ProfileQuery&);
-std::string answer_json(const ReadyProfile&, const ProfileQuery&);
+void show_profile(ProfileOutput&, const ReadyProfile&);
+void query_profile(ProfileOutput&, const ReadyProfile&, const ProfileQuery&);
 
 }  // namespace dynaplan::app

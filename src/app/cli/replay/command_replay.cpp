@@ -1,13 +1,10 @@
-#include "app/cli/replay/command_replay.hpp"
-
+// `dynaplan replay`: what the planner decides on a recording, or whether a journal still says the same.
 #include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -28,10 +25,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-int usage(const std::string& message) {
-    std::fprintf(stderr, "replay: %s\n", message.c_str());
-    return exit_code::usage;
-}
+int usage(const std::string& message) { return tell_failure("replay", message, exit_code::usage); }
 
 // Empty when all is well.
 std::string read_roles(const std::vector<std::string>& given, replay::RoleTable& table) {
@@ -128,7 +122,13 @@ void run_kind(ReplayJob& job, JournalOut& journal) {
 }
 
 void write_effects(ReplayJob& job, OutputFile& file) {
-    auto written = file.write(render_effects(job));
+    std::string lines;
+    for (const replay::DecisionRow& row : job.report.decisions()) {
+        if (row.advised) continue;
+        wire::append_effect_json(lines, Effect{row.at, row.scale}, row.fate);
+        lines += '\n';
+    }
+    auto written = file.write(lines);
     if (written) written = file.close();
     if (!written) job.problem(written.error().message);
 }
@@ -182,8 +182,27 @@ void ReplayJob::damaged(const std::string& path, const std::vector<wire::TraceDa
 }
 
 void ReplayJob::refuse(const std::string& why) {
-    std::fprintf(stderr, "replay: %s\n", why.c_str());
-    usage_error = interrupted() ? exit_code::interrupted : exit_code::usage;
+    usage_error = tell_failure("replay", why, interrupted() ? exit_code::interrupted : exit_code::usage);
+}
+
+bool ReplayJob::accept(const std::vector<std::string>& config_problems) {
+    tell_lines("", config_problems);
+    if (!config_problems.empty()) usage_error = exit_code::usage;
+    return config_problems.empty();
+}
+
+void ReplayJob::runs_with(const PlannerConfig& config) {
+    mode = config.mode;
+    preset = config.preset == Preset::dynamo ? "dynamo" : "dynaplan";
+}
+
+std::int64_t ReplayJob::published() const {
+    return std::ranges::count_if(report.decisions(),
+                                 [](const auto& d) { return d.fate.decision_id.has_value(); });
+}
+
+double ReplayJob::fpms_per_second() const {
+    return run_time.count() > 0 ? static_cast<double>(report.passes()) / run_time.count() : 0.0;
 }
 
 ConfigRequest request_for(const ReplayJob& job, bool traffic_source) {
@@ -192,13 +211,8 @@ ConfigRequest request_for(const ReplayJob& job, bool traffic_source) {
 
 std::optional<LoadedConfig> load_for(ReplayJob& job, const ConfigRequest& request) {
     LoadedConfig loaded = load_config(request);
-    if (!loaded.ok()) {
-        for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
-        job.usage_error = exit_code::usage;
-        return std::nullopt;
-    }
-    job.mode = loaded.config.planner.mode;
-    job.preset = preset_name(loaded.config.planner.preset);
+    if (!job.accept(loaded.problems)) return std::nullopt;
+    job.runs_with(loaded.config.planner);
     return loaded;
 }
 
@@ -221,11 +235,8 @@ void follow_schedules(replay::Session& session, const AppConfig& config, Schedul
 Result<WarmUp> warm_up_for(ReplayJob& job, const LoadedConfig& loaded) {
     auto warm_up = read_warm_up(loaded.config);
     if (!warm_up) return tl::unexpected{warm_up.error()};
-    const auto append = [](std::vector<std::string>& to, const std::vector<std::string>& lines) {
-        to.insert(to.end(), lines.begin(), lines.end());
-    };
-    append(job.notes, warm_up->remarks);
-    append(job.warnings, warm_up->warnings);
+    job.notes.insert(job.notes.end(), warm_up->remarks.begin(), warm_up->remarks.end());
+    job.warnings.insert(job.warnings.end(), warm_up->warnings.begin(), warm_up->warnings.end());
     // A replay shows no other warning of the configuration: this one explains why a trace changes nothing.
     for (const std::string& warning : loaded.warnings) {
         if (warning.find("load_predictor_warmup_trace") != std::string::npos) job.warnings.push_back(warning);
@@ -244,25 +255,21 @@ bool JournalOut::create() {
     return true;
 }
 
-replay::Tape* JournalOut::begin(replay::Session& session, std::string config_json, TimePoint first,
-                                std::int64_t unix_ms) {
-    if (!file_) return nullptr;
-    wire::JournalHeader header;
-    header.started_unix_ms = unix_ms;
-    header.program_version = std::string{program_version};
-    header.config_json = std::move(config_json);
-    tape_.begin(header, session, first);
-    return &tape_;
+void JournalOut::begin(replay::Session& session, std::string config_json, TimePoint first,
+                       std::int64_t unix_ms) {
+    if (file_)
+        session.begin_segment(bytes_, {0, unix_ms, std::string{program_version}, std::move(config_json)},
+                              first);
 }
 
 void JournalOut::flush(bool all) {
     constexpr std::size_t enough = std::size_t{1} << 20U;
-    if (!file_ || (tape_.bytes().size() < enough && !all)) return;
-    if (const auto written = file_->write(tape_.bytes()); !written) {
+    if (!file_ || (bytes_.size() < enough && !all)) return;
+    if (const auto written = file_->write(bytes_); !written) {
         job_.problem(written.error().message);
         file_.reset();
     }
-    tape_.bytes().clear();
+    bytes_.clear();
 }
 
 void JournalOut::finish() {
@@ -296,10 +303,7 @@ std::optional<TimePoint> time_of(const std::string& text) {
     return at_seconds(seconds);
 }
 
-}  // namespace
-
-int run_replay(const ReplayOptions& asked) {
-    ReplayOptions options = asked;
+int run_replay(ReplayOptions options) {
     ReplayJob job{options};
     if (const std::string wrong = read_roles(options.roles, job.roles); !wrong.empty()) return usage(wrong);
     if (options.assume && *options.assume == "never") job.assume = replay::Assume::nothing;
@@ -315,9 +319,7 @@ int run_replay(const ReplayOptions& asked) {
     const std::vector<std::string> paths = replay_input_paths(job);
     if (const std::string wrong = check_outputs(options, paths); !wrong.empty()) return usage(wrong);
     // A wrong configuration is told before anything is read.
-    if (!load_for(job, request_for(job, false))) return job.code();
-    job.mode.reset();
-    job.preset.reset();
+    if (!job.accept(load_config(request_for(job, false)).problems)) return job.code();
     job.warnings = options.flags.warnings();
 
     for (const std::string& path : paths) {
@@ -330,7 +332,7 @@ int run_replay(const ReplayOptions& asked) {
     }
     if (const std::string wrong = check_kinds(job); !wrong.empty()) return usage(wrong);
     if (job.inputs.empty()) {
-        for (const std::string& p : job.problems) std::fprintf(stderr, "replay: %s\n", p.c_str());
+        tell_lines("replay: ", job.problems);
         return job.code();
     }
 
@@ -349,7 +351,10 @@ int run_replay(const ReplayOptions& asked) {
     if (!journal.create()) return usage(job.problems.back());
 
     watch_interrupt();
+    const auto began = std::chrono::steady_clock::now();
     run_kind(job, journal);
+    job.run_time = std::chrono::steady_clock::now() - began - job.read_time;
+    job.stopped = interrupted();
     journal.finish();
     if (effects) write_effects(job, *effects);
     if (job.usage_error != 0) return job.code();
@@ -358,13 +363,13 @@ int run_replay(const ReplayOptions& asked) {
             "--explain: the time is after the end of the run; explaining the last tick");
     if (options.report && !job.stopped) write_replay_report(job, paths);
 
-    const std::string text = options.json ? render_json(job) : render_text(job);
-    std::fwrite(text.data(), 1, text.size(), stdout);
-    std::fflush(stdout);
-    for (const std::string& w : job.warnings) std::fprintf(stderr, "warning: %s\n", w.c_str());
-    for (const std::string& p : job.problems) std::fprintf(stderr, "replay: %s\n", p.c_str());
+    print_output(options.json ? render_json(job) : render_text(job));
+    tell_lines("warning: ", job.warnings);
+    tell_lines("replay: ", job.problems);
     return job.code();
 }
+
+}  // namespace
 
 void add_replay_command(CLI::App& app, int& exit_code) {
     CLI::App* replay =
@@ -411,11 +416,9 @@ void add_replay_command(CLI::App& app, int& exit_code) {
         try {
             exit_code = run_replay(*options);
         } catch (const std::bad_alloc&) {
-            std::fputs(
-                "replay: out of memory; raise the memory limit, or replay fewer workers or a shorter "
-                "period\n",
-                stderr);
-            exit_code = exit_code::failed;
+            exit_code = tell_failure(
+                "replay",
+                "out of memory; raise the memory limit, or replay fewer workers or a shorter period");
         }
     });
 }

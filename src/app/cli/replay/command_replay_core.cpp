@@ -86,7 +86,6 @@ void play(ReplayJob& job, const InputFile& input, std::string_view text) {
 }  // namespace
 
 void replay_core_scenarios(ReplayJob& job) {
-    const auto began = std::chrono::steady_clock::now();
     for (InputFile& input : job.inputs) {
         const auto text = input.read_all(scenario_bytes_max);
         if (!text) {
@@ -96,8 +95,6 @@ void replay_core_scenarios(ReplayJob& job) {
         play(job, input, *text);
         if (interrupted() || !job.differences.empty()) break;
     }
-    job.run_time = std::chrono::steady_clock::now() - began;
-    job.stopped = interrupted();
 }
 
 }  // namespace dynaplan::app

@@ -9,7 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "app/cli/replay/command_replay.hpp"
+#include "app/cli/commands.hpp"
+#include "app/cli/config_flags.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
 #include "app/input/warm_up.hpp"
@@ -18,7 +19,6 @@
 #include "replay/scenario_player.hpp"
 #include "replay/session.hpp"
 #include "replay/shadow_run.hpp"
-#include "replay/tape.hpp"
 #include "replay/trace_roles.hpp"
 
 namespace dynaplan::replay {
@@ -27,13 +27,18 @@ struct Sizing;
 
 namespace dynaplan::app {
 
-namespace exit_code {
-inline constexpr int done = 0;
-inline constexpr int failed = 1;
-inline constexpr int usage = 2;
-inline constexpr int diverged = 3;
-inline constexpr int interrupted = 130;
-}  // namespace exit_code
+struct ReplayOptions {
+    std::vector<std::string> files;
+    ConfigFlags flags;
+    bool with_policy = false;           // --config, --preset, --set or an older flag was given
+    std::vector<std::string> roles;     // COMPONENT=ROLE
+    std::optional<std::string> assume;  // acknowledged, never; default by the kind of input
+    std::optional<std::string> effects;
+    std::optional<std::string> journal;
+    std::optional<std::string> report;   // a page
+    std::optional<std::string> explain;  // a time: why the planner stood as it did
+    bool json = false;
+};
 
 // Both sides of a difference, ready to be shown.
 struct Difference {
@@ -80,10 +85,13 @@ struct ReplayJob {
     void damaged(const std::string& path, const std::vector<wire::TraceDamage>& first, std::uint64_t count);
     // Tells why nothing is run.
     void refuse(const std::string& why);
+    // False if a configuration has problems; they are told, and nothing is run.
+    bool accept(const std::vector<std::string>& config_problems);
+    void runs_with(const PlannerConfig&);  // sets the mode and the preset
+    [[nodiscard]] std::int64_t published() const;
+    [[nodiscard]] double fpms_per_second() const;
     [[nodiscard]] int code() const;
 };
-
-inline std::string preset_name(Preset preset) { return preset == Preset::dynamo ? "dynamo" : "dynaplan"; }
 
 // Loads the configuration that the flags ask for; prints its problems and sets usage_error when it is wrong.
 std::optional<LoadedConfig> load_for(ReplayJob&, const ConfigRequest&);
@@ -100,14 +108,14 @@ public:
     explicit JournalOut(ReplayJob& job) : job_{job} {}
     // False when the file cannot be written.
     bool create();
-    replay::Tape* begin(replay::Session&, std::string config_json, TimePoint first, std::int64_t unix_ms);
+    void begin(replay::Session&, std::string config_json, TimePoint first, std::int64_t unix_ms);
     void flush(bool all = false);
     void finish();
 
 private:
     ReplayJob& job_;
     std::optional<OutputFile> file_;
-    replay::Tape tape_;
+    std::string bytes_;
 };
 
 void replay_traces(ReplayJob&, JournalOut&);
@@ -118,6 +126,5 @@ void replay_core_scenarios(ReplayJob&);
 
 std::string render_text(const ReplayJob&);
 std::string render_json(const ReplayJob&);
-std::string render_effects(const ReplayJob&);
 
 }  // namespace dynaplan::app

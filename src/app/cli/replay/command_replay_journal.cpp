@@ -1,6 +1,7 @@
 // Journals: verified, or replayed under another configuration.
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 #include <variant>
 
@@ -11,7 +12,6 @@
 #include "core/plural.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/budget_player.hpp"
-#include "replay/event_feed.hpp"
 #include "replay/journal_player.hpp"
 #include "wire/journal/journal_reader.hpp"
 
@@ -23,29 +23,20 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t records_between_looks = 1024;
 
-struct Segment {
-    std::size_t input = 0;
-    std::uint64_t number = 0;
-};
-
 // By the number in the header; a file that has none readable comes last and is reported when it is opened.
-std::vector<Segment> in_order(ReplayJob& job) {
-    std::vector<Segment> segments;
-    for (std::size_t i = 0; i < job.inputs.size(); ++i) {
-        std::uint64_t number = UINT64_MAX;
-        if (const auto reader = wire::JournalReader::open(job.inputs[i].head()))
-            number = reader->header().segment;
-        segments.push_back({i, number});
-    }
-    std::stable_sort(segments.begin(), segments.end(),
-                     [](const Segment& a, const Segment& b) { return a.number < b.number; });
+std::vector<InputFile*> in_order(ReplayJob& job) {
+    std::vector<InputFile*> segments;
+    for (InputFile& input : job.inputs) segments.push_back(&input);
+    std::ranges::stable_sort(segments, {}, [](const InputFile* input) {
+        const auto reader = wire::JournalReader::open(input->head());
+        return reader ? reader->header().segment : UINT64_MAX;
+    });
     return segments;
 }
 
 void count_engines(ReplayJob& job, const plan::Planner& planner) {
     job.policy = plan::StoredState::policy_name(planner);
-    job.mode = planner.config().mode;
-    job.preset = preset_name(planner.config().preset);
+    job.runs_with(planner.config());
     for (const Role role : all_roles)
         job.engines[role] = static_cast<std::int64_t>(planner.engines().known(role));
 }
@@ -67,12 +58,10 @@ void play_segment(ReplayJob& job, const InputFile& input, MappedSegment& segment
     if (status == Status::damaged) job.problem(input.path() + ": " + player.problem());
     if (status == Status::diverged) {
         const replay::Divergence& d = player.divergence();
-        char time[40];
-        std::snprintf(time, sizeof time, "%.9g", seconds_of(d.at));
-        job.differences.push_back({input.path() + ": first difference at offset " + std::to_string(d.offset) +
-                                       ", t " + time + " (event at offset " + std::to_string(d.event_offset) +
-                                       ")",
-                                   d.event, d.recorded, d.replayed});
+        job.differences.push_back(
+            {fmt::format("{}: first difference at offset {}, t {:.9g} (event at offset {})", input.path(),
+                         d.offset, seconds_of(d.at), d.event_offset),
+             d.event, d.recorded, d.replayed});
     }
 }
 
@@ -93,12 +82,7 @@ bool choose_config(ReplayJob& job, LoadedConfig& loaded, const plan::Planner& re
     PlannerConfig& config = loaded.config.planner;
     if (!job.options.flags.has_config()) {
         PlannerConfig own = recorded.config();
-        const auto problems = set_fields(own, set_by_flags(loaded), false);
-        for (const std::string& p : problems) std::fprintf(stderr, "%s\n", p.c_str());
-        if (!problems.empty()) {
-            job.usage_error = exit_code::usage;
-            return false;
-        }
+        if (!job.accept(set_fields(own, set_by_flags(loaded), false))) return false;
         config = own;
     }
     for (const Role role : all_roles) {
@@ -114,8 +98,7 @@ bool choose_config(ReplayJob& job, LoadedConfig& loaded, const plan::Planner& re
         fill(&Capabilities::context_length);
         fill(&Capabilities::max_kv_tokens);
     }
-    job.mode = config.mode;
-    job.preset = preset_name(config.preset);
+    job.runs_with(config);
     return true;
 }
 
@@ -161,7 +144,7 @@ public:
             } else if (item->kind == wire::JournalItemKind::event && session_ && !is_answer(event.body)) {
                 if (auto* set = std::get_if<ScheduleSet>(&event.body); set != nullptr && replaces_schedules_)
                     std::erase_if(set->ranges, [](const ScheduleRange& range) { return !range.one_off; });
-                if (const auto fed = feed_->feed(event); !fed)
+                if (const auto fed = session_->run(event); !fed)
                     job_.refusals.add("refused", input.path(), 0, fed.error().message);
             }
         }
@@ -179,14 +162,10 @@ private:
             return false;
         }
         if (!choose_config(job_, loaded_, *recorded)) return false;
-        const auto past = warm_up_for(job_, loaded_);
-        if (!past) {
-            job_.refuse(past.error().message);
-            return false;
-        }
         session_ = std::make_unique<replay::Session>(loaded_.config.planner, job_.assume,
                                                      coordinator_of(loaded_.config));
-        if (const auto given = past->give_to(session_->planner()); !given) {
+        const auto warm = [this](const WarmUp& past) { return past.give_to(session_->planner()); };
+        if (const auto given = warm_up_for(job_, loaded_).and_then(warm); !given) {
             job_.refuse(given.error().message);
             return false;
         }
@@ -200,8 +179,8 @@ private:
         } else if (!first.ranges.empty()) {
             session_->follow_schedule(std::move(first), {}, {});
         }
-        replay::Tape* tape = journal_.begin(*session_, header_config(loaded_), checkpoint.at, unix_ms);
-        feed_.emplace(*session_, job_.report, tape);
+        journal_.begin(*session_, header_config(loaded_), checkpoint.at, unix_ms);
+        session_->report_to(job_.report);
         return true;
     }
 
@@ -209,30 +188,22 @@ private:
     JournalOut& journal_;
     LoadedConfig loaded_;
     std::unique_ptr<replay::Session> session_;
-    std::optional<replay::EventFeed> feed_;
     bool replaces_schedules_ = false;  // the recorded ones, with those of the configuration
 };
 
 // Calls `play(input, segment)` for each segment in order until it answers false.
 template <class Play>
 void each_segment(ReplayJob& job, Play play) {
-    const std::vector<Segment> segments = in_order(job);
-    if (const auto first = wire::JournalReader::open(job.inputs[segments.front().input].head()))
+    const std::vector<InputFile*> segments = in_order(job);
+    if (const auto first = wire::JournalReader::open(segments.front()->head()))
         job.report.set_origin(first->header().started_unix_ms);
-    for (const Segment& segment : segments) {
+    for (InputFile* input : segments) {
         if (interrupted()) return;
-        InputFile& input = job.inputs[segment.input];
         const auto began = Clock::now();
-        auto bytes = MappedSegment::open(input);
+        auto bytes = MappedSegment::open(*input);
         job.read_time += Clock::now() - began;
-        if (!bytes) {
-            job.problem(bytes.error().message);
-            continue;
-        }
-        const auto read = Clock::now();
-        const bool more = play(input, *bytes);
-        job.run_time += Clock::now() - read;
-        if (!more) return;
+        if (!bytes) job.problem(bytes.error().message);
+        if (bytes && !play(*input, *bytes)) return;
     }
 }
 
@@ -246,19 +217,15 @@ void replay_budget_journals(ReplayJob& job) {
         for (std::string& remark : player.take_remarks())
             job.warnings.push_back(input.path() + ": " + std::move(remark));
         if (const auto& d = player.difference()) {
-            job.differences.push_back({input.path() + ": first difference at offset " +
-                                           std::to_string(d->offset) + ", t " +
-                                           std::to_string(seconds_of(d->at)),
-                                       {},
-                                       d->recorded,
-                                       d->replayed});
+            const std::string where = fmt::format("{}: first difference at offset {}, t {:f}", input.path(),
+                                                  d->offset, seconds_of(d->at));
+            job.differences.push_back({where, {}, d->recorded, d->replayed});
         }
         return job.differences.empty();
     });
     job.kind = "journal of a shared budget";
     job.notes.push_back(pluralized(player.calls(), "arbiter call"));
     job.effects_verified = player.lines_verified();
-    job.stopped = interrupted();
 }
 
 }  // namespace
@@ -280,7 +247,6 @@ void replay_journals(ReplayJob& job) {
         job.warnings.push_back(pluralized(player.effects_unverified(), "effect") +
                                " not verified because earlier events were dropped");
     }
-    job.stopped = interrupted();
 }
 
 void replay_journals_with_policy(ReplayJob& job, JournalOut& journal) {
@@ -293,7 +259,6 @@ void replay_journals_with_policy(ReplayJob& job, JournalOut& journal) {
     });
     job.notes.emplace_back("configuration differs from the journal's; verification skipped");
     retry.finish();
-    job.stopped = interrupted();
 }
 
 }  // namespace dynaplan::app

@@ -1,6 +1,4 @@
 // The result of a replay for programs: the same as the text, as one JSON object.
-#include <algorithm>
-
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "app/version.hpp"
@@ -20,6 +18,11 @@ using wire::JsonWriter;
 
 std::int64_t whole(std::uint64_t n) { return static_cast<std::int64_t>(n); }
 
+template <class Enum>
+std::optional<std::string_view> name_of(const std::optional<Enum>& value) {
+    return value ? std::optional{to_string(*value)} : std::nullopt;
+}
+
 void write_decisions(JsonWriter& w, const RunReport& report) {
     w.key("decisions").begin_array();
     for (const DecisionRow& row : report.decisions()) {
@@ -29,10 +32,8 @@ void write_decisions(JsonWriter& w, const RunReport& report) {
         } else {
             w.member("proposal", row.scale.proposal);
             w.member_or_null("decision_id", row.fate.decision_id);
-            w.key("refused");
-            row.fate.refused ? w.value(to_string(*row.fate.refused)) : w.null();
-            w.key("outcome");
-            row.outcome ? w.value(to_string(*row.outcome)) : w.null();
+            w.member_or_null("refused", name_of(row.fate.refused));
+            w.member_or_null("outcome", name_of(row.outcome));
         }
         w.member_or_null("ready_prefill", count_of(row.ready.prefill));
         w.member_or_null("ready_decode", count_of(row.ready.decode));
@@ -91,11 +92,7 @@ void write_summary(JsonWriter& w, const ReplayJob& job) {
     const RunReport& r = job.report;
     w.key("summary").begin_object().member("ticks", r.ticks());
     w.member("load_ticks", r.load_ticks()).member("throughput_ticks", r.throughput_ticks());
-    const auto& rows = r.decisions();
-    w.member("decisions", whole(rows.size()));
-    w.member("published", std::int64_t{std::count_if(rows.begin(), rows.end(), [](const DecisionRow& d) {
-                 return d.fate.decision_id.has_value();
-             })});
+    w.member("decisions", whole(r.decisions().size())).member("published", job.published());
     write_counts(w, "decisions_by_reason", r.decision_reasons());
     write_counts(w, "load_reasons", r.load_reasons());
     write_counts(w, "throughput_reasons", r.throughput_reasons());
@@ -106,8 +103,7 @@ void write_summary(JsonWriter& w, const ReplayJob& job) {
     w.member("span_s", seconds_of(r.last()) - seconds_of(r.first()));
     w.member_or_null("origin_unix_ms", job.origin_unix_ms);
     w.member("read_s", job.read_time.count()).member("run_s", job.run_time.count());
-    w.member("fpm_per_s",
-             job.run_time.count() > 0 ? static_cast<double>(r.passes()) / job.run_time.count() : 0.0);
+    w.member("fpm_per_s", job.fpms_per_second());
     w.key("effects_verified");
     job.effects_verified ? w.value(whole(*job.effects_verified)) : w.null();
     w.member_or_null("expectations", job.expectations);
@@ -145,11 +141,8 @@ std::string render_json(const ReplayJob& job) {
     w.key("files").begin_array();
     for (const InputFile& input : job.inputs) w.value(std::string_view{input.path()});
     w.end_array();
-    w.key("mode");
-    job.mode ? w.value(to_string(*job.mode)) : w.null();
-    w.key("preset");
-    job.preset ? w.value(std::string_view{*job.preset}) : w.null();
-    if (job.policy) w.member("policy", std::string_view{*job.policy});
+    w.member_or_null("mode", name_of(job.mode)).member_or_null("preset", job.preset);
+    w.member_if("policy", job.policy);
     write_texts(w, "inferred", job.notes);
     write_decisions(w, job.report);
     if (const auto& explained = job.report.explained()) {
@@ -163,11 +156,8 @@ std::string render_json(const ReplayJob& job) {
     if (job.changed_decisions) write_changed_decisions(w, *job.changed_decisions);
     w.key("differences").begin_array();
     for (const Difference& d : job.differences) {
-        w.begin_object()
-            .member("where", std::string_view{d.where})
-            .member("event", std::string_view{d.event});
-        w.member("recorded", std::string_view{d.recorded});
-        w.member("replayed", std::string_view{d.replayed}).end_object();
+        w.begin_object().member("where", d.where).member("event", d.event);
+        w.member("recorded", d.recorded).member("replayed", d.replayed).end_object();
     }
     w.end_array();
     write_texts(w, "warnings", job.warnings);

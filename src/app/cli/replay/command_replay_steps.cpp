@@ -1,5 +1,6 @@
 // Step-protocol and scenario files.
-#include <cstdio>
+#include <fmt/format.h>
+
 #include <string>
 
 #include "app/cli/replay/command_replay_job.hpp"
@@ -20,22 +21,17 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
         ConfigRequest request = request_for(job, true);
         if (!text.empty()) request.config = std::string{text};
         loaded = load_config(request);
-        if (!loaded->ok()) {
-            std::string all;
-            for (const std::string& p : loaded->problems) all += (all.empty() ? "" : "; ") + p;
-            return failure(all);
-        }
-        job.mode = loaded->config.planner.mode;
-        job.preset = preset_name(loaded->config.planner.preset);
+        if (!loaded->ok()) return failure(fmt::format("{}", fmt::join(loaded->problems, "; ")));
+        job.runs_with(loaded->config.planner);
         auto warm_up = warm_up_for(job, *loaded);
         if (!warm_up) return tl::unexpected{warm_up.error()};
         past = std::move(*warm_up);
         return replay::ScenarioConfig{loaded->config.planner, coordinator_of(loaded->config)};
     };
-    const auto begin = [&](replay::Session& session, const replay::ScenarioConfig&, TimePoint first) {
+    const auto begin = [&](replay::Session& session, TimePoint first) {
         if (const auto given = past.give_to(session.planner()); !given) job.problem(given.error().message);
         follow_schedules(session, loaded->config);
-        return journal.begin(session, header_config(*loaded), first, 0);
+        journal.begin(session, header_config(*loaded), first, 0);
     };
     replay::ScenarioPlayer player{input.path(), job.assume, job.report,       job.refusals,
                                   configure,    begin,      temporary_spool()};
@@ -57,9 +53,7 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
         } else if (got == Got::too_long) {
             job.refusals.add("too_long", input.path(), lines.number(), "longer than 1 MiB");
         } else if (const auto taken = player.take_line(lines.text(), lines.number()); !taken) {
-            std::fprintf(stderr, "%s\n", taken.error().message.c_str());
-            job.usage_error = exit_code::usage;
-            return false;
+            return job.accept({taken.error().message});
         }
         journal.flush();
     }
@@ -76,20 +70,14 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
 }  // namespace
 
 void replay_steps(ReplayJob& job, JournalOut& journal) {
-    const auto began = std::chrono::steady_clock::now();
     Progress progress;
-    if (job.options.journal && job.inputs.size() > 1) {
-        std::fprintf(stderr, "replay: --journal requires a single step-protocol file\n");
-        job.usage_error = exit_code::usage;
-        return;
-    }
+    if (job.options.journal && job.inputs.size() > 1)
+        return job.refuse("--journal requires a single step-protocol file");
     for (InputFile& input : job.inputs) {
         if (interrupted() || !play(job, input, journal, progress)) break;
     }
     if (job.report.passes() + job.report.other_events() + job.report.ticks() == 0 && job.refusals.total() > 0)
         job.problem("nothing to replay: no valid lines");
-    job.run_time = std::chrono::steady_clock::now() - began;
-    job.stopped = interrupted();
 }
 
 }  // namespace dynaplan::app

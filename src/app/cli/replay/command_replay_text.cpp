@@ -11,7 +11,6 @@
 #include "core/plural.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/step/explanation.hpp"
-#include "wire/step/json_effect.hpp"
 
 namespace dynaplan::app {
 
@@ -152,11 +151,8 @@ void append_refusals(std::string& out, const replay::Refusals& refusals) {
     for (const auto& [name, cause] : refusals.causes()) {
         out += fmt::format("    {:>8}  {}\n", cause.count, name);
         for (const replay::RefusedPlace& p : cause.places) {
-            if (p.file.empty()) {
-                out += fmt::format("              {}\n", p.message);
-            } else {
-                out += fmt::format("              {}:{}: {}\n", p.file, p.line, p.message);
-            }
+            const std::string place = p.file.empty() ? "" : fmt::format("{}:{}: ", p.file, p.line);
+            out += fmt::format("              {}{}\n", place, p.message);
         }
     }
 }
@@ -179,10 +175,7 @@ void append_summary(std::string& out, const ReplayJob& job) {
     if (job.origin_unix_ms) out += fmt::format(", time 0 is {}", date_text(*job.origin_unix_ms));
     out += fmt::format("\n  ticks       {} ({} load, {} throughput)\n", r.ticks(), r.load_ticks(),
                        r.throughput_ticks());
-    const auto& rows = r.decisions();
-    const auto published =
-        std::count_if(rows.begin(), rows.end(), [](const DecisionRow& d) { return d.fate.decision_id; });
-    out += fmt::format("  decisions   {} proposed, {} published: {}\n", rows.size(), published,
+    out += fmt::format("  decisions   {} proposed, {} published: {}\n", r.decisions().size(), job.published(),
                        counts_text(r.decision_reasons()));
     out += fmt::format("  load        {}\n", counts_text(r.load_reasons()));
     if (r.throughput_ticks() > 0)
@@ -206,10 +199,8 @@ void append_summary(std::string& out, const ReplayJob& job) {
         out += fmt::format("  expected    {}, {} failed\n", pluralized(*job.expectations, "expectation"),
                            job.differences.size());
     const double total = job.read_time.count() + job.run_time.count();
-    const double speed =
-        job.run_time.count() > 0 ? static_cast<double>(r.passes()) / job.run_time.count() : 0.0;
     out += fmt::format("  elapsed     {:.3f} s ({:.3f} s reading), {:.0f} FPM/s replayed\n", total,
-                       job.read_time.count(), speed);
+                       job.read_time.count(), job.fpms_per_second());
     if (job.stopped) out += "  interrupted: the rest was not replayed\n";
 }
 
@@ -222,10 +213,6 @@ void append_block(std::string& out, std::string_view label, std::string_view tex
         first = false;
     }
 }
-
-}  // namespace
-
-namespace {
 
 std::string target_text(const ScalingTarget& target) {
     std::string text;
@@ -277,16 +264,6 @@ std::string render_text(const ReplayJob& job) {
                      d.recorded.empty() ? "(nothing)" : d.recorded);
         append_block(out, job.expectations ? "got" : "replayed",
                      d.replayed.empty() ? "(nothing)" : d.replayed);
-    }
-    return out;
-}
-
-std::string render_effects(const ReplayJob& job) {
-    std::string out;
-    for (const DecisionRow& row : job.report.decisions()) {
-        if (row.advised) continue;
-        wire::append_effect_json(out, Effect{row.at, row.scale}, row.fate);
-        out += '\n';
     }
     return out;
 }

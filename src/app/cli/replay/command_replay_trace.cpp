@@ -1,6 +1,5 @@
 // FPM traces, with lines of the step protocol among them or beside them.
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "app/cli/replay/command_replay_job.hpp"
@@ -9,7 +8,6 @@
 #include "app/input/temporary_spool.hpp"
 #include "core/algorithm_choice.hpp"
 #include "plan/planner_state.hpp"
-#include "replay/event_feed.hpp"
 #include "replay/recording.hpp"
 #include "replay/sizing_run.hpp"
 #include "replay/timeline.hpp"
@@ -23,40 +21,26 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-void read_pending(wire::TraceReader& reader, replay::Recording& recording, bool& ended) {
-    using Step = wire::TraceReader::Step;
-    for (;;) {
-        switch (reader.next()) {
-            case Step::record: recording.take(reader.record(), reader.line_number()); break;
-            case Step::other: recording.take_line(reader.text(), reader.line_number()); break;
-            case Step::refused:
-                recording.refuse(wire::describe(reader.error()), reader.line_number(),
-                                 wire::explain_trace_line(reader.error(), reader.text()));
-                break;
-            case Step::need_more: return;
-            case Step::end: ended = true; return;
-        }
-    }
-}
-
 void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, Progress& progress) {
     recording.begin_file(input.path());
+    using Step = wire::TraceReader::Step;
     wire::TraceReader reader;
     std::uint64_t done = 0;
-    bool ended = false;
-    while (!ended && !interrupted()) {
+    for (Step step = reader.next(); step != Step::end; step = reader.next()) {
+        if (step == Step::record) recording.take(reader.record(), reader.line_number());
+        if (step == Step::other) recording.take_line(reader.text(), reader.line_number());
+        if (step == Step::refused)
+            recording.refuse(wire::describe(reader.error()), reader.line_number(),
+                             wire::explain_trace_line(reader.error(), reader.text()));
+        if (step != Step::need_more) continue;
+        if (interrupted()) break;
         const auto piece = input.read();
         if (!piece) {
             job.problem(piece.error().message);
             break;
         }
-        if (piece->empty()) {
-            reader.finish();
-        } else {
-            reader.feed(*piece);
-        }
+        piece->empty() ? reader.finish() : reader.feed(*piece);
         done += piece->size();
-        read_pending(reader, recording, ended);
         progress.show("reading " + input.path(), done, input.size());
     }
     input.close();
@@ -106,15 +90,14 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
     const bool given = job.options.flags.has_config() || loaded->origins.contains("mode");
     if (given) job.roles.set_mode(loaded->config.planner.mode);
     replay::TraceFacts facts = facts_of(recording, job.roles);
-    if (facts.unknown_components.size() > 0 && facts.role.prefill.engines + facts.role.decode.engines == 0) {
-        std::fprintf(stderr, "replay: unknown role for component %s: use --role COMPONENT=ROLE\n",
-                     names_of(facts.unknown_components).c_str());
-        job.usage_error = exit_code::usage;
-        return std::nullopt;
-    }
     if (!facts.unknown_components.empty()) {
-        job.warnings.push_back("unknown role for component " + names_of(facts.unknown_components) +
-                               ": use --role COMPONENT=ROLE");
+        const std::string unknown = "unknown role for component " + names_of(facts.unknown_components) +
+                                    ": use --role COMPONENT=ROLE";
+        if (facts.role.prefill.engines + facts.role.decode.engines == 0) {
+            job.refuse(unknown);
+            return std::nullopt;
+        }
+        job.warnings.push_back(unknown);
     }
     if (!job.options.flags.has_config()) {
         const Mode mode = given ? loaded->config.planner.mode : mode_of(facts);
@@ -139,17 +122,14 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
     }
     if (uses_pipeline(loaded->config.planner)) leave_kv_limit_open(job, loaded->config.planner, facts);
     for (std::string& note : complete(loaded->config.planner, facts)) job.notes.push_back(std::move(note));
-    if (const auto problems = problems_of(loaded->config.planner); !problems.empty()) {
-        for (const std::string& p : problems) std::fprintf(stderr, "%s\n", p.c_str());
-        job.usage_error = exit_code::usage;
-        return std::nullopt;
-    }
+    if (!job.accept(problems_of(loaded->config.planner))) return std::nullopt;
     for (const Role role : all_roles) job.engines[role] = facts.role[role].engines;
     return loaded;
 }
 
-void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Recording& recording,
-         JournalOut& journal, Progress& progress, const std::function<void(const Event&)>& before_each) {
+void run(const replay::Timeline& timeline, replay::Session& session, replay::ModelScore& score,
+         replay::Recording& recording, JournalOut& journal, Progress& progress) {
+    replay::TraceFeed feed{session};
     constexpr std::size_t between_looks = 4096;
     Event event;
     for (std::size_t i = 0; i < timeline.size(); ++i) {
@@ -159,7 +139,7 @@ void run(const replay::Timeline& timeline, replay::TraceFeed& feed, replay::Reco
             journal.flush();
         }
         timeline.event(i, event);
-        before_each(event);
+        score.take(session.planner(), event);
         if (const auto fed = feed.feed(event); !fed)
             recording.refusals().add("step_line", "", 0, fed.error().message);
     }
@@ -188,12 +168,10 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     Progress progress;
     replay::Recording recording{temporary_spool()};
     for (InputFile& input : job.inputs) read_file(job, input, recording, progress);
-    const auto read = Clock::now();
-    job.read_time = read - began;
+    job.read_time = Clock::now() - began;
 
     if (recording.engines().empty()) {
         job.refusals = recording.refusals();
-        job.stopped = interrupted();
         return job.problem(no_fpms_message(job));
     }
     const auto loaded = settle(job, recording);
@@ -216,18 +194,14 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
             return job.refuse(given.error().message);
         Event first;
         timeline.event(0, first);
-        replay::Tape* tape = journal.begin(session, header_config(*loaded), first.at, timeline.origin_ms());
-        replay::EventFeed events{session, job.report, tape};
-        replay::TraceFeed feed{session, events};
+        journal.begin(session, header_config(*loaded), first.at, timeline.origin_ms());
+        session.report_to(job.report);
         replay::ModelScore score;
-        run(timeline, feed, recording, journal, progress,
-            [&](const Event& event) { score.take(session.planner(), event); });
+        run(timeline, session, score, recording, journal, progress);
         job.policy = plan::StoredState::policy_name(session.planner());
         add_sizing(job, timeline, session.planner(), score, progress);
     }
     job.refusals = recording.refusals();
-    job.run_time = Clock::now() - read;
-    job.stopped = interrupted();
 }
 
 }  // namespace dynaplan::app

@@ -1,9 +1,9 @@
-#include "app/cli/replay/command_report.hpp"
-
+// `dynaplan report`: a journal as a page, or as tables.
 #include <CLI/CLI.hpp>
 
 #include <memory>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/replay/report_files.hpp"
 
 namespace dynaplan::app {

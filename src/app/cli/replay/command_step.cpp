@@ -1,5 +1,6 @@
-#include "app/cli/replay/command_step.hpp"
-
+// `dynaplan step`: the core as a filter, lines of the step protocol in on stdin and out on stdout
+// (proto/step.md).
+#include <fmt/format.h>
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
@@ -36,47 +37,34 @@ bool write_all(std::string& out) {
 void tell_refusals(const replay::StepFilter& filter) {
     const replay::Refusals& refusals = filter.refusals();
     if (refusals.total() == 0) return;
-    std::fprintf(stderr, "step: invalid lines: %llu of %llu\n",
-                 static_cast<unsigned long long>(refusals.total()),
-                 static_cast<unsigned long long>(filter.lines()));
+    std::string text = fmt::format("invalid lines: {} of {}", refusals.total(), filter.lines());
     for (const auto& [name, cause] : refusals.causes()) {
-        std::fprintf(stderr, "  %8llu  %s\n", static_cast<unsigned long long>(cause.count), name.c_str());
+        text += fmt::format("\n  {:>8}  {}", cause.count, name);
         for (const replay::RefusedPlace& p : cause.places)
-            std::fprintf(stderr, "            line %llu: %s\n", static_cast<unsigned long long>(p.line),
-                         p.message.c_str());
+            text += fmt::format("\n            line {}: {}", p.line, p.message);
     }
+    tell_lines("step: ", {text});
 }
 
 int failed(const char* what) {
-    std::fprintf(stderr, "step: %s: %s\n", what, std::strerror(errno));
-    return 1;
+    return tell_failure("step", fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
-}  // namespace
-
 int run_step(const ConfigFlags& flags) {
-    for (const std::string& warning : flags.warnings())
-        std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    tell_lines("warning: ", flags.warnings());
     const LoadedConfig loaded = load_config(flags.request(process_environment(), true));
-    for (const std::string& warning : loaded.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
-    for (const std::string& problem : loaded.problems) std::fprintf(stderr, "%s\n", problem.c_str());
-    constexpr int wrong_usage = 2;
-    if (!loaded.ok()) return wrong_usage;
+    tell_lines("warning: ", loaded.warnings);
+    tell_lines("", loaded.problems);
+    if (!loaded.ok()) return exit_code::usage;
     const auto warm_up = read_warm_up(loaded.config);
-    if (!warm_up) {
-        std::fprintf(stderr, "step: %s\n", warm_up.error().message.c_str());
-        return wrong_usage;
-    }
-    for (const std::string& warning : warm_up->warnings)
-        std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    if (!warm_up) return tell_failure("step", warm_up.error().message, exit_code::usage);
+    tell_lines("warning: ", warm_up->warnings);
     std::signal(SIGPIPE, SIG_IGN);  // a peer that is gone is an error of write()
 
     replay::StepFilter filter{loaded.config.planner, coordinator_of(loaded.config)};
     follow_schedules(filter.session(), loaded.config);
-    if (const auto given = warm_up->give_to(filter.session().planner()); !given) {
-        std::fprintf(stderr, "step: %s\n", given.error().message.c_str());
-        return wrong_usage;
-    }
+    if (const auto given = warm_up->give_to(filter.session().planner()); !given)
+        return tell_failure("step", given.error().message, exit_code::usage);
     constexpr std::size_t piece = std::size_t{1} << 18U;
     constexpr std::size_t answers_max = std::size_t{1} << 20U;
     std::vector<char> buffer(piece);
@@ -102,6 +90,8 @@ int run_step(const ConfigFlags& flags) {
     tell_refusals(filter);
     return 0;
 }
+
+}  // namespace
 
 void add_step_command(CLI::App& app, int& exit_code) {
     CLI::App* step =

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/commands.hpp"
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
 #include "app/input/mapped_segment.hpp"
@@ -24,28 +25,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int done = 0;
-constexpr int failed = 1;
-constexpr int wrong_usage = 2;
-constexpr int stopped = 130;
-
 constexpr std::size_t records_between_looks = 1024;
-
-int complain(int code, const std::string& message) {
-    std::fprintf(stderr, "report: %s\n", message.c_str());
-    return code;
-}
 
 // False: something in it could not be read.
 bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& run, Progress& progress) {
     auto input = InputFile::open(segment.path);
     auto mapped = input ? MappedSegment::open(*input) : tl::unexpected{input.error()};
     if (!mapped) {
-        complain(failed, mapped.error().message);
+        tell_failure("report", mapped.error().message);
         return false;
     }
     if (const auto opened = run.open(mapped->bytes(), last); !opened) {
-        complain(failed, segment.path + ": " + opened.error().message);
+        tell_failure("report", segment.path + ": " + opened.error().message);
         return false;
     }
     using Status = report::JournalRun::Status;
@@ -56,7 +47,8 @@ bool read_segment(const JournalSegment& segment, bool last, report::JournalRun& 
         mapped->release(run.offset());
     }
     if (status != Status::damaged) return true;
-    complain(failed, segment.path + ": " + run.problem() + "; the report omits the rest of this segment");
+    tell_failure("report",
+                 segment.path + ": " + run.problem() + "; the report omits the rest of this segment");
     return false;
 }
 
@@ -103,9 +95,9 @@ std::string overwritten(const ReportRequest& a, const std::vector<JournalSegment
 
 int write_report(const ReportRequest& a) {
     const auto segments = find_journal(a.journals);
-    if (!segments) return complain(failed, segments.error().message);
+    if (!segments) return tell_failure("report", segments.error().message);
     if (const std::string path = overwritten(a, *segments); !path.empty())
-        return complain(wrong_usage, path + ": cannot overwrite an input file");
+        return tell_failure("report", path + ": cannot overwrite an input file", exit_code::usage);
 
     watch_interrupt();
     Progress progress;
@@ -113,20 +105,20 @@ int write_report(const ReportRequest& a) {
     bool whole = true;
     for (const JournalSegment& segment : *segments) {
         whole = read_segment(segment, &segment == &segments->back(), journal, progress) && whole;
-        if (interrupted()) return stopped;
+        if (interrupted()) return exit_code::interrupted;
     }
     progress.clear();
-    if (journal.collector() == nullptr) return failed;
+    if (journal.collector() == nullptr) return exit_code::failed;
     if (journal.collector()->empty()) std::fprintf(stderr, "warning: the journal contains no events\n");
 
     std::vector<std::string> notes = journal.notes();
-    for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
+    tell_lines("warning: ", notes);
     if (!whole) notes.emplace_back("Part of the journal could not be read and is omitted.");
     const report::RunPicture picture{*journal.collector(), journal.models(), journal.program_version(),
                                      journal.unix_offset(), std::move(notes)};
     if (const auto written = write_all(a, picture); !written)
-        return complain(failed, written.error().message);
-    return whole ? done : failed;
+        return tell_failure("report", written.error().message);
+    return whole ? exit_code::done : exit_code::failed;
 }
 
 }  // namespace dynaplan::app
