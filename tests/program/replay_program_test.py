@@ -40,6 +40,17 @@ def decode_trace(seconds: int = 30, component: str = "backend", worker: str = "7
     return [record(from_ms + 100 * i, component, worker, i, **decode_pass(i)) for i in range(10 * seconds)]
 
 
+def batch_trace(*cycle: tuple[int, int], every: int = 1) -> list[str]:
+    """Repeats passes of (decode requests, prompt tokens), and keeps one report in `every`."""
+    lines = []
+    for i in range(0, 2400, every):
+        requests, tokens = cycle[i % len(cycle)]
+        scheduled = {"num_decode_requests": requests, "sum_decode_kv_tokens": 2000 * requests,
+                     "num_prefill_requests": min(tokens, 1), "sum_prefill_tokens": tokens}
+        lines.append(record(20 * i, "backend", "7", i, wall_time=0.02, scheduled_requests=scheduled))
+    return lines
+
+
 class Case(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
@@ -133,6 +144,45 @@ class Traces(Case):
         self.assertIn("1 -> 2", text)
         self.assertIn("scale_up", text)
         self.assertIn("FPM/s", text)
+
+    def test_mode_follows_where_the_prompts_are_computed(self) -> None:
+        def steady(requests: int, passes: int = 6) -> list[tuple[int, int]]:
+            return [(requests, 0)] * passes
+
+        for name, mode, lines in (
+                ("many preemptions", "decode", batch_trace(*steady(9), *steady(10), *steady(8), (8, 2000), *steady(9))),
+                ("last token again", "decode", batch_trace(*steady(9), (9, 1), *steady(10))),
+                ("mixed batches", "agg", batch_trace(*steady(9), (9, 2000), *steady(10))),
+                ("separate prefill passes", "agg", batch_trace(*steady(9), (0, 2000), *steady(10))),
+                ("long outputs", "agg", batch_trace(*steady(3), (3, 2000), *steady(4, 400))),
+                ("pipeline parallelism", "agg", batch_trace(*[(9, 0), (5, 0)] * 8, (9, 2000), (5, 0), *[(10, 0), (5, 0)] * 8)),
+                ("sampled", "agg", batch_trace(*steady(9), (9, 2000), *steady(10), every=5)),
+                ("sampled, few preemptions", "decode", batch_trace((9, 2000), *steady(10, 400), every=5))):
+            with self.subTest(name):
+                said = self.replay(self.write("t.jsonl", lines))
+                self.assertEqual(said["mode"], mode)
+                self.assertIn(f"mode {mode}, from the engines seen", said["inferred"])
+
+    def test_mode_follows_the_recording_unless_the_configuration_needs_its_own(self) -> None:
+        trace = self.write("t.jsonl", decode_trace())
+        said = self.replay(trace, "--config", '{"itl": 30}')
+        self.assertIn("mode decode, from the engines seen", said["inferred"])
+        self.assertEqual((said["mode"], {d["prefill"] for d in said["decisions"]}), ("decode", {None}))
+        self.assertEqual(self.replay(trace, "--config", '{"mode": "disagg"}')["mode"], "disagg")
+        said = self.replay(trace, "--config", '{"prefill_min_endpoint": 2}')
+        self.assertEqual(said["mode"], "disagg")
+        self.assertRegex(said["warnings"][0], "mode decode, from the engines seen, is not used: .*prefill_min_endpoint")
+
+    def test_a_sentence_explains_why_table_and_sizing_differ(self) -> None:
+        trace = self.write("t.jsonl", decode_trace(60))
+        flags = ("--itl", "30", "--set", "policy.guard_deadline_s=1")
+        said = self.replay(trace, *flags)
+        self.assertNotEqual(max(d["decode"] for d in said["decisions"]), said["sizing"]["decode"]["replicas_recommended"]["peak"])
+        self.assertIn("Size the fleet by the recommended count", self.run_program("replay", trace, *flags).stdout)
+        self.assertNotIn("Size the fleet by", self.run_program("replay", trace, "--itl", "200").stdout)
+
+    def test_help_has_the_targets(self) -> None:
+        self.assertRegex(self.run_program("replay", "--help").stdout, r"--ttft MS .*\n  --itl MS ")
 
     def test_assume_never_shows_the_hold(self) -> None:
         said = self.replay(self.write("t.jsonl", decode_trace()), "--set", "itl=30", "--assume", "never")

@@ -8,6 +8,25 @@
 
 namespace dynaplan::replay {
 
+namespace {
+
+// The decode batch of an aggregated engine grows only after it has computed a prompt.
+void count_prompt_work(RecordedEngine& engine, const ForwardPass& pass) {
+    const ScheduledRequests& s = pass.scheduled;
+    // vLLM computes the last token of a prompt again after it has received the rest.
+    const bool has_prompt = s.sum_prefill_tokens > s.num_prefill_requests;
+    const auto counter = static_cast<std::uint64_t>(pass.counter_id);
+    if (std::exchange(engine.next_counter, counter + 1) != counter || engine.reports == 0) {
+        ++engine.gaps;
+        engine.explained.fill(INT64_MAX);
+    }
+    if (has_prompt) ++engine.passes_with_prefill;
+    if (!has_prompt && s.num_decode_requests > std::ranges::max(engine.explained)) ++engine.handovers;
+    engine.explained[counter % engine.explained.size()] = has_prompt ? INT64_MAX : s.num_decode_requests;
+}
+
+}  // namespace
+
 RecordedEntry RecordedEntry::decode(std::string_view record) {
     wire::ByteCursor in{record};
     RecordedEntry entry;
@@ -51,9 +70,9 @@ void Recording::take(const wire::TraceRecord& record, std::uint64_t line) {
     const std::uint32_t index = engine_of(record);
     RecordedEngine& engine = engines_[index];
     const ScheduledRequests& s = record.fpm.pass.scheduled;
+    count_prompt_work(engine, record.fpm.pass);
     ++engine.reports;
     ++files_.back().passes;
-    if (s.sum_prefill_tokens > 0) ++engine.passes_with_prefill;
     engine.prefill_tokens_max = std::max(engine.prefill_tokens_max, s.sum_prefill_tokens);
     const std::int64_t room = INT64_MAX - s.sum_decode_kv_tokens;  // the sum must not overflow
     engine.kv_tokens_max =

@@ -5,6 +5,7 @@
 // replayed, so the entries wait in a spool.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -31,6 +32,11 @@ struct RecordedEngine {
     std::int64_t passes_with_prefill = 0;
     std::int64_t prefill_tokens_max = 0;  // of one pass
     std::int64_t kv_tokens_max = 0;
+    std::int64_t handovers = 0;  // passes that a request joined with its prompt computed elsewhere
+    std::int64_t gaps = 0;       // reports that do not follow the one before
+    std::uint64_t next_counter = 0;
+    // The batch sizes that the last passes explain: with pipeline parallelism, several batches take turns.
+    std::array<std::int64_t, 4> explained{};
 };
 
 // A record of the spool: an FPM, or a step-protocol line.

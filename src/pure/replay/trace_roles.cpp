@@ -43,6 +43,8 @@ TraceFacts facts_of(const Recording& recording, const RoleTable& table) {
         ++f.engines;
         f.passes += static_cast<std::int64_t>(engine.reports);
         f.passes_with_prefill += engine.passes_with_prefill;
+        f.handovers += engine.handovers;
+        f.gaps += engine.gaps;
         f.prefill_tokens_max = std::max(f.prefill_tokens_max, engine.prefill_tokens_max);
         f.kv_tokens_max = std::max(f.kv_tokens_max, engine.kv_tokens_max);
     }
@@ -53,8 +55,10 @@ TraceFacts facts_of(const Recording& recording, const RoleTable& table) {
 Mode mode_of(const TraceFacts& facts) {
     const TraceFacts::OfRole& decode = facts.role.decode;
     if (facts.role.prefill.engines > 0) return decode.engines > 0 ? Mode::disagg : Mode::prefill;
-    constexpr std::int64_t hundred = 100;
-    return decode.passes_with_prefill > decode.passes / hundred ? Mode::agg : Mode::decode;
+    // A sampled recording shows no handovers. There, preemptions are taken to be below 1% of the passes.
+    const bool sampled = decode.gaps > decode.passes / 2;
+    const std::int64_t preemptions_max = sampled ? decode.passes / 100 : 4 * decode.handovers;
+    return decode.passes_with_prefill > preemptions_max ? Mode::agg : Mode::decode;
 }
 
 Capabilities capabilities_of(const TraceFacts::OfRole& facts) {

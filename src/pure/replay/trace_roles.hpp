@@ -35,15 +35,17 @@ struct TraceFacts {
         std::int64_t passes_with_prefill = 0;
         std::int64_t prefill_tokens_max = 0;  // of one pass
         std::int64_t kv_tokens_max = 0;       // scheduled KV of one pass
+        std::int64_t handovers = 0;
+        std::int64_t gaps = 0;
     };
     PerRole<OfRole> role;
     std::vector<std::string> unknown_components;  // no role for them; sorted
 };
 [[nodiscard]] TraceFacts facts_of(const Recording&, const RoleTable&);
 
-// Of both roles disagg; of prefill alone prefill. Engines of role decode alone are aggregated ones when at
-// least one pass in a hundred computes prompt tokens; fewer are preempted requests that a decode engine
-// computes again.
+// Of both roles disagg; of prefill alone prefill. Engines of role decode alone are aggregated ones if they
+// compute the prompts of their requests. A decode engine computes only those of preempted requests, which can
+// be many under overload, and it receives the others.
 [[nodiscard]] Mode mode_of(const TraceFacts&);
 
 // The largest prompt work of one pass rounded up to 1,024, the largest KV, one GPU (DESIGN 8, "Trace

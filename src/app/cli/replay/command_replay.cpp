@@ -377,6 +377,8 @@ void add_replay_command(CLI::App& app, int& exit_code) {
     const auto options = std::make_shared<ReplayOptions>();
     replay->add_option("FILE", options->files, "Files, quoted globs or a journal directory")->required();
     options->flags.add_to(*replay, true);
+    replay->get_option("--ttft")->group("Options")->type_name("MS")->description("TTFT target; sets ttft");
+    replay->get_option("--itl")->group("Options")->type_name("MS")->description("ITL target; sets itl");
     replay
         ->add_option("--role", options->roles,
                      "Role of a component's engines: prefill, decode or agg (repeatable)")
@@ -399,6 +401,7 @@ void add_replay_command(CLI::App& app, int& exit_code) {
         "Exit codes: 0 done, 1 read error, 2 invalid usage, 3 diverged, 130 interrupted.\n"
         "Examples:\n"
         "  dynaplan replay 'fpm.*.jsonl.gz'                       show what the planner would decide\n"
+        "  dynaplan replay trace.jsonl --ttft 2000 --itl 20       size a fleet for these targets\n"
         "  dynaplan replay trace.jsonl --config planner.yaml --set itl=40\n"
         "  dynaplan replay trace.jsonl --journal run.journal      save the run\n"
         "  dynaplan replay trace.jsonl --report run.html          view the run in a browser\n"

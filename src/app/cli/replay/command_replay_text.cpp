@@ -233,6 +233,22 @@ void append_changed_decisions(std::string& out, const std::vector<replay::Change
     }
 }
 
+void append_sizing(std::string& out, const replay::Sizing& sizing, const RunReport& report) {
+    out += sizing_text(sizing);
+    for (const Role role : all_roles) {
+        std::optional<Replicas> most;
+        for (const DecisionRow& row : report.decisions())
+            most = std::max(most, role == Role::prefill ? row.scale.prefill : row.scale.decode);
+        const auto& recommended = sizing.role[role].recommended;
+        if (!most || !recommended || static_cast<double>(most->count()) == recommended->peak) continue;
+        out +=
+            "\nSize the fleet by the recommended count: the decisions in the table differ from it because "
+            "they also\n"
+            "react to the warm-up and to short bursts, and the recorded fleet does not follow them.\n";
+        return;
+    }
+}
+
 void append_explanation(std::string& out, const ReplayJob& job) {
     if (!job.options.explain) return;
     const auto& explained = job.report.explained();
@@ -254,7 +270,7 @@ std::string render_text(const ReplayJob& job) {
     append_decisions(out, job.report);
     append_holds(out, job.report);
     append_summary(out, job);
-    if (job.sizing) out += sizing_text(*job.sizing);
+    if (job.sizing) append_sizing(out, *job.sizing, job.report);
     if (job.changed_decisions) append_changed_decisions(out, *job.changed_decisions);
     append_explanation(out, job);
     for (const Difference& d : job.differences) {

@@ -87,7 +87,7 @@ void leave_kv_limit_open(ReplayJob& job, const PlannerConfig& config, replay::Tr
 std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& recording) {
     auto loaded = load_for(job, request_for(job, recording.has_traffic()));
     if (!loaded) return std::nullopt;
-    const bool given = job.options.flags.has_config() || loaded->origins.contains("mode");
+    const bool given = loaded->origins.contains("mode");
     if (given) job.roles.set_mode(loaded->config.planner.mode);
     replay::TraceFacts facts = facts_of(recording, job.roles);
     if (!facts.unknown_components.empty()) {
@@ -99,16 +99,26 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
         }
         job.warnings.push_back(unknown);
     }
+    const Mode mode = given ? loaded->config.planner.mode : mode_of(facts);
+    const std::string inferred = "mode " + std::string{to_string(mode)} + ", from the engines seen";
+    ConfigRequest request = request_for(job, recording.has_traffic());
     if (!job.options.flags.has_config()) {
-        const Mode mode = given ? loaded->config.planner.mode : mode_of(facts);
-        ConfigRequest request = request_for(job, recording.has_traffic());
         request.config = inferred_config(mode);
         loaded = load_for(job, request);
         if (!loaded) return std::nullopt;
-        if (!given) job.notes.push_back("mode " + std::string{to_string(mode)} + ", from the engines seen");
+        if (!given) job.notes.push_back(inferred);
         if (loaded->config.planner.max_gpu_budget < 0) job.notes.emplace_back("unlimited GPU budget");
         if (!recording.has_inventory())
             job.notes.emplace_back("ready replicas, from the workers that send FPMs");
+    } else if (mode != loaded->config.planner.mode) {
+        request.overrides.push_back({"the recording", "mode", std::string{to_string(mode)}});
+        if (LoadedConfig followed = load_config(request); followed.ok()) {
+            loaded = std::move(followed);
+            job.mode = mode;
+            job.notes.push_back(inferred);
+        } else {
+            job.warnings.push_back(inferred + ", is not used: " + followed.problems.front());
+        }
     }
     // The engines of a bare trace never follow a decision, and no start-up can be measured: the guard's long
     // default would hide all that comes after the first one. Where the recording tells of its inventory, that
