@@ -15,6 +15,8 @@ FPM = (
     '"queued_requests":{"num_prefill_requests":%d,"sum_prefill_tokens":%d,"var_prefill_length":%.1f,'
     '"num_decode_requests":%d,"sum_decode_kv_tokens":%d,"var_decode_kv_tokens":%.1f}}}\n'
 )
+TRACE_LINE = '{"event":{"schema":"dynamo.fpm.trace.v1","observed_at_unix_ms":%d,%s}\n'
+TRACE_STRIDE = 7  # an FPM trace gets every 7th pass of each rank, which keeps it small
 # Each mean of a traffic window, with the count that weights it.
 MEANS = {
     "isl": ("avg_isl", "shape_count"),
@@ -52,14 +54,16 @@ class Bridge:
     The replay hands over only each rank's latest pass, so the bridge ticks faster than the shortest pass.
     """
 
-    def __init__(self, command: list[str], roles: list[str], ranks: int, capabilities: dict[str, int], log: IO[str]) -> None:
+    def __init__(self, command: list[str], roles: list[str], ranks: int, capabilities: dict[str, int], log: IO[str],
+                 trace: IO[str]) -> None:
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1 << 20)
-        self.roles, self.ranks, self.capabilities, self.log = roles, ranks, capabilities, log
+        self.roles, self.ranks, self.capabilities, self.log, self.trace = roles, ranks, capabilities, log, trace
         self.lines: list[str] = []
         self.counters: dict[tuple[str, int, int], int] = defaultdict(int)
         self.fleet: dict[str, tuple[frozenset[int], int]] = {role: (frozenset(), -1) for role in roles}
         self.targets: dict[str, int] = {}
         self.traffic = Traffic()
+        self.all_traffic = Traffic()
         self.shortest_ms = float("inf")
         self.flush_at_ms = 0.0
         self.prefill_tokens = 0  # seen in FPMs; shows whether passes were missed
@@ -81,6 +85,7 @@ class Bridge:
         window = state["traffic"]
         if window["num_req"] or window["shape_count"] or window["ttft_count"] or window["hit_rate_count"]:
             self.traffic.add(window)
+            self.all_traffic.add(window)
         if due:
             self.flush_at_ms = now_ms + FLUSH_MS
             self._send(round(t, 4), "tick")
@@ -128,6 +133,8 @@ class Bridge:
             f["num_decode_requests"], f["sum_decode_kv_tokens"], f["var_decode_kv_tokens"],
             f["num_queued_prefill"], f["sum_queued_prefill_tokens"], f["var_queued_prefill_length"],
             f["num_queued_decode"], f["sum_queued_decode_kv_tokens"], f["var_queued_decode_kv_tokens"]))
+        if self.counters[key] % TRACE_STRIDE == 0:
+            self.trace.write(TRACE_LINE % (1000 * t, self.lines[-1][self.lines[-1].index('"fpm":{'):-1]))
 
     def _exchange(self, t: float) -> None:
         assert self.process.stdin and self.process.stdout

@@ -2,9 +2,10 @@
 
 import json
 import logging
+import os
 import sys
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from dynamo._core import run_mocker_trace_replay  # type: ignore[import]
 from dynamo._internal.aic import estimate_num_gpu_blocks  # type: ignore[import]
@@ -42,15 +43,21 @@ def score(summary: dict[str, Any]) -> dict[str, float]:
             "gpu_hours": round(summary["gpu_hours"], 3)}
 
 
-def run_dynaplan(s: Scenario, trace: str, command: list[str], log_path: str) -> dict[str, float]:
+def kept(stem: str, suffix: str) -> IO[str]:
+    return open(stem + suffix if stem else os.devnull, "w")
+
+
+def run_dynaplan(s: Scenario, trace: str, command: list[str], stem: str) -> dict[str, float]:
     arguments = fleet(s, s.start)
     e = arguments.get("extra_engine_args") or arguments["decode_engine_args"]
     capabilities = {"num_gpu": s.gpus, "max_num_batched_tokens": e.max_num_batched_tokens, "max_num_seqs": e.max_num_seqs,
                     "max_kv_tokens": e.num_gpu_blocks * e.block_size, "speculative_nextn": e.aic_nextn or 0}
-    with open(log_path, "w") as log:
-        bridge = Bridge(command, ["prefill", "decode"] if "+" in s.start else ["decode"], e.dp_size, capabilities, log)
+    with kept(stem, ".jsonl") as log, kept(stem, ".fpm.jsonl") as passes, kept(stem, ".fleet.json") as facts:
+        bridge = Bridge(command, ["prefill", "decode"] if "+" in s.start else ["decode"], e.dp_size, capabilities, log, passes)
         summary = run_mocker_trace_replay([trace], scaling_policy=bridge, **arguments).summary
         bridge.close()
+        json.dump({"capabilities": capabilities, "dp_ranks": e.dp_size, "kv_hit_rate": summary["prefix_cache_reused_ratio"],
+                   "accept_length": bridge.all_traffic.reading().get("accept_length", 1.0)}, facts)
     seen = bridge.prefill_tokens / (summary["total_input_tokens"] * (1 - summary["prefix_cache_reused_ratio"]))
     if seen < 0.99:
         print(f"warning: Dynaplan saw only {seen:.1%} of the prefill tokens of {Path(trace).stem}; shorten the tick in bridge.py",
@@ -58,10 +65,10 @@ def run_dynaplan(s: Scenario, trace: str, command: list[str], log_path: str) -> 
     return {**score(summary), "decisions": bridge.decisions}
 
 
-def run(scenario: str, planner: str, setting: str, trace: str, program: str, log: str) -> dict[str, float]:
+def run(scenario: str, planner: str, setting: str, trace: str, program: str, stem: str) -> dict[str, float]:
     s = SCENARIOS[scenario]
     if planner == "dynaplan":
-        return run_dynaplan(s, trace, s.step_command(program, setting), log)
+        return run_dynaplan(s, trace, s.step_command(program, setting), stem)
     if planner == "static":
         return score(run_trace_replay(trace, **fleet(s, setting)).summary)
     if planner == "foresight":

@@ -78,9 +78,9 @@ class Runner:
     def _replay(self, job: tuple[Path, Run]) -> Result:
         python, run = job
         name = urllib.parse.quote(".".join([run.scenario, *run.setting.split()]), safe="=")
-        log = self.keep / f"{name}.jsonl" if self.keep else Path(os.devnull)
+        stem = self.keep / name if self.keep else ""
         environment = {"DYN_LOG": "error", **os.environ, "HF_HUB_OFFLINE": "1", "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
-        done = subprocess.run([python, "-m", "dynamo_replay.replay", *run, f"{run.scenario}.jsonl", str(self.program), log],
+        done = subprocess.run([python, "-m", "dynamo_replay.replay", *run, f"{run.scenario}.jsonl", str(self.program), stem],
                               cwd=self.scratch, env=environment, stdout=subprocess.PIPE, text=True, check=False)
         if done.returncode:
             raise Failure(f"the replay of {' '.join(run).strip()} exited with {done.returncode}; see its message above")
