@@ -37,7 +37,7 @@ def parse_options() -> argparse.Namespace:
     add("--results", type=Path, metavar="FILE", help="the output and cache, in JSON Lines; the picture gets its name with .svg "
         "(default: build/dynamo-planner.jsonl)")
     add("--rerun", action="store_true", help="discard the cached results of the selected scenarios and planners")
-    add("--keep", type=Path, metavar="DIR", help="save the decisions and diagnostics of each run of Dynaplan; implies --rerun for it")
+    add("--keep", type=Path, metavar="DIR", help="save the decisions, diagnostics and FPMs of each run of Dynaplan; implies --rerun for it")
     add("--publish", action="store_true", help=f"use {PUBLISHED.relative_to(ROOT)}, and update its page and the README")
     options = parser.parse_args()
     for_runs = [name for name in ("dynaplan", "scenarios", "planners", "equal", "jobs", "rerun", "keep")

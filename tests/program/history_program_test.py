@@ -17,6 +17,7 @@ import time
 import unittest
 import urllib.request
 
+from history_engines import PASS_TIME, add_engines
 from history_fleets import VLLM, all_fleets, varying
 from live_programs import Planner
 from query_proxy import QueryProxy
@@ -58,6 +59,7 @@ class RealPrometheus(HistoryCase):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         now = int(time.time()) // 60 * 60
         backfill = all_fleets(now - 20 * 86_400)
+        add_engines(backfill)
         backfill.start, backfill.end = now - 3600, now
         backfill.target(VLLM, namespace="prod")
         cls.periods = backfill.periods
@@ -95,7 +97,7 @@ class RealPrometheus(HistoryCase):
     def test_simulate_equals_the_same_traffic_as_a_table(self) -> None:
         history, table = (json.loads(self.dynaplan("simulate", *source, *QUICK, "--json").stdout)
                           for source in (self.source("vllm roles"), [self.table()]))
-        self.assertEqual(history, table | {"workload": history["workload"]})
+        self.assertEqual(history, table | {key: history[key] for key in ("workload", "inputs")})
 
     def test_a_period_beyond_the_limits_on_points_and_samples_is_split(self) -> None:
         self.assertEqual(self.forecast(*self.source("long")), self.forecast(self.table(11_100)))
@@ -104,7 +106,8 @@ class RealPrometheus(HistoryCase):
 
     def test_simulate_reads_the_prefix_cache_hit_rate(self) -> None:
         def rows(*words: str, says: str = "") -> list:
-            return json.loads(self.dynaplan("simulate", *words, *QUICK, "--minutes", "5", "--json", says=says).stdout)["rows"]
+            return json.loads(self.dynaplan("simulate", *words, *QUICK, "--minutes", "5", "--set", "mode=agg", "--json",
+                                            says=says).stdout)["rows"]
 
         uncached, cached = rows(self.table()), rows(self.table(), "--kv-hit-rate", "0.75")
         self.assertNotEqual(cached, uncached)
@@ -114,6 +117,33 @@ class RealPrometheus(HistoryCase):
         self.assertEqual(rows(*self.source("vllm roles cache"), says="hit rate of 0.95"), rows(self.table(), "--kv-hit-rate", "0.95"))
         self.assertEqual(rows(*self.source("vllm cache"), "--kv-hit-rate", "0"), uncached)
         self.assertEqual(rows(*self.source("vllm"), says="has no value (set --kv-hit-rate)"), uncached)
+
+    def simulated(self, fleet: str, *words: str, says: str = "") -> dict:
+        return json.loads(self.dynaplan("simulate", *self.source(fleet), *QUICK, "--json", *words, says=says).stdout)
+
+    def test_the_mode_follows_the_metrics_unless_it_is_set(self) -> None:
+        for fleet, mode, origin in (("vllm", "agg", "measured"), ("sglang", "agg", "measured"), ("vllm roles", "disagg", "measured"),
+                                    ("frontend and engines", "agg", "measured"), ("sglang roles and ranks", "disagg", "measured"),
+                                    ("frontend", "disagg", "assumed")):
+            result = self.simulated(fleet, "--minutes", "2")
+            self.assertEqual((result["mode"], result["inputs"]["mode"]["origin"]), (mode, origin), fleet)
+        self.assertEqual(self.simulated("vllm", "--minutes", "2", "--set", "mode=disagg", says="run in mode agg")["mode"], "disagg")
+        self.assertIn("Assumed, and not measured on your deployment: the engine, the startup time.",
+                      self.dynaplan("simulate", *self.source("vllm"), "--seeds", "1", "--minutes", "2").stdout)
+
+    def test_engine_speed_and_startup_time_are_measured(self) -> None:
+        fixed = ("--decode", "2", "--set", "pause_decode=true", "--spread", "0", "--set", "itl=80")
+        measured = self.simulated("measured engines", *fixed, says="startup time from kube_pod_status_ready_time")
+        self.assertEqual((measured["inputs"]["decode.engine"]["origin"], measured["startup_s"]), ("measured", 200))
+        true = self.simulated("measured engines", *fixed, "--pass-time", ",".join(map(str, PASS_TIME)))
+        fitted, exact = measured["rows"][0], true["rows"][0]
+        self.assertAlmostEqual(fitted["attainment"], exact["attainment"], delta=0.05)
+        for latency in ("ttft_ms", "itl_ms"):
+            # Near the engines' capacity, the tail amplifies a small error of the fit.
+            for percentile, delta in enumerate((0.1, 0.25)):
+                self.assertAlmostEqual(fitted[latency][percentile] / exact[latency][percentile], 1, delta=delta)
+        steady = self.simulated("steady engines", "--minutes", "2", says="startup time from dynaplan_startup_seconds")
+        self.assertEqual((steady["inputs"]["decode.engine"]["origin"], steady["startup_s"]), ("assumed", 45))
 
     def proxy(self) -> QueryProxy:
         return self.enterContext(QueryProxy(self.url))

@@ -1,6 +1,7 @@
 """`dynaplan simulate` as a user runs it. Usage: simulate_program_test.py DYNAPLAN MAKE_JOURNAL SOURCE_ROOT"""
 
 import json
+import lzma
 import pathlib
 import subprocess
 import sys
@@ -55,6 +56,76 @@ class SimulateProgram(unittest.TestCase):
         self.assertEqual(never_short["shortfall"], 0)
         self.assertGreaterEqual(never_short["gpu_hours_over_clairvoyant"], 1)
 
+    def result(self, *words: str) -> dict:
+        return json.loads(self.simulate(*words, "--json").stdout)
+
+    def test_decisions_are_applied_in_advisory_mode(self) -> None:
+        step = ("step", *QUICK, "--startup", "20")
+        advised = self.result(*step, "--set", "advisory=true")
+        self.assertEqual(advised["rows"], self.result(*step)["rows"])
+        self.assertGreater(advised["rows"][0]["changes_per_hour"], 0)
+        self.assertIn("advisory is set, but the simulation applies the decisions", advised["notes"])
+
+    def test_the_defaults_are_those_of_serve(self) -> None:
+        step = ("step", *QUICK, "--set", "startup_time_s=30")
+        self.assertEqual(self.result(*step)["rows"], self.result(*step, "--startup", "30")["rows"])
+        heavy = self.result("constant", "--seeds", "1", "--no-baselines", "--minutes", "1", "--rate", "100", "--set", "mode=agg")
+        self.assertEqual((heavy["startup_s"], heavy["inputs"]["decode.initial_replicas"]["value"]), (120, 8))
+        self.assertLessEqual(heavy["rows"][0]["gpu_hours"], 8.001 / 60)
+        self.assertRegex(heavy["notes"][-1], r"reached max_gpu_budget \(8 GPUs\)")
+
+    def test_each_input_has_an_origin_and_a_flag_that_changes_it(self) -> None:
+        light = ("constant", "--rate", "1", "--minutes", "0.5", "--seeds", "1", "--no-baselines")
+        inputs, text = self.result(*light)["inputs"], self.simulate(*light).stdout
+        for name, assumed in inputs.items():
+            with self.subTest(name):
+                self.assertEqual(assumed["origin"], "assumed")
+                self.assertRegex(text, rf"\n{name.split('.')[-1]} .* assumed .*--")
+                flag, value = assumed["change"].split(" or ")[-1], "6,29,20,0.1" if name.endswith("engine") else assumed["value"]
+                self.assertEqual(self.result(*light, *f"{flag}={value}".split())["inputs"][name]["origin"], "flag")
+        (self.folder / "planner.yaml").write_text("itl: 40\nstartup_time_s: 30\n")
+        self.assertEqual(self.result(*light, "--config", "planner.yaml")["inputs"]["decode.startup_s"],
+                         {"value": 30, "origin": "setting", "from": "planner.yaml", "change": "--startup"})
+
+    def test_a_journal_of_scraped_engines_gives_the_mode_and_the_startup_time(self) -> None:
+        (packed,) = (ROOT / "tests/stored/v10-pipeline-5/scraped-agg/journal").glob("*1.journal.xz")
+        (self.folder / "scraped.journal").write_bytes(lzma.decompress(packed.read_bytes()))
+        for words, startup, origin in (((), 6, "measured"), (("--config", '{"startup_time_s": 300}'), 6, "measured"),
+                                       (("--set", "startup_time_s=300"), 300, "flag")):
+            said = self.result("--from", "scraped.journal", *QUICK, *words)
+            self.assertEqual((said["mode"], said["startup_s"], said["inputs"]["decode.startup_s"]["origin"]), ("agg", startup, origin))
+
+    def test_the_hpa_gets_no_fleet_for_a_later_spike(self) -> None:
+        spike = ("spike", "--minutes", "10", "--rate", "2", "--peak", "20", "--seeds", "1")
+        said = self.result(*spike)
+        self.assertEqual([said["inputs"][role + ".initial_replicas"]["value"] for role in ("prefill", "decode")], [1, 1])
+        self.assertNotIn("does as well", said["verdict"]["text"])
+
+    def test_the_sample_trace_is_generated_and_shows_a_saving(self) -> None:
+        sample = ROOT / "docs/examples/samples/requests.csv"
+        self.assertEqual(subprocess.check_output([sys.executable, sample.with_name("make_requests.py")]), sample.read_bytes())
+        self.assertEqual(self.result(str(sample), "--set", "mode=agg", "--seeds", "1")["verdict"]["outcome"], "pays")
+
+    def test_router_and_accept_length_change_the_latencies(self) -> None:
+        def itl(*words: str) -> list:
+            return self.result("constant", *QUICK, "--set", "mode=agg", "--set", "pause_decode=true", *words)["rows"][0]["itl_ms"]
+
+        self.assertGreater(itl()[2], itl("--router", "least-backlog")[2])
+        self.assertLess(itl("--accept-length", "2.5")[0], itl()[0] / 2)
+
+    def test_ranks_of_a_trace_do_not_wait_for_each_other_twice(self) -> None:
+        def line(rank: int, prefill: int, seconds: float) -> str:
+            work = {"sum_prefill_tokens": prefill, "num_decode_requests": 8}
+            fpm = {"worker_id": "a", "dp_rank": rank, "wall_time": seconds, "scheduled_requests": work}
+            return json.dumps({"event": {"schema": "dynamo.fpm.trace.v1", "observed_at_unix_ms": 1, "fpm": fpm}}) + "\n"
+
+        (self.folder / "ranks.jsonl").write_text("".join(line(rank, 3000 * (step % 40 == 10 * rank), 0.02 if step % 10 else 0.2)
+                                                         for step in range(400) for rank in range(4)))
+        exact, in_step = (self.result("constant", *QUICK, "--set", "mode=agg", "--engine-trace", "ranks.jsonl", "--dialect", dialect,
+                                      "--rate", "2", "--set", "pause_decode=true") for dialect in ("exact", "sglang"))
+        self.assertEqual((exact["inputs"]["decode.dp_ranks"]["value"], exact["inputs"]["decode.num_gpu"]["value"]), (4, 4))
+        self.assertAlmostEqual(in_step["rows"][0]["itl_ms"][0] / exact["rows"][0]["itl_ms"][0], 1, delta=0.1)
+
     def test_autoscaling_pays_for_a_short_peak(self) -> None:
         rates = [1] * 5 + [1.5, 2, 3, 4, 5, 6, 7, 7, 6, 4, 2] + [1] * 30
         rows = (f"{60 * minute},{60 * rate},1000,2" for minute, rate in enumerate(rates))
@@ -98,7 +169,7 @@ class SimulateProgram(unittest.TestCase):
     def test_a_recording_is_played_again_with_what_it_tells_of_fleet_and_requests(self) -> None:
         said = self.simulate("--from", "run.journal", *QUICK, "--policy", "tight=ttft=200").stdout
         self.assertRegex(said, r"journal run\.journal: \d{3,} requests in 3 min")
-        self.assertRegex(said, r"prefill: \d+ passes")
+        self.assertRegex(said, r"\nengine +engines as recorded +measured \(journal\)")
         longer = json.loads(self.simulate("--from", "run.journal", *QUICK, "--startup", "200", "--json").stdout)
         self.assertEqual(longer["startup_s"], 200)
         cached = json.loads(self.simulate("--from", "run.journal", *QUICK, "--startup", "200", "--kv-hit-rate", "0.9", "--json").stdout)

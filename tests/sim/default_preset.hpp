@@ -9,6 +9,7 @@
 
 #include "core/config.hpp"
 #include "plan/planner.hpp"
+#include "support/run_digest.hpp"
 #include "trial/closed_loop.hpp"
 
 namespace dynaplan::sim {
@@ -55,7 +56,6 @@ struct Run {
     PerRole<Replicas> serving;
     std::int64_t ticks = 0;
     std::int64_t timeouts = 0;
-    std::uint64_t digest = 0;
 
     // Largest and smallest target of a role within [from, to].
     [[nodiscard]] Replicas most(Role role, Replicas at_start, Seconds from, Seconds to) const {
@@ -92,13 +92,14 @@ struct Run {
     }
 };
 
-inline Run run(const Setup& setup, std::uint64_t seed) {
+inline Run run(const Setup& setup, std::uint64_t seed, support::Digest* digest = nullptr) {
     plan::Planner planner{setup.planner};
+    support::Digesting<plan::Planner> digesting{planner, digest};
     Fleet fleet{setup.fleet, seed};
     LoopLimits limits;
     for (const Role role : all_roles) limits.minimum[role] = setup.planner.minimum(role);
     if (setup.planner.max_gpu_budget >= 0) limits.budget = Gpus{setup.planner.max_gpu_budget};
-    ClosedLoop loop{planner, fleet, limits};
+    ClosedLoop loop{digesting, fleet, limits};
     const TimePoint end = setup.fleet.start + setup.length;
     loop.run_until(end);
 
@@ -114,7 +115,6 @@ inline Run run(const Setup& setup, std::uint64_t seed) {
     }
     r.ticks = loop.ticks();
     r.timeouts = loop.timeouts();
-    r.digest = loop.digest();
     return r;
 }
 

@@ -207,8 +207,14 @@ TEST_CASE("default preset: a seed run twice gives the same events and effects") 
         s.fleet.traffic.load = {Shape::diurnal, 4.0, 16.0, Seconds{0}, Seconds{1}, Seconds{600}};
         s.fleet.channel = {0.02, 0.02, 0.02, Seconds{2}};
         s.length = Seconds{900};
-        CHECK(run(s, 7).digest == run(s, 7).digest);
-        CHECK(run(s, 7).digest != run(s, 8).digest);
+        const auto digest_of = [&](std::uint64_t seed) {
+            support::Digest digest;
+            run(s, seed, &digest);
+            return digest.value();
+        };
+        const std::size_t first = digest_of(7);
+        CHECK(first == digest_of(7));
+        CHECK(first != digest_of(8));
     }
 }
 

@@ -1,5 +1,5 @@
 default_preset_test = executable('default_preset_test', 'default_preset_faults_test.cpp', 'default_preset_test.cpp',
-  dependencies: [trial_dep, test_dep])
+  include_directories: include_directories('..'), dependencies: [trial_dep, wire_dep, test_dep])
 pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', 'schedule_test.cpp', include_directories: include_directories('..'),
   dependencies: [trial_dep, wire_dep, test_dep])
 field_test = executable('field_test', 'field_test.cpp', dependencies: [trial_dep, test_dep])

@@ -78,7 +78,7 @@ class Runner:
     def _replay(self, job: tuple[Path, Run]) -> Result:
         python, run = job
         name = urllib.parse.quote(".".join([run.scenario, *run.setting.split()]), safe="=")
-        stem = self.keep / name if self.keep else ""
+        stem = str(self.keep / name) if self.keep else ""
         environment = {"DYN_LOG": "error", **os.environ, "HF_HUB_OFFLINE": "1", "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
         done = subprocess.run([python, "-m", "dynamo_replay.replay", *run, f"{run.scenario}.jsonl", str(self.program), stem],
                               cwd=self.scratch, env=environment, stdout=subprocess.PIPE, text=True, check=False)

@@ -32,7 +32,7 @@ Result<traffic::HistoryQuery> history_query_of(const HistoryRequest& request) {
         wire::parse_history_period(request.options.period.value_or("1d"), std::time(nullptr) / 60 * 60);
     if (!period) return failure(reader.name("period") + ": " + period.error().message);
     traffic::HistoryQuery query{.period = *period, .selector_option = reader.name("selector")};
-    query.with_hit_rate = request.with_hit_rate;
+    query.with_fleet = request.with_fleet;
     if (request.options.selector) {
         const auto matchers = wire::parse_label_selector(*request.options.selector);
         if (!matchers) return failure(query.selector_option + ": " + matchers.error().message);
@@ -143,7 +143,7 @@ Result<RequestFiles> trace_of_history(const std::string& url, const traffic::His
                                             trace.origin, metrics.scrape_interval, table.grid.step,
                                             fmt::join(metrics.assumptions, "; ")));
     trace.warnings = metrics.warnings;
-    trace.hit_rate = table.hit_rate;
+    trace.fleet = table.fleet;
     if (trace.unknown > Seconds{0.0}) trace.warnings.push_back(history_gaps_text(table, trace.unknown));
     if (carried > 0)
         trace.warnings.push_back(
@@ -171,15 +171,14 @@ Result<RequestFiles> query_history(const HistoryRequest& request, traffic::Histo
             "windows of {:g} s are shorter than the step of {} s, so traffic looks smoother than it was",
             request.window->count(), table->grid.step));
     }
-    if (request.with_hit_rate) {
+    if (request.with_fleet) {
         const traffic::RequestCounters& c = table->metrics.counters;
         table->metrics.assumptions.push_back(
-            table->hit_rate
-                ? fmt::format("prefix cache hit rate {:.2f} from {} and {}", *table->hit_rate, c.cache_hits,
-                              c.cache_lookups)
-                : fmt::format(
-                      "no prefix cache hits assumed, because {} over {} has no value (set --kv-hit-rate)",
-                      c.cache_hits, c.cache_lookups));
+            table->fleet.hit_rate
+                ? fmt::format("prefix cache hit rate {:.2f} from {} and {}", *table->fleet.hit_rate,
+                              c.cache_hits, c.cache_lookups)
+                : fmt::format("no prefix cache hit rate, because {} over {} has no value (set --kv-hit-rate)",
+                              c.cache_hits, c.cache_lookups));
     }
     return trace_of_history(request.source, *table);
 }

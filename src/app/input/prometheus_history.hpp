@@ -24,7 +24,7 @@ struct HistoryRequest {
     HistoryOptions options{};
     wire::RequestTraceOptions reader{};  // row_seconds sets the step; from_config marks a warm-up
     std::optional<Seconds> window{};     // the resolution that the consumer needs
-    bool with_hit_rate = false;          // read RequestFiles::hit_rate, and say what was found
+    bool with_fleet = false;             // read RequestFiles::fleet, and say what was found
     bool operator==(const HistoryRequest&) const = default;
 };
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/result.hpp"
+#include "traffic/history_fleet.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/time_extent.hpp"
@@ -41,8 +42,8 @@ struct RequestFiles {
     Seconds spread{0.0};                   // single requests are moved up to this far after their time
     std::vector<std::string> assumptions;  // one line for each way in which files were read
     std::vector<std::string> warnings;
-    std::string first_defect;          // an invalid row or a damaged file, if there is any
-    std::optional<double> hit_rate{};  // of the prefix cache; only a Prometheus history has it
+    std::string first_defect;       // an invalid row or a damaged file, if there is any
+    traffic::HistoryFleet fleet{};  // only a Prometheus history has it
 
     // Delivers the valid rows in file order, without outliers.
     Result<void> for_each(const std::function<void(const wire::Arrivals&)>& take) const;

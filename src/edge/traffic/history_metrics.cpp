@@ -77,6 +77,7 @@ public:
         grid_.points = (length + survey_seconds - 1) / survey_seconds;
         grid_.step = length / grid_.points;
         grid_.start = query.period.end - grid_.points * grid_.step;
+        if (query.engines_only) std::erase_if(known_, [](const RequestCounters& c) { return !c.engine; });
         out_.matchers = query.matchers;
         if (!selects_model(query.matchers) && !query.model.empty()) {
             // Frontends have the first label, engines the second.
@@ -219,20 +220,23 @@ private:
 
     Result<void> find_prefill() {
         if (!out_.counters.engine) return {};
-        if (const auto& types = chosen().labels["engine_type"];
-            types.contains("prefill") && types.size() > 1) {
+        const auto& types = chosen().labels["engine_type"];
+        out_.has_labelled_roles = types.contains("prefill") || types.contains("decode");
+        if (types.contains("prefill") && types.size() > 1) {
             out_.matchers.append(out_.matchers.empty() ? "" : ",").append(R"(engine_type!="prefill")");
             out_.assumptions.emplace_back("ignored prefill engines (engine_type)");
         }
-        std::set<std::string> kinds;
+        std::map<std::string, int> kinds;
         auto done = client_.range(
             R"(count_values("prefill",()" + lifetime_output_length(out_, grid_.step) + ">=0)<bool 1.5)",
             grid_, [&](const wire::MetricLabels& labels, std::size_t, double) {
-                kinds.emplace(wire::label(labels, "prefill"));
+                ++kinds[std::string{wire::label(labels, "prefill")}];
             });
         // If every engine generates one token, they serve a classifier, or the selector chose the prefill
         // engines.
         out_.has_unlabelled_prefill = kinds.size() > 1;
+        // A new engine that has only answered health checks looks like a prefill engine for a while.
+        out_.disaggregated = out_.has_labelled_roles || (kinds.size() > 1 && 2 * kinds["1"] > kinds["0"]);
         if (out_.has_unlabelled_prefill)
             out_.assumptions.emplace_back("ignored prefill engines (1 output token per request)");
         return done;
@@ -334,8 +338,8 @@ std::string HistoryMetrics::counted_once(const std::string& function, const std:
                                          std::int64_t seconds, Role role) const {
     std::string promql = without_copies(*this, function, counter, seconds);
     if (has_unlabelled_prefill)
-        promql +=
-            (role == Role::prefill ? " and " : " unless ") + lifetime_output_length(*this, seconds) + "<1.5";
+        promql += (role == Role::prefill && disaggregated ? " and " : " unless ") +
+                  lifetime_output_length(*this, seconds) + "<1.5";
     return promql;
 }
 

@@ -269,7 +269,7 @@ Result<void> read_hit_rate(RangeClient& client, HistoryTable& table) {
     std::optional<double> lookups;
     if (auto done = add_up(c.cache_hits, hits); !done || !hits) return done;
     auto done = add_up(c.cache_lookups, lookups);
-    if (hits && lookups && *lookups > 0.0) table.hit_rate = without_rate_error(*hits / *lookups);
+    if (hits && lookups && *lookups > 0.0) table.fleet.hit_rate = without_rate_error(*hits / *lookups);
     return done;
 }
 
@@ -293,8 +293,9 @@ Result<HistoryTable> query_history_table(RangeClient& client, const HistoryQuery
     HistoryTable table{.metrics = std::move(*metrics),
                        .grid = {query.period.end - points * step, step, points}};
     if (auto filled = fill_history_table(client, table); !filled) return tl::unexpected{filled.error()};
-    if (query.with_hit_rate) {
+    if (query.with_fleet) {
         if (auto read = read_hit_rate(client, table); !read) return tl::unexpected{read.error()};
+        if (auto read = read_history_fleet(client, query, table); !read) return tl::unexpected{read.error()};
     }
     return table;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "traffic/history_fleet.hpp"
 #include "traffic/history_metrics.hpp"
 
 namespace dynaplan::traffic {
@@ -17,7 +18,7 @@ struct HistoryTable {
     Column requests{};
     Column isl{};
     Column osl{};
-    std::optional<double> hit_rate{};  // of the prefix cache, over the period
+    HistoryFleet fleet{};
 };
 
 Result<HistoryTable> read_history_table(RangeServer server, const HistoryQuery& query);

@@ -64,6 +64,9 @@ Result<std::shared_ptr<const RecordedPasses>> PassLearner::learn(Mode mode) cons
                        (knows_decode ? "; add a recording of a prefill engine or use mode decode" : ""));
     }
     RecordedPasses learned;
+    std::map<std::string, std::int64_t> ranks;
+    for (const auto& [engine, passes] : passes_of_engine_)
+        learned.ranks = std::max(learned.ranks, ++ranks[engine.first]);
     if (knows_decode) {
         std::vector<BinnedTime::Sample> samples;
         samples.reserve(decode_.kept.size());

@@ -22,6 +22,7 @@ namespace dynaplan::sim {
 struct RecordedPasses {
     std::optional<BinnedTime> decode;
     std::optional<BinnedTime> prefill;
+    std::int64_t ranks = 1;  // of the worker with the most
 
     [[nodiscard]] Seconds typical(const Work& work) const;
     [[nodiscard]] Seconds draw(const Work& work, Random& random) const;

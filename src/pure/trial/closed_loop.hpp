@@ -17,7 +17,6 @@
 #include "core/effect.hpp"
 #include "core/event.hpp"
 #include "core/reasons.hpp"
-#include "sim/digest.hpp"
 #include "sim/fleet.hpp"
 
 namespace dynaplan::trial {
@@ -103,8 +102,6 @@ public:
     [[nodiscard]] const std::vector<TickNote>& notes() const { return notes_; }
     [[nodiscard]] std::int64_t refusals() const { return refusals_; }
     [[nodiscard]] std::int64_t timeouts() const { return timeouts_; }
-    // Of all events and effects so far.
-    [[nodiscard]] std::uint64_t digest() const { return digest_.value(); }
 
 private:
     struct Open {
@@ -128,13 +125,11 @@ private:
     }
 
     void step(const Event& event) {
-        digest_.add(event);
         if (const auto* outcome = std::get_if<DecisionOutcome>(&event.body)) {
             if (open_ && open_->id == outcome->decision_id) open_.reset();
             timeouts_ += outcome->outcome == OutcomeKind::timed_out;
         }
         for (const Effect& effect : planner_.step(event)) {
-            digest_.add(effect);
             if (effect.at != event.at) violate(event.at, "effect timestamp differs from its event");
             std::visit([&](const auto& body) { take(event.at, body); }, effect.body);
         }
@@ -243,7 +238,6 @@ private:
     Breaches breaches_;
     std::int64_t refusals_ = 0;
     std::int64_t timeouts_ = 0;
-    sim::Digest digest_;
 };
 
 }  // namespace dynaplan::trial

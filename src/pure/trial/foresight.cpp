@@ -127,6 +127,19 @@ Outcome never_short(const Setup& setup, std::uint64_t seed) {
     return follow(setup, constant(setup, demand_of(setup, seed, ample), 1.0), seed);
 }
 
+PerRole<Replicas> initial_size(const Setup& setup, std::uint64_t seed) {
+    constexpr Seconds settled{300.0};  // long answers take minutes to fill a batch
+    const Seconds window = std::min(Seconds{60.0}, setup.length / 4.0);
+    std::vector<sim::Arrival> repeated;
+    for (sim::Arrival a : sim::arrivals_of(setup.fleet, seed, setup.fleet.start + window)) {
+        a.isl = std::min(a.isl, setup.fleet.role.prefill.engine.context_length);  // longer ones are cut
+        for (; a.at < setup.fleet.start + settled; a.at += window) repeated.push_back(a);
+    }
+    const Demand demand{setup.fleet, repeated, settled, Use{}};
+    return {demand.quantile(Role::prefill, 0.9, Replicas{1}),
+            demand.quantile(Role::decode, 0.9, Replicas{1})};
+}
+
 PerRole<Replicas> size_of(const Outcome& outcome) {
     if (outcome.course.stretches.empty()) return {};
     const PerRole<std::int64_t>& target = outcome.course.stretches.front().target;
@@ -156,9 +169,11 @@ StaticFleet best_static(const Setup& setup, std::uint64_t seed) {
     StaticFleet best;
     for (const double part : {0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 1.0}) {
         const Schedule schedule = constant(setup, demand, part);
-        if (schedule.start == best.replicas) continue;
+        const bool first = best.outcome.course.stretches.empty();
+        if (!first && schedule.start == best.replicas) continue;
         StaticFleet fleet = static_fleet(setup, seed, schedule.start);
-        if (fleet.outcome.card.goodput_per_gpu > best.outcome.card.goodput_per_gpu) best = std::move(fleet);
+        if (first || fleet.outcome.card.goodput_per_gpu > best.outcome.card.goodput_per_gpu)
+            best = std::move(fleet);
     }
     return best;
 }

@@ -24,6 +24,9 @@ struct Foresight {
 // A fleet with room for everything at all times.
 Outcome never_short(const Setup&, std::uint64_t seed);
 
+// The replicas that would hold the load of the run's first minute, if it lasted. At least 1 for each role.
+PerRole<Replicas> initial_size(const Setup&, std::uint64_t seed);
+
 // The replicas that a run began with.
 PerRole<Replicas> size_of(const Outcome&);
 

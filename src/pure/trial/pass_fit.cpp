@@ -20,18 +20,27 @@ using Matrix = Eigen::Matrix<double, Eigen::Dynamic, Eigen::Dynamic, 0, features
 void PassFit::add(const ForwardPass& pass) {
     if (!(pass.wall_time > 0.0) || !std::isfinite(pass.wall_time)) return;
     const ScheduledRequests& s = pass.scheduled;
-    const std::array x{1.0, static_cast<double>(s.sum_prefill_tokens),
-                       static_cast<double>(s.num_decode_requests),
-                       static_cast<double>(s.sum_decode_kv_tokens)};
+    add({1.0, static_cast<double>(s.sum_prefill_tokens), static_cast<double>(s.num_decode_requests),
+         static_cast<double>(s.sum_decode_kv_tokens)},
+        pass.wall_time);
+}
+
+void PassFit::add_mean(const PassTotals& t) {
+    if (!(t.seconds > 0.0)) return;
+    add({t.passes / t.seconds, t.prompt_tokens / t.seconds, t.decodes / t.seconds, t.kv_tokens / t.seconds},
+        1.0);
+}
+
+void PassFit::add(const std::array<double, features>& x, double time) {
     for (std::size_t i = 0; i < features; ++i) {
         for (std::size_t j = 0; j < features; ++j) products_[i][j] += x[i] * x[j];
-        with_time_[i] += x[i] * pass.wall_time;
+        with_time_[i] += x[i] * time;
     }
-    time_squares_ += pass.wall_time * pass.wall_time;
+    time_squares_ += time * time;
     ++passes_;
 }
 
-std::optional<FittedPass> PassFit::solve() const {
+std::optional<sim::AffineTime> PassFit::solve() const {
     if (passes_ < passes_least) return std::nullopt;
     // With four features the best fit without negative ones is the best free fit of some of them: all sixteen
     // choices are tried. Features are scaled to length 1.
@@ -64,8 +73,7 @@ std::optional<FittedPass> PassFit::solve() const {
         best = {};
         for (std::size_t i = 0; i < n; ++i) best[index[i]] = x(static_cast<Eigen::Index>(i)) / length(i);
     }
-    const double noise = std::sqrt(std::max(least, 0.0) / time_squares_);
-    return FittedPass{{Seconds{best[0]}, Seconds{best[1]}, Seconds{best[2]}, Seconds{best[3]}}, noise};
+    return sim::AffineTime{Seconds{best[0]}, Seconds{best[1]}, Seconds{best[2]}, Seconds{best[3]}};
 }
 
 }  // namespace dynaplan::trial

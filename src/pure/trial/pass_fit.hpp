@@ -7,14 +7,10 @@
 #include <optional>
 
 #include "core/fpm.hpp"
+#include "core/pass_totals.hpp"
 #include "sim/pass_time.hpp"
 
 namespace dynaplan::trial {
-
-struct FittedPass {
-    sim::AffineTime time;
-    double noise = 0.0;  // deviation of passes from the fit, in parts of their time
-};
 
 class PassFit {
 public:
@@ -22,12 +18,16 @@ public:
 
     // Reports without a duration tell nothing.
     void add(const ForwardPass&);
+    // The mean of several passes. Its error counts relative to its duration.
+    void add_mean(const PassTotals&);
     [[nodiscard]] std::int64_t passes() const { return passes_; }
     // Empty with fewer than passes_least.
-    [[nodiscard]] std::optional<FittedPass> solve() const;
+    [[nodiscard]] std::optional<sim::AffineTime> solve() const;
 
 private:
     static constexpr std::size_t features = 4;  // 1, prompt tokens, answers, context tokens
+    void add(const std::array<double, features>& x, double time);
+
     std::array<std::array<double, features>, features> products_{};
     std::array<double, features> with_time_{};
     double time_squares_ = 0.0;

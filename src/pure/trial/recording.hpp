@@ -1,60 +1,81 @@
 // A simulated fleet out of the recording of a real one: the requests that came, how long passes and start-ups
-// took, what engines can hold, how many there were. It takes the events of a planner's journal in their
-// order.
+// took, what engines can hold. It takes the events of a planner's journal in their order.
 //
 // What a recording does not hold: single requests. They are drawn by chance within each window of traffic,
 // with its count and its mean lengths, so bursts within a window are lost. Where nobody read the traffic, the
 // engines' reports tell of it (trial/reported_requests.hpp).
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/event.hpp"
 #include "plan/planner.hpp"
-#include "sim/config.hpp"
+#include "sim/recorded_passes.hpp"
 #include "trial/pass_fit.hpp"
 #include "trial/reported_requests.hpp"
 
 namespace dynaplan::trial {
 
+// What was measured of a real fleet. A member is empty if it was not.
+struct Measurements {
+    std::optional<Mode> mode{};
+    std::optional<double> hit_rate{};
+    std::optional<double> accept_length{};
+    PerRole<std::optional<double>> startup_s{};
+    PerRole<std::optional<sim::PassTime>> pass_time{};
+    PerRole<Capabilities> capabilities{};
+    PerRole<std::optional<std::int64_t>> dp_ranks{};
+};
+
 class Recording {
 public:
     void take(const Event&);
-    // The planner's state where the recording begins: engines that were there already, and start-ups that it
-    // had measured.
+    // The planner's state where the recording begins: engines that were there already.
     void begin_with(const plan::Planner&);
+    // The start-up time that the planner reported. It stands in for a role whose inventory shows none.
+    void take_startup(Seconds);
 
-    // Puts what was learnt into the fleet; what the recording does not tell stays as it is, and is named.
-    std::vector<std::string> give_to(sim::FleetConfig&) const;
-    [[nodiscard]] Seconds length() const { return last_ - first_; }
-    [[nodiscard]] bool has_traffic(Mode mode) const {
-        return !requests_.empty() || reported_.count(mode) > 0.0;
+    // `mode` is that of the recorded fleet.
+    [[nodiscard]] Measurements measurements(Mode mode) const;
+    // Times are since the first event.
+    [[nodiscard]] std::vector<sim::ListedRequests> requests(Mode mode) const {
+        return read_traffic() ? requests_ : reported_.list(mode);
     }
-    // What came of it, one line each: "prefill: 48201 passes, start-up 94 s (5 seen)".
-    [[nodiscard]] std::vector<std::string> findings(Mode) const;
+    [[nodiscard]] bool read_traffic() const { return !requests_.empty(); }
+    [[nodiscard]] Seconds length() const { return last_ - first_; }
 
 private:
     struct Learnt {
         PassFit passes;
         Capabilities capabilities;
-        std::optional<std::int64_t> replicas;  // serving when it was first told
-        std::optional<TimePoint> growing;      // since when more are expected than are ready
+        std::optional<Gpus> gpus;                             // of the inventory
+        std::map<std::string, std::set<std::int64_t>> ranks;  // by worker
+        plan::StartupMeter meter;
         std::vector<Seconds> startups;
     };
-    void take(const InventoryRead&, TimePoint at);
+    struct Ratio {
+        double sum = 0.0;
+        double weight = 0.0;
+        void add(double value, double its_weight) { *this = {sum + value * its_weight, weight + its_weight}; }
+        [[nodiscard]] std::optional<double> value() const {
+            return weight > 0.0 ? std::optional{sum / weight} : std::nullopt;
+        }
+    };
+    void take(const FpmArrived&, TimePoint at);
     void take(const TrafficObserved&, TimePoint at);
-    // The middle one of those seen.
-    [[nodiscard]] static std::optional<Seconds> startup(const Learnt&);
 
     PerRole<Learnt> learnt_;
+    sim::PassLearner learner_;
+    std::vector<Seconds> startups_;
     ReportedRequests reported_;
-    std::vector<sim::ListedRequests> requests_;  // as they were read; times since the first event
-    double hit_rate_sum_ = 0.0;
-    std::int64_t hit_rates_ = 0;
-    TimePoint told_until_{};  // traffic
+    std::vector<sim::ListedRequests> requests_;  // as they were read
+    Ratio hit_rate_;                             // by prompt tokens
+    Ratio accept_length_;                        // by output tokens
+    TimePoint told_until_{};                     // traffic
     TimePoint first_{};
     TimePoint last_{};
     bool begun_ = false;

@@ -19,18 +19,14 @@ void ReportedRequests::take(Role role, const Fpm& fpm, std::int64_t room, Second
     const std::int64_t before = std::exchange(seen.waiting[std::move(engine)], waiting);
     now.requests += finished + static_cast<double>(waiting - before);
     now.finished += finished;
-    now.tokens += totals ? totals->prompt_tokens : static_cast<double>(s.sum_prefill_tokens);
-    seen.answered += totals ? totals->decodes : static_cast<double>(s.num_decode_requests);
-}
-
-double ReportedRequests::count(Mode mode) const {
-    double sum = 0.0;
-    for (const Window& w : entry(mode).windows) sum += w.requests;
-    return std::max(sum, 0.0);
+    now.tokens +=
+        totals ? totals->prompt_tokens + totals->cached_tokens : static_cast<double>(s.sum_prefill_tokens);
+    seen.answered +=
+        totals ? totals->decodes * totals->accept_length : static_cast<double>(s.num_decode_requests);
 }
 
 std::vector<sim::ListedRequests> ReportedRequests::list(Mode mode) const {
-    const Seen& seen = entry(mode);
+    const Seen& seen = has_prefill(mode) ? seen_.prefill : seen_.decode;
     double finished = 0.0;
     double tokens = 0.0;
     for (const Window& w : seen.windows) {

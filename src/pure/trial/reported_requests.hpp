@@ -2,8 +2,8 @@
 // those that passes finished, and those that came to wait. Answers have the mean length of the whole
 // recording.
 //
-// What it does not know: reports that were lost, and how much of each prompt a prefix cache held. Prompts are
-// as long as what was computed of them.
+// What it does not know: reports that were lost, and how much of each prompt a prefix cache held, unless the
+// engine was scraped. Prompts are then as long as what was computed of them.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,6 @@ public:
     // `at`: since the recording's start, in order. `room`: max_num_batched_tokens, 0 when not known.
     void take(Role, const Fpm&, std::int64_t room, Seconds at, const std::optional<PassTotals>& = {});
 
-    [[nodiscard]] double count(Mode) const;
     [[nodiscard]] std::vector<sim::ListedRequests> list(Mode) const;
 
 private:
@@ -41,9 +40,6 @@ private:
         std::map<std::string, std::int64_t, std::less<>> waiting;  // by engine
         double answered = 0.0;                                     // tokens
     };
-    [[nodiscard]] const Seen& entry(Mode mode) const {
-        return has_prefill(mode) ? seen_.prefill : seen_.decode;
-    }
 
     PerRole<Seen> seen_;
 };

@@ -68,7 +68,6 @@ Outcome run(const Setup& setup, std::uint64_t seed) {
     o.violations = loop.violations();
     o.refusals = loop.refusals();
     o.timeouts = loop.timeouts();
-    o.digest = loop.digest();
     return o;
 }
 

@@ -43,7 +43,6 @@ struct Outcome {
     std::vector<std::string> violations;     // of rules that hold in every run, the first ones
     std::int64_t refusals = 0;
     std::int64_t timeouts = 0;
-    std::uint64_t digest = 0;  // of all events and effects
 };
 
 // The fleet's mode, targets and GPUs as the planner's configuration has them; where that says nothing of an

@@ -167,11 +167,20 @@ class Cache(Case):
 
 
 class Replay(Case):
-    def test_a_short_scenario_with_each_kind_of_planner(self):
+    def setUp(self):
+        super().setUp()
         try:
             list(map_isolated(str, [0], 1))
         except Unavailable as error:
             (self.fail if os.environ.get("CI") == "true" else self.skipTest)(str(error))
+
+    def test_simulate_agrees_with_the_replay(self):
+        done = subprocess.run([self.root / "tools/check_simulator.py", "traces", "--dynaplan", DYNAPLAN, "--scenarios", "dense-azure"],
+                              cwd=self.root, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("4 of 4 results are within", done.stdout)
+
+    def test_a_short_scenario_with_each_kind_of_planner(self):
         command = [*MEASURE, "80", "--dynaplan", DYNAPLAN, "--scenarios", "dense-azure", "--planners", "dynaplan", "dynamo", "static",
                    "foresight"]
         first = self.tool(*command, "--keep", "kept")

@@ -7,10 +7,11 @@
 
 #include <doctest/doctest.h>
 
-#include "sim/digest.hpp"
+#include "support/run_digest.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::sim;
+using dynaplan::support::Digest;
 
 namespace {
 

@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include "support/run_digest.hpp"
+
 using namespace dynaplan;
 using namespace dynaplan::sim;
 using namespace dynaplan::trial;
@@ -94,9 +96,11 @@ TEST_CASE("closed loop: a seed run twice gives the same digest") {
     const auto digest_of = [](std::uint64_t seed) {
         FakePlanner planner;
         Fleet fleet{stepped(), seed};
-        ClosedLoop loop{planner, fleet, {}};
+        support::Digest digest;
+        support::Digesting<FakePlanner> digesting{planner, &digest};
+        ClosedLoop loop{digesting, fleet, {}};
         loop.run_until(at_seconds(400));
-        return loop.digest();
+        return digest.value();
     };
     CHECK(digest_of(1) == digest_of(1));
     CHECK(digest_of(1) != digest_of(2));

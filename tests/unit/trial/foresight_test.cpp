@@ -1,5 +1,7 @@
 #include "trial/foresight.hpp"
 
+#include <array>
+
 #include <doctest/doctest.h>
 
 using namespace dynaplan;
@@ -45,11 +47,27 @@ TEST_CASE(
     }
 }
 
+TEST_CASE("foresight: the initial size holds the first load, also of long answers, and not a later peak") {
+    Setup s = waves(Mode::disagg);
+    s.fleet.traffic.load = {sim::Shape::constant, 20.0};
+    const PerRole<Replicas> steady = initial_size(s, 1);
+    CHECK(static_fleet(s, 1, steady).outcome.card.requests.attainment > 0.95);
+    s.fleet.traffic.load = {sim::Shape::step, 20.0, 80.0, Seconds{90.0}};
+    CHECK(initial_size(s, 1).prefill <= steady.prefill + Replicas{1});
+    s.fleet.traffic.load = {sim::Shape::constant, 5.0};
+    s.fleet.traffic.osl = {4000.0, 0.0, 4'000};
+    CHECK(static_fleet(s, 1, initial_size(s, 1)).outcome.card.requests.attainment > 0.95);
+}
+
 TEST_CASE("trial: setup and seed determine the outcome; a planner breaks no rule") {
     const Setup s = waves(Mode::disagg);
     const Outcome a = run(s, 1);
-    CHECK(a.digest == run(s, 1).digest);
-    CHECK(a.digest != run(s, 2).digest);
+    const auto figures = [](const Outcome& o) {
+        return std::array{o.card.gpu_hours, o.card.requests.ttft_p99.count(),
+                          o.card.requests.itl_p99.count()};
+    };
+    CHECK(figures(a) == figures(run(s, 1)));
+    CHECK(figures(a) != figures(run(s, 2)));
     CHECK(a.violations.empty());
     CHECK_FALSE(a.decisions.empty());
     CHECK(a.card.requests.arrived > 5'000);

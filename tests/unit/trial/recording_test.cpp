@@ -23,7 +23,7 @@ ForwardPass pass(std::int64_t prompt, std::int64_t answers, std::int64_t context
 
 }  // namespace
 
-TEST_CASE("pass fit: finds what each kind of work costs, and how far passes are from it") {
+TEST_CASE("pass fit: finds what each kind of work costs") {
     sim::Random random{1};
     PassFit fit;
     for (int i = 0; i < 2000; ++i) {
@@ -39,10 +39,9 @@ TEST_CASE("pass fit: finds what each kind of work costs, and how far passes are 
     CHECK(fit.passes() == 2000);
     const auto found = fit.solve();
     REQUIRE(found.has_value());
-    CHECK(found->time.base.count() == doctest::Approx(0.006).epsilon(0.1));
-    CHECK(found->time.per_prefill_token.count() == doctest::Approx(3e-5).epsilon(0.01));
-    CHECK(found->time.per_kv_token.count() == doctest::Approx(1e-7).epsilon(0.02));
-    CHECK(found->noise == doctest::Approx(0.02).epsilon(0.2));
+    CHECK(found->base.count() == doctest::Approx(0.006).epsilon(0.1));
+    CHECK(found->per_prefill_token.count() == doctest::Approx(3e-5).epsilon(0.01));
+    CHECK(found->per_kv_token.count() == doctest::Approx(1e-7).epsilon(0.02));
 }
 
 TEST_CASE("pass fit: no work makes a pass shorter, and few passes tell nothing") {
@@ -51,8 +50,8 @@ TEST_CASE("pass fit: no work makes a pass shorter, and few passes tell nothing")
     for (int i = 1; i <= 100; ++i) fit.add(pass(100 * i, 0, 0, 0.1 - 0.0005 * i));
     const auto found = fit.solve();
     REQUIRE(found.has_value());
-    CHECK(found->time.per_prefill_token.count() >= 0.0);
-    CHECK(found->time.base.count() > 0.05);
+    CHECK(found->per_prefill_token.count() >= 0.0);
+    CHECK(found->base.count() > 0.05);
     PassFit few;
     for (int i = 1; i < 50; ++i) few.add(pass(100 * i, 0, 0, 0.1));
     CHECK_FALSE(few.solve().has_value());
@@ -79,20 +78,57 @@ TEST_CASE("recording: a fleet made of what another reported serves the same requ
     fleet.run_until(at_seconds(601.0), events);
     for (const Event& event : events) recording.take(event);
     CHECK(recording.length() > Seconds{599.0});
-    CHECK(recording.has_traffic(Mode::disagg));
+    CHECK(recording.read_traffic());
 
-    sim::FleetConfig made;
-    for (const Role role : all_roles) made.role[role].engine.pass_time.affine = {Seconds{1.0}, {}, {}, {}};
-    const std::vector<std::string> missing = recording.give_to(made);
-    REQUIRE(missing.size() == 1);
-    CHECK(missing[0].find("prefill: no startup time") != std::string::npos);
-    CHECK(made.role.decode.replicas == 2);
-    CHECK(made.role.decode.startup.typical.count() == doctest::Approx(45.0).epsilon(0.02));
-    CHECK(made.traffic.kv_hit_rate == doctest::Approx(0.25));
-    CHECK(made.traffic.trace.expected() == doctest::Approx(12.0 * 600.0).epsilon(0.05));
+    const Measurements m = recording.measurements(Mode::disagg);
+    CHECK_FALSE(m.startup_s.prefill.has_value());
+    CHECK(m.startup_s.decode.value_or(0.0) == doctest::Approx(45.0).epsilon(0.02));
+    CHECK(m.hit_rate.value_or(0.0) == doctest::Approx(0.25));
+    CHECK(m.dp_ranks.decode == 1);
+    CHECK(sim::RequestList{recording.requests(Mode::disagg)}.expected() ==
+          doctest::Approx(12.0 * 600.0).epsilon(0.05));
     const sim::Work work{0, 30, 90'000};
-    CHECK(made.role.decode.engine.pass_time.of(work).count() ==
-          doctest::Approx(real.role.decode.engine.pass_time.of(work).count()).epsilon(0.05));
+    CHECK(m.pass_time.decode.value_or(sim::PassTime{{Seconds{1.0}}, {}, {}}).of(work) /
+              real.role.decode.engine.pass_time.of(work) ==
+          doctest::Approx(1.0).epsilon(0.05));
+    recording.take_startup(Seconds{20.0});
+    CHECK(recording.measurements(Mode::disagg).startup_s.prefill == 20.0);
+}
+
+TEST_CASE("recording: a cancelled order is no start-up, and overlapping orders count one by one") {
+    Recording recording;
+    const auto inventory = [&](double t, std::int64_t ready, std::int64_t expected) {
+        recording.take({at_seconds(t), InventoryRead{Role::decode, Replicas{ready}, Replicas{expected}}});
+    };
+    inventory(0.0, 1, 2);
+    inventory(5.0, 1, 1);
+    CHECK_FALSE(recording.measurements(Mode::agg).startup_s.decode.has_value());
+    inventory(10.0, 1, 2);
+    inventory(60.0, 1, 3);
+    inventory(110.0, 2, 3);
+    inventory(160.0, 3, 3);
+    CHECK(recording.measurements(Mode::agg).startup_s.decode == 100.0);
+}
+
+TEST_CASE("recording: scraped engines tell of their ranks, their prefix cache and speculative decoding") {
+    Recording recording;
+    const PassTotals totals{.passes = 10.0,
+                            .seconds = 1.0,
+                            .requests = 2.0,
+                            .prompt_tokens = 500.0,
+                            .cached_tokens = 1500.0,
+                            .decodes = 40.0,
+                            .accept_length = 2.5};
+    for (int t = 0; t < 20; ++t)
+        recording.take({at_seconds(t),
+                        FpmArrived{Role::decode, Fpm{1, "a", 4 + t % 2, pass(50, 4, 4000, 0.1)}, totals}});
+    const Measurements m = recording.measurements(Mode::agg);
+    CHECK(m.hit_rate == 0.75);
+    CHECK(m.accept_length == 2.5);
+    CHECK(m.dp_ranks.decode == 2);
+    const sim::ListedRequests first = recording.requests(Mode::agg).at(0);
+    CHECK(first.isl == doctest::Approx(1000.0));
+    CHECK(first.osl == doctest::Approx(51.0));
 }
 
 TEST_CASE("recording: where nobody read the traffic, the engines' reports tell how much came, and when") {
@@ -109,12 +145,9 @@ TEST_CASE("recording: where nobody read the traffic, the engines' reports tell h
         fleet.run_until(at_seconds(600.0), events);
         Recording recording;
         for (const Event& event : events) recording.take(event);
-        REQUIRE(recording.has_traffic(Mode::disagg));
-        CHECK(recording.findings(Mode::disagg)[0].find("no traffic metrics were recorded") == 0);
-        sim::FleetConfig made;
-        recording.give_to(made);
+        CHECK_FALSE(recording.read_traffic());
         PerRole<double> halves;  // the first, the second
-        for (const sim::ListedRequests& r : made.traffic.trace.entries) {
+        for (const sim::ListedRequests& r : recording.requests(Mode::disagg)) {
             (r.at < Seconds{300.0} ? halves.prefill : halves.decode) += r.requests;
             CHECK(r.isl == doctest::Approx(2000.0).epsilon(0.35));
             CHECK(r.osl == doctest::Approx(150.0).epsilon(0.1));

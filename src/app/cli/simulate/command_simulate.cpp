@@ -44,28 +44,6 @@ int complain(int code, const std::string& message) {
     return code;
 }
 
-std::string introduction(const Simulation& s, const RunOptions& o, const std::vector<SummaryRow>& rows) {
-    const trial::Setup& setup = s.contestants.front().setup;
-    const sim::FleetConfig& fleet = setup.fleet;
-    std::string text = fmt::format(
-        "{}: {} request{} in {:.0f} min, {} seed{}\n{}, {}, startup time {:g} s; targets TTFT {:g} ms, ITL "
-        "{:g} "
-        "ms\n",
-        s.workload, rows.front().requests, rows.front().requests == 1 ? "" : "s", setup.length.count() / 60.0,
-        o.seeds, o.seeds == 1 ? "" : "s", to_string(fleet.mode), s.engines,
-        fleet.role.decode.startup.typical.count(), fleet.ttft.count(), fleet.itl.count());
-    if (s.dialect != "exact") text += "FPM dialect: " + s.dialect + "\n";
-    if (!fleet.traffic_source) text += "planners see FPMs only, without a traffic source\n";
-    for (const std::string& note : s.notes) text += note + "\n";
-    return text + "\n";
-}
-
-constexpr const char* legend =
-    "\nSLO attainment: requests that met both targets. spread: its range over the seeds, in points.\n"
-    "vs oracle: GPU-hours relative to a schedule that knows the future load.\n"
-    "goodput/GPU: requests/s per GPU that met both targets.\n"
-    "silent: longest time above target with no scaling and no stated reason.\n";
-
 Result<void> write_page(const std::string& path, const std::string& page) {
     auto file = OutputFile::create(path);
     if (!file) return tl::unexpected{file.error()};
@@ -73,7 +51,8 @@ Result<void> write_page(const std::string& path, const std::string& page) {
     return file->close();
 }
 
-int run(Arguments& a) {
+int run(Arguments& a, const CLI::App& command) {
+    for (const CLI::Option* option : command.parse_order()) a.request.flags.insert(option->get_name());
     for (const std::string& warning : a.flags.warnings())
         std::fprintf(stderr, "warning: %s\n", warning.c_str());
     a.request.config = a.flags.request(process_environment(), true);
@@ -93,7 +72,7 @@ int run(Arguments& a) {
     if (interrupted()) return stopped;
     if (!simulation) return complain(wrong_usage, simulation.error().message);
     for (const std::string& line : simulation->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
-    for (const std::string& warning : simulation->warnings)
+    for (const std::string& warning : simulation->remarks.warnings)
         std::fprintf(stderr, "warning: %s\n", warning.c_str());
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
     if (requests > 1e6 && a.run.baselines) {
@@ -105,19 +84,18 @@ int run(Arguments& a) {
 
     const Comparison comparison = compare(simulation->contestants, a.run);
     if (comparison.interrupted) return stopped;
-    const std::vector<SummaryRow> rows = summarise(comparison);
+    const sim::Scores& scores = comparison.policies.front().outcomes.front().card.requests;
     // `cut` includes requests that arrive outside the scored period.
-    if (const auto cut = std::min(rows.front().cut, rows.front().requests); cut > 0) {
+    if (const auto cut = std::min(scores.cut, scores.arrived); cut > 0) {
         std::fprintf(stderr, "warning: truncated %lld of %lld requests to fit the engine\n",
-                     static_cast<long long>(cut), static_cast<long long>(rows.front().requests));
+                     static_cast<long long>(cut), static_cast<long long>(scores.arrived));
     }
+    const std::string summary = summary_json(*simulation, a.run, comparison);
     if (a.html) {
-        const auto written = write_page(*a.html, simulation_page(*simulation, a.run, comparison, rows));
+        const auto written = write_page(*a.html, simulation_page(summary, comparison));
         if (!written) return complain(failed, written.error().message);
     }
-    std::string answer = a.json ? summary_json(*simulation, a.run, comparison, rows)
-                                : introduction(*simulation, a.run, rows) + summary_text(rows) + legend;
-    if (const auto verdict = verdict_of(comparison); verdict && !a.json) answer += verdict->text();
+    const std::string answer = a.json ? summary : summary_text(summary);
     std::fwrite(answer.data(), 1, answer.size(), stdout);
     return done;
 }
@@ -140,9 +118,6 @@ void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
     add("--speed", w.speed, "Speed multiplier for a trace", 1e-3, 1e6)->group(advanced);
     add("--spread", w.spread, "Log-normal sigma of lengths when only means are known (default: 0.5)", 0.0,
         3.0)
-        ->group(advanced);
-    add("--kv-hit-rate", w.kv_hit_rate, "Prefix cache hit rate, 0 to 0.95 (default: measured, or 0)", 0.0,
-        0.95)
         ->group(advanced);
     simulate
         .add_option("--start-time", w.start_time,
@@ -180,11 +155,11 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     simulate->footer(
         "Examples:\n"
         "  dynaplan simulate requests.csv --policy quick=load_adjustment_interval=2 --html compared.html\n"
-        "  dynaplan simulate spike --rate 20 --peak 80 --startup 300 --set itl=30\n"
+        "  dynaplan simulate spike --rate 20 --peak 80 --startup 300 --set max_gpu_budget=32\n"
         "  dynaplan simulate --from journal --policy tight=ttft=300,itl=25\n"
         "Exit codes: 0 success, 1 failed to write the report, 2 invalid usage or input, 130 interrupted.\n"
         "See docs/guides/simulation.md and docs/reference/traces.md.");
-    simulate->callback([a, &exit_code] { exit_code = run(*a); });
+    simulate->callback([a, simulate, &exit_code] { exit_code = run(*a, *simulate); });
 }
 
 }  // namespace dynaplan::app

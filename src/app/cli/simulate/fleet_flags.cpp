@@ -21,11 +21,6 @@ void add_between(CLI::App& app, const char* name, Value& value, const char* help
     app.add_option(name, value, help)->check(CLI::Range(least, most))->group(of_group);
 }
 
-sim::Departure departure_of(std::string_view name) {
-    if (name == "requeue") return sim::Departure::requeue;
-    return name == "abrupt" ? sim::Departure::abrupt : sim::Departure::drain;
-}
-
 std::optional<sim::Fault::Kind> fault_named(std::string_view name) {
     using Kind = sim::Fault::Kind;
     if (name == "slow") return Kind::slow;
@@ -50,125 +45,7 @@ bool read_skew(const std::string& text, sim::RouterSkew& to) {
     return read_number(text.substr(0, comma), to.share) && to.share >= 0.0 && to.share <= 1.0 && from >= 0.0;
 }
 
-}  // namespace
-
-void FleetFlags::add_to(CLI::App& simulate) {
-    add_between(simulate, "--startup", said_.startup_s,
-                "Replica startup time in seconds (default: 60, or as recorded)", 0.0, 86'400.0, "Options");
-    add_between(simulate, "--startup-spread", said_.startup_spread, "Log-normal sigma of the startup time",
-                0.0, 3.0);
-    simulate
-        .add_option("--engine", said_.engine,
-                    "Profile to take pass times from (default: profile_results_dir)")
-        ->type_name("DIR");
-    simulate
-        .add_option("--pass-time", pass_time_,
-                    "Pass time: fixed ms, then microseconds per prompt token, decode request and context "
-                    "token (default: 6,29,20,0.1)")
-        ->type_name("PASS,PROMPT,DECODE,CONTEXT")
-        ->delimiter(',')
-        ->expected(4)
-        ->check(CLI::Range(0.0, 1e6))
-        ->group(group);
-    add_between(simulate, "--prefill", said_.replicas.prefill,
-                "Initial prefill replicas (default: sized for the first 5 minutes)", std::int64_t{0},
-                std::int64_t{10'000});
-    add_between(simulate, "--decode", said_.replicas.decode, "Initial decode or aggregated replicas",
-                std::int64_t{0}, std::int64_t{10'000});
-    add_between(simulate, "--noise", said_.noise, "Relative standard deviation of pass times (default: 0.02)",
-                0.0, 1.0);
-    simulate
-        .add_option("--departure", departure_,
-                    "Handling of in-flight requests on scale-down (default: drain)")
-        ->check(CLI::IsMember({"drain", "requeue", "abrupt"}))
-        ->group(group);
-    CLI::Option* recording =
-        simulate
-            .add_option("--from", said_.recording, "Take traffic, engines and configuration from a journal")
-            ->type_name("JOURNAL");
-    for (const char* measured : {"--engine", "--pass-time", "--noise"})
-        recording->excludes(simulate.get_option(measured));
-    simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
-    add_engines(simulate);
-    add_faults(simulate);
-}
-
-void FleetFlags::add_engines(CLI::App& simulate) {
-    simulate
-        .add_option("--engine-trace", said_.engine_traces,
-                    "FPM trace to learn pass times, noise and stalls from (repeatable)")
-        ->type_name("TRACE")
-        ->allow_extra_args(false)
-        ->excludes("--engine", "--pass-time", "--noise")
-        ->group(group);
-    simulate
-        .add_option("--dialect", said_.dialect,
-                    "FPM dialect (default: exact): " + std::string{sim::dialect_names})
-        ->type_name("NAME")
-        ->group(group);
-    add_between(simulate, "--dp-ranks", said_.dp_ranks, "Data-parallel ranks per replica (default: 1)",
-                std::int64_t{1}, std::int64_t{64});
-    simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
-        ->group(group);
-}
-
-void FleetFlags::add_faults(CLI::App& simulate) {
-    simulate
-        .add_option("--first-passes", first_passes_,
-                    "The first N passes of a new replica take FACTOR times as long")
-        ->type_name("N,FACTOR")
-        ->delimiter(',')
-        ->expected(2)
-        ->check(CLI::Range(0.0, 1e6))
-        ->group(group);
-    add_between(simulate, "--failed-starts", said_.failed_starts,
-                "Fraction of new replicas that fail to start", 0.0, 1.0);
-    add_between(simulate, "--lost-reports", said_.lost_reports, "Fraction of FPMs that are lost", 0.0, 1.0);
-    add_between(simulate, "--traffic-counted", said_.traffic_counted,
-                "Ratio of measured to actual requests (default: 1)", 0.0, 1000.0);
-    simulate.get_option("--traffic-counted")->excludes("--fpm-only");
-    simulate.add_flag("--unreported-queues", said_.unreported_queues, "Engines always report empty queues")
-        ->group(group);
-    simulate
-        .add_option("--router-skew", router_skew_,
-                    "Send this share of requests to one engine of each role, from second FROM on")
-        ->type_name("SHARE[,FROM]")
-        ->group(group);
-    simulate
-        .add_option("--fault", faults_,
-                    "Inject a fault: slow (3x), silent, stuck or crash. REPLICA counts from 0; times are in "
-                    "seconds (repeatable)")
-        ->type_name("KIND,ROLE,REPLICA,FROM[,UNTIL]")
-        ->allow_extra_args(false)
-        ->group(group);
-}
-
-Result<FleetOptions> FleetFlags::options() const {
-    constexpr double micro = 1e-6;
-    FleetOptions o = said_;
-    o.departure = departure_of(departure_);
-    if (!pass_time_.empty()) {
-        o.pass_time = sim::AffineTime{Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
-                                      Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};
-    }
-    if (!first_passes_.empty()) {
-        o.cold_passes = static_cast<std::int64_t>(first_passes_[0]);
-        o.cold_factor = first_passes_[1];
-    }
-    std::string wrong;
-    if (!router_skew_.empty() && !read_skew(router_skew_, o.router_skew))
-        wrong = "--router-skew " + router_skew_ + ": must be SHARE or SHARE,FROM with a share from 0 to 1";
-    for (const std::string& text : faults_) {
-        if (const auto fault = parse_fault(text)) {
-            o.faults.push_back(*fault);
-        } else {
-            wrong += (wrong.empty() ? "" : "\n") + fault.error().message;
-        }
-    }
-    if (!wrong.empty()) return failure(wrong);
-    return o;
-}
-
+// "KIND,ROLE,REPLICA,FROM[,UNTIL]", times in seconds.
 Result<sim::Fault> parse_fault(const std::string& text) {
     const auto refused = failure("--fault " + text +
                                  ": expected KIND,ROLE,REPLICA,FROM[,UNTIL], where KIND is slow, silent, "
@@ -192,6 +69,135 @@ Result<sim::Fault> parse_fault(const std::string& text) {
     fault.from = Seconds{from};
     fault.until = Seconds{until};
     return fault;
+}
+
+}  // namespace
+
+void FleetFlags::add_to(CLI::App& simulate) {
+    add_between(simulate, "--startup", said_.startup_s,
+                "Replica startup time in seconds (default: as measured, or startup_time_s)", 0.0, 86'400.0,
+                "Options");
+    add_between(simulate, "--startup-spread", said_.role.startup.spread,
+                "Log-normal sigma of the startup time", 0.0, 3.0);
+    simulate
+        .add_option("--engine", said_.profile,
+                    "Profile to take pass times from (default: profile_results_dir)")
+        ->type_name("DIR");
+    simulate
+        .add_option("--pass-time", pass_time_,
+                    "Pass time: fixed ms, then microseconds per prompt token, decode request and context "
+                    "token (default: 6,29,20,0.1)")
+        ->type_name("PASS,PROMPT,DECODE,CONTEXT")
+        ->delimiter(',')
+        ->expected(4)
+        ->check(CLI::Range(0.0, 1e6))
+        ->group(group);
+    add_between(simulate, "--prefill", said_.replicas.prefill,
+                "Initial prefill replicas (default: sized for the first minute)", std::int64_t{0},
+                std::int64_t{10'000});
+    add_between(simulate, "--decode", said_.replicas.decode, "Initial decode or aggregated replicas",
+                std::int64_t{0}, std::int64_t{10'000});
+    add_between(simulate, "--noise", said_.role.engine.noise,
+                "Relative standard deviation of pass times (default: 0.02)", 0.0, 1.0);
+    simulate
+        .add_option("--departure", said_.departure,
+                    "Handling of in-flight requests on scale-down (default: drain)")
+        ->check(CLI::IsMember({"drain", "requeue", "abrupt"}))
+        ->group(group);
+    simulate
+        .add_option("--router", said_.router, "How requests are spread over engines (default: round-robin)")
+        ->check(CLI::IsMember({"least-backlog", "least-requests", "round-robin"}))
+        ->group(group);
+    add_between(simulate, "--kv-hit-rate", said_.kv_hit_rate,
+                "Prefix cache hit rate (default: as measured, or 0)", 0.0, 0.95);
+    add_between(simulate, "--accept-length", said_.accept_length,
+                "Tokens per pass with speculative decoding (default: as measured, or 1)", 1.0, 100.0);
+    simulate.add_option("--from", said_.recording, "Take traffic, engines and configuration from a journal")
+        ->type_name("JOURNAL")
+        ->excludes("--noise");
+    simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
+    add_engines(simulate);
+    add_faults(simulate);
+}
+
+void FleetFlags::add_engines(CLI::App& simulate) {
+    simulate
+        .add_option("--engine-trace", said_.engine_traces,
+                    "FPM trace to learn pass times, noise and stalls from (repeatable)")
+        ->type_name("TRACE")
+        ->allow_extra_args(false)
+        ->excludes("--engine", "--pass-time", "--noise")
+        ->group(group);
+    simulate
+        .add_option("--dialect", said_.dialect,
+                    "FPM dialect (default: exact): " + std::string{sim::dialect_names})
+        ->type_name("NAME")
+        ->group(group);
+    add_between(simulate, "--dp-ranks", said_.role.engine.dp_ranks,
+                "Data-parallel ranks per replica (default: as measured, or 1)", std::int64_t{1},
+                std::int64_t{64});
+    simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
+        ->group(group);
+}
+
+void FleetFlags::add_faults(CLI::App& simulate) {
+    simulate
+        .add_option("--first-passes", first_passes_,
+                    "The first N passes of a new replica take FACTOR times as long")
+        ->type_name("N,FACTOR")
+        ->delimiter(',')
+        ->expected(2)
+        ->check(CLI::Range(0.0, 1e6))
+        ->group(group);
+    add_between(simulate, "--failed-starts", said_.role.startup.never,
+                "Fraction of new replicas that fail to start", 0.0, 1.0);
+    add_between(simulate, "--lost-reports", said_.fleet.channel.lost, "Fraction of FPMs that are lost", 0.0,
+                1.0);
+    add_between(simulate, "--traffic-counted", said_.fleet.traffic_counted,
+                "Ratio of measured to actual requests (default: 1)", 0.0, 1000.0);
+    simulate.get_option("--traffic-counted")->excludes("--fpm-only");
+    simulate
+        .add_flag("--unreported-queues", said_.fleet.dialect.unreported_queues,
+                  "Engines always report empty queues")
+        ->group(group);
+    simulate
+        .add_option("--router-skew", router_skew_,
+                    "Send this share of requests to one engine of each role, from second FROM on")
+        ->type_name("SHARE[,FROM]")
+        ->group(group);
+    simulate
+        .add_option("--fault", faults_,
+                    "Inject a fault: slow (3x), silent, stuck or crash. REPLICA counts from 0; times are in "
+                    "seconds (repeatable)")
+        ->type_name("KIND,ROLE,REPLICA,FROM[,UNTIL]")
+        ->allow_extra_args(false)
+        ->group(group);
+}
+
+Result<FleetOptions> FleetFlags::options() const {
+    constexpr double micro = 1e-6;
+    FleetOptions o = said_;
+    if (!pass_time_.empty()) {
+        o.pass_time = sim::AffineTime{Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
+                                      Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};
+    }
+    if (!first_passes_.empty()) {
+        o.role.engine.warmup_passes = static_cast<std::int64_t>(first_passes_[0]);
+        o.role.engine.warmup_factor = first_passes_[1];
+    }
+    std::string wrong;
+    if (!router_skew_.empty() && !read_skew(router_skew_, o.fleet.router_skew.prefill))
+        wrong = "--router-skew " + router_skew_ + ": must be SHARE or SHARE,FROM with a share from 0 to 1";
+    o.fleet.router_skew.decode = o.fleet.router_skew.prefill;
+    for (const std::string& text : faults_) {
+        if (const auto fault = parse_fault(text)) {
+            o.fleet.faults.push_back(*fault);
+        } else {
+            wrong += (wrong.empty() ? "" : "\n") + fault.error().message;
+        }
+    }
+    if (!wrong.empty()) return failure(wrong);
+    return o;
 }
 
 }  // namespace dynaplan::app

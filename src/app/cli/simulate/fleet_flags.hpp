@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "app/cli/simulate/simulate_setup.hpp"
+#include "app/cli/simulate/simulated_fleet.hpp"
 #include "core/result.hpp"
 
 namespace CLI {
@@ -26,14 +26,10 @@ private:
     void add_faults(CLI::App& simulate);
 
     FleetOptions said_;
-    std::string departure_ = "drain";
     std::vector<double> pass_time_;
     std::vector<double> first_passes_;
     std::string router_skew_;
     std::vector<std::string> faults_;
 };
-
-// "KIND,ROLE,REPLICA,FROM[,UNTIL]", times in seconds.
-Result<sim::Fault> parse_fault(const std::string& text);
 
 }  // namespace dynaplan::app

@@ -3,9 +3,15 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <cmath>
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <map>
 #include <utility>
+#include <variant>
 
+#include "app/cli/simulate/simulate_verdict.hpp"
+#include "core/plural.hpp"
 #include "core/reasons.hpp"
 #include "observe/report_page.hpp"
 
@@ -14,80 +20,170 @@ namespace dynaplan::app {
 namespace {
 
 using nlohmann::ordered_json;
+using trial::ScoreCard;
 
 // Beyond six digits nothing is simulated.
-double rounded(double x) { return std::stod(fmt::format("{:.6g}", x)); }
-
-ordered_json json_of(const SummaryRow& r) {
-    ordered_json out{{"name", r.name},
-                     {"policy", r.policy},
-                     {"attainment", rounded(r.attainment)},
-                     {"attainment_spread", rounded(r.attainment_spread)},
-                     {"ttft_attainment", rounded(r.ttft_attainment)},
-                     {"itl_attainment", rounded(r.itl_attainment)}};
-    if (!r.about.empty()) out["about"] = r.about;
-    if (r.shortfall) out["shortfall"] = rounded(*r.shortfall);
-    if (r.gpu_ratio) out["gpu_hours_over_clairvoyant"] = rounded(*r.gpu_ratio);
-    if (r.static_ratio) out["goodput_per_gpu_over_best_static"] = rounded(*r.static_ratio);
-    out.update(
-        {{"ttft_ms",
-          {rounded(r.ttft_median.count()), rounded(r.ttft_p95.count()), rounded(r.ttft_p99.count())}},
-         {"itl_ms", {rounded(r.itl_median.count()), rounded(r.itl_p95.count()), rounded(r.itl_p99.count())}},
-         {"goodput_rps", rounded(r.goodput)},
-         {"goodput_per_gpu_rps", rounded(r.goodput_per_gpu)},
-         {"gpu_hours", rounded(r.gpu_hours)},
-         {"changes_per_hour", rounded(r.actions_per_hour)},
-         {"reversals_per_hour", rounded(r.reversals_per_hour)},
-         {"above_target_s", rounded(r.above_target.count())},
-         {"silent_hold_s", rounded(r.silent_hold.count())},
-         {"below_minimum", r.below_minimum},
-         {"over_budget", r.over_budget},
-         {"requests", r.requests},
-         {"refused", r.refused},
-         {"lost", r.lost},
-         {"cut", r.cut}});
-    ordered_json& reasons = out["above_target_by_reason_s"] = ordered_json::object();
-    for (const auto& [reason, time] : r.above_target_by_reason)
-        reasons[std::string{to_string(reason)}] = rounded(time.count());
-    return out;
+void round_numbers(ordered_json& value) {
+    if (value.is_number_float()) value = std::stod(fmt::format("{:.6g}", value.get<double>()));
+    if (!value.is_structured()) return;
+    for (ordered_json& member : value) round_numbers(member);
 }
 
-ordered_json json_of(const ScalingVerdict& verdict) {
-    ordered_json out{{"outcome", verdict.outcome},
-                     {"text", fmt::format("{}", fmt::join(verdict.sentences, " "))}};
-    for (const auto& [key, r] :
-         {std::pair{"policy", &verdict.policy}, {"static", &verdict.fixed}, {"hpa", &verdict.hpa}}) {
-        out[key] = {{"gpu_hours", rounded(r->gpu_hours)}, {"attainment", rounded(r->attainment)}};
-        if (r != &verdict.policy)
-            out[key].update({{"about", r->about}, {"saving", rounded(verdict.saving(*r))}});
+std::string line_of(ordered_json& value) {
+    round_numbers(value);
+    return value.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+}
+
+const ScoreCard& card_of(const trial::Outcome& outcome) { return outcome.card; }
+template <class Run>
+const ScoreCard& card_of(const Run& run) {
+    return run.outcome.card;
+}
+
+// `runs` has one element for each seed. Counts of requests are those of the first.
+template <class Run>
+ordered_json row_of(const std::string& name, const std::vector<Run>& runs, const std::string& about = "") {
+    const auto seeds = static_cast<double>(runs.size());
+    const auto mean = [&](const std::function<double(const ScoreCard&)>& value) {
+        double sum = 0.0;
+        for (const Run& run : runs) sum += value(card_of(run));
+        return sum / seeds;
+    };
+    const auto share = [&](double sim::Scores::*field) {
+        return mean([&](const ScoreCard& c) { return c.requests.*field; });
+    };
+    const auto ms = [&](Millis sim::Scores::*field) {
+        return mean([&](const ScoreCard& c) { return (c.requests.*field).count(); });
+    };
+    const sim::Scores& first = card_of(runs.front()).requests;
+    double worst = first.attainment;
+    double best = first.attainment;
+    Seconds silent{0.0};
+    trial::Breaches breaches;
+    std::map<Reason, Seconds> late;
+    for (const Run& run : runs) {
+        const ScoreCard& c = card_of(run);
+        worst = std::min(worst, c.requests.attainment);
+        best = std::max(best, c.requests.attainment);
+        silent = std::max(silent, c.silent_hold);
+        breaches = {breaches.minimum + c.breaches.minimum, breaches.budget + c.breaches.budget};
+        for (const auto& [reason, time] : c.above_target_by_reason) late[reason] += time / seeds;
+    }
+    using S = sim::Scores;
+    ordered_json row{{"name", name},
+                     {"policy", false},
+                     {"attainment", share(&S::attainment)},
+                     {"attainment_spread", best - worst},
+                     {"ttft_attainment", share(&S::ttft_attainment)},
+                     {"itl_attainment", share(&S::itl_attainment)},
+                     {"ttft_ms", {ms(&S::ttft_median), ms(&S::ttft_p95), ms(&S::ttft_p99)}},
+                     {"itl_ms", {ms(&S::itl_median), ms(&S::itl_p95), ms(&S::itl_p99)}},
+                     {"goodput_rps", mean(&ScoreCard::goodput)},
+                     {"goodput_per_gpu_rps", mean(&ScoreCard::goodput_per_gpu)},
+                     {"gpu_hours", mean(&ScoreCard::gpu_hours)},
+                     {"changes_per_hour", mean([](const ScoreCard& c) {
+                          return static_cast<double>(c.actions) * 3600.0 / c.length.count();
+                      })},
+                     {"reversals_per_hour", mean(&ScoreCard::reversals_per_hour)},
+                     {"above_target_s", mean([](const ScoreCard& c) { return c.above_target.count(); })},
+                     {"silent_hold_s", silent.count()},
+                     {"below_minimum", breaches.minimum},
+                     {"over_budget", breaches.budget},
+                     {"requests", first.arrived},
+                     {"refused", first.refused},
+                     {"lost", first.lost},
+                     {"cut", first.cut},
+                     {"above_target_by_reason_s", ordered_json::object()}};
+    for (const auto& [reason, time] : late)
+        row["above_target_by_reason_s"][std::string{to_string(reason)}] = time.count();
+    if (!about.empty()) row["about"] = about;
+    return row;
+}
+
+ordered_json static_row(const std::string& name, const std::vector<trial::StaticFleet>& fleets) {
+    const std::int64_t prefill = fleets.front().replicas.prefill.count();
+    const std::int64_t decode = fleets.front().replicas.decode.count();
+    return row_of(name, fleets,
+                  prefill == 0 || decode == 0 ? pluralized(prefill + decode, "replica")
+                                              : fmt::format("{} prefill, {} decode", prefill, decode));
+}
+
+ordered_json hpa_row(const std::vector<trial::HpaRun>& runs) {
+    const trial::HpaSettings& settings = runs.front().settings;
+    std::vector<double> targets;
+    for (const Role role : all_roles) {
+        if (trial::size_of(runs.front().outcome)[role].count() > 0)
+            targets.push_back(settings.role[role].target);
+    }
+    return row_of("tuned HPA", runs,
+                  fmt::format("{:.3g} {}", fmt::join(targets, " / "),
+                              settings.metric == trial::HpaMetric::in_flight ? "in flight" : "requests/s"));
+}
+
+FleetResult result_of(const ordered_json& row) {
+    return {row["name"].get<std::string>(), row.value("about", ""), row["gpu_hours"].get<double>(),
+            row["attainment"].get<double>()};
+}
+
+void add_baselines(ordered_json& out, const Comparison::Baselines& b, const std::vector<Input>& inputs) {
+    const ordered_json hpa = hpa_row(b.hpa);
+    const ordered_json fixed = static_row("best static fleet", b.best_static);
+    const ordered_json oracle = row_of("clairvoyant schedule", b.clairvoyant);
+    const ordered_json ample = row_of("never short", b.never_short);
+    ordered_json& rows = out["rows"];
+    rows.insert(rows.end(), {hpa, fixed, oracle, ample});
+    for (ordered_json& row : rows) {
+        const auto add_ratio = [&](const char* key, const char* of, const ordered_json& other) {
+            if (other[of].get<double>() > 0.0) row[key] = row[of].get<double>() / other[of].get<double>();
+        };
+        row["shortfall"] = result_of(ample).attainment - result_of(row).attainment;
+        add_ratio("gpu_hours_over_clairvoyant", "gpu_hours", oracle);
+        add_ratio("goodput_per_gpu_over_best_static", "goodput_per_gpu_rps", fixed);
+    }
+    const ScalingVerdict v =
+        judge_scaling(result_of(rows[0]), result_of(static_row("static fleet", b.comparable_static)),
+                      result_of(hpa), result_of(ample).attainment, inputs);
+    ordered_json verdict{{"outcome", v.outcome},
+                         {"text", fmt::format("{}", fmt::join(v.sentences, " "))},
+                         {"sentences", v.sentences}};
+    for (const auto& [key, r] : {std::pair{"policy", &v.policy}, {"static", &v.fixed}, {"hpa", &v.hpa}}) {
+        verdict[key] = {{"name", r->name}, {"gpu_hours", r->gpu_hours}, {"attainment", r->attainment}};
+        if (r != &v.policy) verdict[key].update({{"about", r->about}, {"saving", v.saving(*r)}});
+    }
+    out["verdict"] = std::move(verdict);
+}
+
+ordered_json inputs_of(const std::vector<Input>& inputs) {
+    constexpr std::array origins{"flag", "setting", "measured", "assumed"};
+    ordered_json out;
+    for (const Input& input : inputs) {
+        ordered_json& entry = out[input.name];
+        std::visit(
+            [&](const auto& value) {
+                if constexpr (!std::is_same_v<decltype(value), const std::monostate&>) entry["value"] = value;
+            },
+            input.value);
+        entry["origin"] = origins.at(static_cast<std::size_t>(input.origin));
+        if (!input.from.empty()) entry["from"] = input.from;
+        entry["change"] = input.change;
     }
     return out;
 }
 
-ordered_json head_of(const Simulation& s, const RunOptions& o, const std::vector<SummaryRow>& rows) {
-    const trial::Setup& setup = s.contestants.front().setup;
-    ordered_json out{{"workload", s.workload},
-                     {"engines", s.engines},
-                     {"mode", to_string(setup.fleet.mode)},
-                     {"length_s", rounded(setup.length.count())},
-                     {"unknown_s", s.unknown.count()},
-                     {"omitted_s", rounded(s.omitted.count())},
-                     {"target_ttft_ms", setup.fleet.ttft.count()},
-                     {"target_itl_ms", setup.fleet.itl.count()},
-                     {"startup_s", rounded(setup.fleet.role.decode.startup.typical.count())},
-                     {"dialect", s.dialect},
-                     {"fpm_only", !setup.fleet.traffic_source},
-                     {"first_seed", o.seed},
-                     {"seeds", o.seeds},
-                     {"rows", ordered_json::array()}};
-    for (const SummaryRow& r : rows) out["rows"].push_back(json_of(r));
-    return out;
+// Whether the budget had no room for one more replica at some time.
+bool reached_budget(const trial::Setup& setup, const Outcomes& outcomes) {
+    return setup.planner.max_gpu_budget >= 0 && std::ranges::any_of(outcomes, [&](const trial::Outcome& o) {
+               const std::int64_t room = setup.planner.max_gpu_budget - o.card.requests.gpus_most.count();
+               return std::ranges::any_of(all_roles, [&](Role role) {
+                   return has_role(setup.fleet.mode, role) && setup.fleet.role[role].engine.num_gpu > room;
+               });
+           });
 }
 
 ordered_json decisions_of(const trial::Outcome& outcome, TimePoint start) {
     ordered_json all = ordered_json::array();
     for (const trial::Decision& d : outcome.decisions) {
-        ordered_json line{{"t_s", rounded((d.at - start).count())}, {"reason", to_string(d.scale_to.reason)}};
+        ordered_json line{{"t_s", (d.at - start).count()}, {"reason", to_string(d.scale_to.reason)}};
         if (d.scale_to.prefill) line["prefill"] = d.scale_to.prefill->count();
         if (d.scale_to.decode) line["decode"] = d.scale_to.decode->count();
         all.push_back(std::move(line));
@@ -105,7 +201,7 @@ ordered_json course_of(const std::string& name, const trial::Outcome& outcome) {
     // Where nobody came or nobody was answered, there is no latency.
     const auto latency = [](Millis trial::Stretch::*field) {
         return [field](const trial::Stretch& s) {
-            return (s.*field).count() > 0.0 ? ordered_json(rounded((s.*field).count())) : ordered_json{};
+            return (s.*field).count() > 0.0 ? ordered_json((s.*field).count()) : ordered_json{};
         };
     };
     column("ttft_p95_ms", latency(&trial::Stretch::ttft_p95));
@@ -118,32 +214,51 @@ ordered_json course_of(const std::string& name, const trial::Outcome& outcome) {
 
 }  // namespace
 
-std::string summary_json(const Simulation& simulation, const RunOptions& options,
-                         const Comparison& comparison, const std::vector<SummaryRow>& rows) {
-    ordered_json out = head_of(simulation, options, rows);
-    if (const auto verdict = verdict_of(comparison)) out["verdict"] = json_of(*verdict);
-    return out.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
+std::string summary_json(const Simulation& s, const RunOptions& options, const Comparison& comparison) {
+    const trial::Setup& setup = s.contestants.front().setup;
+    const ordered_json inputs = inputs_of(s.remarks.inputs);
+    const std::string role = has_decode(setup.fleet.mode) ? "decode" : "prefill";
+    ordered_json out{{"workload", s.workload},
+                     {"engines", inputs[role + ".engine"]["value"]},
+                     {"mode", to_string(setup.fleet.mode)},
+                     {"length_s", setup.length.count()},
+                     {"unknown_s", s.unknown.count()},
+                     {"omitted_s", s.omitted.count()},
+                     {"target_ttft_ms", setup.fleet.ttft.count()},
+                     {"target_itl_ms", setup.fleet.itl.count()},
+                     {"startup_s", inputs[role + ".startup_s"]["value"]},
+                     {"dialect", inputs["dialect"]["value"]},
+                     {"fpm_only", !setup.fleet.traffic_source},
+                     {"first_seed", options.seed},
+                     {"seeds", options.seeds},
+                     {"inputs", inputs},
+                     {"notes", s.remarks.notes}};
+    for (const Comparison::Policy& p : comparison.policies) {
+        out["rows"].push_back(row_of(p.name, p.outcomes));
+        out["rows"].back()["policy"] = true;
+    }
+    if (reached_budget(setup, comparison.policies.front().outcomes))
+        out["notes"].push_back(
+            fmt::format("{} reached max_gpu_budget ({} GPUs); --set max_gpu_budget=-1 removes this limit",
+                        comparison.policies.front().name, setup.planner.max_gpu_budget));
+    if (comparison.baselines) add_baselines(out, *comparison.baselines, s.remarks.inputs);
+    return line_of(out) + "\n";
 }
 
-std::string simulation_page(const Simulation& simulation, const RunOptions& options,
-                            const Comparison& comparison, const std::vector<SummaryRow>& rows) {
-    ordered_json data = head_of(simulation, options, rows);
-    data["notes"] = simulation.notes;
-    if (const auto verdict = verdict_of(comparison)) {
-        data["notes"].push_back(
-            fmt::format("The smallest static fleet with comparable SLO attainment has {}. {}",
-                        verdict->fixed.about, fmt::join(verdict->sentences, " ")));
-    }
+std::string simulation_page(const std::string& summary, const Comparison& comparison) {
+    ordered_json data = ordered_json::parse(summary);
     data["stretch_s"] = trial::course_stretch.count();
-    data["courses"] = ordered_json::array();
     for (const Comparison::Policy& p : comparison.policies)
         data["courses"].push_back(course_of(p.name, p.outcomes.front()));
     if (comparison.baselines) {
+        data["notes"].push_back(
+            fmt::format("The smallest static fleet with comparable SLO attainment has {}. {}",
+                        data["verdict"]["static"].value("about", ""), data["verdict"].value("text", "")));
         data["courses"].push_back(course_of("tuned HPA", comparison.baselines->hpa.front().outcome));
         data["courses"].push_back(
             course_of("clairvoyant schedule", comparison.baselines->clairvoyant.front()));
     }
-    return observe::report_page(data.dump(-1, ' ', false, ordered_json::error_handler_t::replace));
+    return observe::report_page(line_of(data));
 }
 
 }  // namespace dynaplan::app

@@ -1,176 +1,149 @@
 #include "app/cli/simulate/simulate_summary.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <utility>
+#include <vector>
+
+#include "core/plural.hpp"
 
 namespace dynaplan::app {
 
 namespace {
 
-using Cards = std::vector<const trial::ScoreCard*>;
+using nlohmann::ordered_json;
 
-template <class F>
-auto mean(const Cards& cards, F value) {
-    auto sum = value(*cards.front());
-    for (std::size_t i = 1; i < cards.size(); ++i) sum += value(*cards[i]);
-    return sum / static_cast<double>(cards.size());
+double number_at(const ordered_json& object, const char* key) { return object.at(key).get<double>(); }
+std::string text_at(const ordered_json& object, const char* key) { return object.value(key, ""); }
+
+std::string about_text(const ordered_json& row) {
+    return row.contains("about") ? "  " + text_at(row, "about") : "";
 }
 
-SummaryRow row_of(std::string name, const Cards& cards) {
-    using Card = trial::ScoreCard;
-    SummaryRow row;
-    row.name = std::move(name);
-    const auto attainment = [](const Card& c) { return c.requests.attainment; };
-    const auto [least, most] = std::ranges::minmax(cards, {}, [&](const Card* c) { return attainment(*c); });
-    row.attainment = mean(cards, attainment);
-    row.attainment_spread = attainment(*most) - attainment(*least);
-    row.ttft_attainment = mean(cards, [](const Card& c) { return c.requests.ttft_attainment; });
-    row.itl_attainment = mean(cards, [](const Card& c) { return c.requests.itl_attainment; });
-    row.ttft_median = mean(cards, [](const Card& c) { return c.requests.ttft_median; });
-    row.ttft_p95 = mean(cards, [](const Card& c) { return c.requests.ttft_p95; });
-    row.ttft_p99 = mean(cards, [](const Card& c) { return c.requests.ttft_p99; });
-    row.itl_median = mean(cards, [](const Card& c) { return c.requests.itl_median; });
-    row.itl_p95 = mean(cards, [](const Card& c) { return c.requests.itl_p95; });
-    row.itl_p99 = mean(cards, [](const Card& c) { return c.requests.itl_p99; });
-    row.goodput = mean(cards, [](const Card& c) { return c.goodput; });
-    row.goodput_per_gpu = mean(cards, [](const Card& c) { return c.goodput_per_gpu; });
-    row.gpu_hours = mean(cards, [](const Card& c) { return c.gpu_hours; });
-    row.actions_per_hour =
-        mean(cards, [](const Card& c) { return static_cast<double>(c.actions) * 3600.0 / c.length.count(); });
-    row.reversals_per_hour = mean(cards, [](const Card& c) { return c.reversals_per_hour; });
-    row.above_target = mean(cards, [](const Card& c) { return c.above_target; });
-    for (const Card* c : cards) {
-        row.silent_hold = std::max(row.silent_hold, c->silent_hold);
-        for (const auto& [reason, time] : c->above_target_by_reason)
-            row.above_target_by_reason[reason] += time / static_cast<double>(cards.size());
-        row.below_minimum += c->breaches.minimum;
-        row.over_budget += c->breaches.budget;
+std::string introduction(const ordered_json& s) {
+    std::string out = fmt::format(
+        "{}: {} in {:.0f} min, {}\n{}, {}, startup time {:g} s; targets TTFT {:g} ms, ITL {:g} ms\n",
+        text_at(s, "workload"), pluralized(s["rows"][0]["requests"].get<std::int64_t>(), "request"),
+        number_at(s, "length_s") / 60.0, pluralized(s["seeds"].get<std::int64_t>(), "seed"),
+        text_at(s, "mode"), text_at(s, "engines"), number_at(s, "startup_s"), number_at(s, "target_ttft_ms"),
+        number_at(s, "target_itl_ms"));
+    for (const ordered_json& note : s["notes"]) out += note.get<std::string>() + "\n";
+    return out + "\n";
+}
+
+// An input that is the same for all roles takes one line, without a role.
+std::string inputs_text(const ordered_json& inputs) {
+    std::vector<std::array<std::string, 4>> lines{{"input", "value", "origin", "change with"}};
+    for (const auto& item : inputs.items()) {
+        const ordered_json& input = item.value();
+        const std::string name = item.key().substr(item.key().find('.') + 1);
+        const ordered_json prefill = inputs.value("prefill." + name, input);
+        const ordered_json decode = inputs.value("decode." + name, input);
+        const bool same = prefill["value"] == decode["value"] && prefill["origin"] == decode["origin"];
+        if (same && item.key().starts_with("decode.") && inputs.contains("prefill." + name)) continue;
+        std::string change = text_at(input, "change");
+        if (same && prefill["change"] != decode["change"])
+            change.replace(change.find("prefill"), 7, "{prefill,decode}");
+        const ordered_json& value = input["value"];
+        lines.push_back(
+            {same ? name : item.key(),
+             value.is_string() ? value.get<std::string>() : fmt::format("{:.9g}", value.get<double>()),
+             text_at(input, "origin") + (input.contains("from") ? " (" + text_at(input, "from") + ")" : ""),
+             change});
     }
-    const sim::Scores& first = cards.front()->requests;
-    row.requests = first.arrived;
-    row.refused = first.refused;
-    row.lost = first.lost;
-    row.cut = first.cut;
-    return row;
-}
-
-Cards cards_of(const Outcomes& outcomes) {
-    Cards cards;
-    for (const trial::Outcome& o : outcomes) cards.push_back(&o.card);
-    return cards;
-}
-
-std::string size_text(const PerRole<Replicas>& n) {
-    const auto total = n.prefill.count() + n.decode.count();
-    if (n.prefill.count() == 0 || n.decode.count() == 0)
-        return fmt::format("{} replica{}", total, total == 1 ? "" : "s");
-    return fmt::format("{} prefill, {} decode", n.prefill.count(), n.decode.count());
-}
-
-SummaryRow hpa_row(const std::vector<trial::HpaRun>& runs) {
-    Cards cards;
-    for (const trial::HpaRun& run : runs) cards.push_back(&run.outcome.card);
-    SummaryRow row = row_of("tuned HPA", cards);
-    const trial::HpaSettings& settings = runs.front().settings;
-    const PerRole<Replicas> size = trial::size_of(runs.front().outcome);
-    for (const Role role : all_roles) {
-        if (size[role].count() > 0)
-            row.about += fmt::format("{}{:.3g}", row.about.empty() ? "" : " / ", settings.role[role].target);
+    std::array<std::size_t, 3> widths{};
+    for (const auto& line : lines) {
+        constexpr std::size_t widest = 32;  // a longer cell shifts only its own line
+        for (std::size_t i = 0; i < widths.size(); ++i)
+            widths[i] = std::max(widths[i], line[i].size() > widest ? 0 : line[i].size());
     }
-    row.about += settings.metric == trial::HpaMetric::in_flight ? " in flight" : " requests/s";
-    return row;
+    std::string out;
+    for (const auto& line : lines)
+        out += fmt::format("{:<{}}  {:<{}}  {:<{}}  {}\n", line[0], widths[0], line[1], widths[1], line[2],
+                           widths[2], line[3]);
+    return out + "\n";
 }
 
 // Row names are values in the JSON output, so the table has its own labels.
-std::string label_of(const SummaryRow& row) {
-    if (row.policy) return row.name;
-    if (row.name == "clairvoyant schedule") return "oracle";
-    return row.name == "never short" ? "overprovisioned" : row.name;
+std::string label_of(const ordered_json& row) {
+    std::string name = text_at(row, "name");
+    if (row["policy"].get<bool>()) return name;
+    if (name == "clairvoyant schedule") return "oracle";
+    return name == "never short" ? "overprovisioned" : name;
+}
+
+std::string table_text(const ordered_json& rows) {
+    std::size_t width = 8;
+    for (const ordered_json& r : rows) width = std::max(width, label_of(r).size());
+    std::string out =
+        fmt::format("{:<{}} {:>14} {:>7} {:>9} {:>8} {:>9} {:>9} {:>11} {:>9} {:>9} {:>7}\n", "policy", width,
+                    "SLO attainment", "spread", "TTFT p95", "ITL p95", "GPU-hours", "vs oracle",
+                    "goodput/GPU", "changes/h", "reversals", "silent");
+    for (const ordered_json& r : rows) {
+        const auto n = [&](const char* key) { return number_at(r, key); };
+        const char* ratio = "gpu_hours_over_clairvoyant";
+        out += fmt::format(
+            "{:<{}} {:>12.1f} % {:>7.1f} {:>6.0f} ms {:>5.1f} ms {:>9.2f} {:>9} {:>11.2f} {:>9.1f} {:>9.1f} "
+            "{:>5.0f} s{}\n",
+            label_of(r), width, 100.0 * n("attainment"), 100.0 * n("attainment_spread"),
+            r["ttft_ms"][1].get<double>(), r["itl_ms"][1].get<double>(), n("gpu_hours"),
+            r.contains(ratio) ? fmt::format("{:.2f}", n(ratio)) : "-", n("goodput_per_gpu_rps"),
+            n("changes_per_hour"), n("reversals_per_hour"), n("silent_hold_s"), about_text(r));
+        if (n("below_minimum") + n("over_budget") > 0.0) {
+            out += fmt::format("{:<{}} decisions below the minimum: {:.0f}, over the budget: {:.0f}\n", "",
+                               width, n("below_minimum"), n("over_budget"));
+        }
+    }
+    return out;
 }
 
 // What each policy was doing while most requests were late, if that lasted a minute or more.
-std::string late_text(const std::vector<SummaryRow>& rows) {
+std::string late_text(const ordered_json& rows) {
     std::string out;
-    for (const SummaryRow& r : rows) {
-        if (r.above_target < Seconds{60.0} || r.above_target_by_reason.empty()) continue;
-        std::vector<std::pair<Reason, Seconds>> reasons{r.above_target_by_reason.begin(),
-                                                        r.above_target_by_reason.end()};
-        std::ranges::stable_sort(reasons, std::greater{}, &std::pair<Reason, Seconds>::second);
-        out += fmt::format("{} was above target for {:.0f} s", label_of(r), r.above_target.count());
+    for (const ordered_json& r : rows) {
+        std::vector<std::pair<std::string, double>> reasons;
+        for (const auto& item : r["above_target_by_reason_s"].items())
+            reasons.emplace_back(item.key(), item.value().get<double>());
+        if (number_at(r, "above_target_s") < 60.0 || reasons.empty()) continue;
+        std::ranges::stable_sort(reasons, std::greater{}, &std::pair<std::string, double>::second);
+        out += fmt::format("{} was above target for {:.0f} s", label_of(r), number_at(r, "above_target_s"));
         const char* separator = ":";
-        for (const auto& [reason, time] : reasons)
-            out +=
-                fmt::format("{} {} {:.0f} s", std::exchange(separator, ","), to_string(reason), time.count());
+        for (const auto& [reason, seconds] : reasons)
+            out += fmt::format("{} {} {:.0f} s", std::exchange(separator, ","), reason, seconds);
         out += '\n';
     }
     return out.empty() ? out : "\n" + out;
 }
 
+constexpr const char* legend =
+    "\nSLO attainment: requests that met both targets. spread: its range over the seeds, in points.\n"
+    "vs oracle: GPU-hours relative to a schedule that knows the future load.\n"
+    "goodput/GPU: requests/s per GPU that met both targets.\n"
+    "silent: longest time above target with no scaling and no stated reason.\n";
+
+std::string verdict_text(const ordered_json& verdict) {
+    std::string out =
+        "\nAgainst the smallest static fleet with comparable SLO attainment, and an HPA tuned in "
+        "hindsight:\n";
+    for (const char* key : {"policy", "static", "hpa"}) {
+        const ordered_json& r = verdict[key];
+        out += fmt::format("  {:<12} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", text_at(r, "name"),
+                           number_at(r, "gpu_hours"), 100.0 * number_at(r, "attainment"), about_text(r));
+    }
+    for (const ordered_json& sentence : verdict["sentences"]) out += sentence.get<std::string>() + "\n";
+    return out;
+}
+
 }  // namespace
 
-std::vector<SummaryRow> summarise(const Comparison& comparison) {
-    std::vector<SummaryRow> rows;
-    for (const Comparison::Policy& p : comparison.policies) {
-        rows.push_back(row_of(p.name, cards_of(p.outcomes)));
-        rows.back().policy = true;
-    }
-    if (!comparison.baselines) return rows;
-    const Comparison::Baselines& b = *comparison.baselines;
-    Cards fixed;
-    for (const trial::StaticFleet& f : b.best_static) fixed.push_back(&f.outcome.card);
-    const SummaryRow best_static = row_of("best static fleet", fixed);
-    const SummaryRow clairvoyant = row_of("clairvoyant schedule", cards_of(b.clairvoyant));
-    const SummaryRow never_short = row_of("never short", cards_of(b.never_short));
-    rows.insert(rows.end(), {hpa_row(b.hpa), best_static, clairvoyant, never_short});
-    rows[rows.size() - 3].about = size_text(b.best_static.front().replicas);
-    for (SummaryRow& row : rows) {
-        row.shortfall = never_short.attainment - row.attainment;
-        if (clairvoyant.gpu_hours > 0.0) row.gpu_ratio = row.gpu_hours / clairvoyant.gpu_hours;
-        if (best_static.goodput_per_gpu > 0.0)
-            row.static_ratio = row.goodput_per_gpu / best_static.goodput_per_gpu;
-    }
-    return rows;
-}
-
-std::optional<ScalingVerdict> verdict_of(const Comparison& comparison) {
-    if (!comparison.baselines) return std::nullopt;
-    const Comparison::Baselines& b = *comparison.baselines;
-    const auto result = [](const SummaryRow& r) {
-        return FleetResult{r.name, r.about, r.gpu_hours, r.attainment};
-    };
-    Cards cards;
-    for (const trial::StaticFleet& f : b.comparable_static) cards.push_back(&f.outcome.card);
-    SummaryRow fixed = row_of("static fleet", cards);
-    fixed.about = size_text(b.comparable_static.front().replicas);
-    const Comparison::Policy& policy = comparison.policies.front();
-    return judge_scaling(result(row_of(policy.name, cards_of(policy.outcomes))), result(fixed),
-                         result(hpa_row(b.hpa)), row_of("", cards_of(b.never_short)).attainment);
-}
-
-std::string summary_text(const std::vector<SummaryRow>& rows) {
-    std::size_t width = 8;
-    for (const SummaryRow& r : rows) width = std::max(width, label_of(r).size());
-    std::string out =
-        fmt::format("{:<{}} {:>14} {:>7} {:>9} {:>8} {:>9} {:>9} {:>11} {:>9} {:>9} {:>7}\n", "policy", width,
-                    "SLO attainment", "spread", "TTFT p95", "ITL p95", "GPU-hours", "vs oracle",
-                    "goodput/GPU", "changes/h", "reversals", "silent");
-    for (const SummaryRow& r : rows) {
-        out += fmt::format(
-            "{:<{}} {:>12.1f} % {:>7.1f} {:>6.0f} ms {:>5.1f} ms {:>9.2f} {:>9} {:>11.2f} {:>9.1f} {:>9.1f} "
-            "{:>5.0f} s{}\n",
-            label_of(r), width, 100.0 * r.attainment, 100.0 * r.attainment_spread, r.ttft_p95.count(),
-            r.itl_p95.count(), r.gpu_hours, r.gpu_ratio ? fmt::format("{:.2f}", *r.gpu_ratio) : "-",
-            r.goodput_per_gpu, r.actions_per_hour, r.reversals_per_hour, r.silent_hold.count(),
-            r.about.empty() ? "" : "  " + r.about);
-        if (r.below_minimum + r.over_budget > 0) {
-            out += fmt::format("{:<{}} decisions below the minimum: {}, over the budget: {}\n", "", width,
-                               r.below_minimum, r.over_budget);
-        }
-    }
-    return out + late_text(rows);
+std::string summary_text(const std::string& summary) {
+    const ordered_json s = ordered_json::parse(summary);
+    return introduction(s) + inputs_text(s["inputs"]) + table_text(s["rows"]) + late_text(s["rows"]) +
+           legend + (s.contains("verdict") ? verdict_text(s["verdict"]) : "");
 }
 
 }  // namespace dynaplan::app

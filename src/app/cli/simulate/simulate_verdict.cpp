@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace dynaplan::app {
 
@@ -25,25 +27,27 @@ std::string difference_text(const ScalingVerdict& verdict, const FleetResult& ot
                        quality);
 }
 
+// The assumptions that can decide the verdict.
+std::vector<std::string> assumed_names(const std::vector<Input>& inputs) {
+    std::vector<std::string> names;
+    for (const auto& named :
+         {std::pair{"mode", "the mode"}, {".engine", "the engine"}, {".startup_s", "the startup time"}}) {
+        const auto assumed = [&](const Input& i) {
+            return i.origin == InputOrigin::assumed && i.name.ends_with(named.first);
+        };
+        if (std::ranges::any_of(inputs, assumed)) names.emplace_back(named.second);
+    }
+    return names;
+}
+
 }  // namespace
 
 double ScalingVerdict::saving(const FleetResult& other) const {
     return other.gpu_hours > 0.0 ? 1.0 - policy.gpu_hours / other.gpu_hours : 0.0;
 }
 
-std::string ScalingVerdict::text() const {
-    std::string out = fmt::format(
-        "\nAgainst the smallest static fleet with comparable SLO attainment, and an HPA tuned in "
-        "hindsight:\n");
-    for (const FleetResult* r : {&policy, &fixed, &hpa}) {
-        out += fmt::format("  {:<12} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", r->name, r->gpu_hours,
-                           100.0 * r->attainment, r->about.empty() ? "" : "  " + r->about);
-    }
-    return fmt::format("{}{}\n", out, fmt::join(sentences, "\n"));
-}
-
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable) {
+                             double reachable, const std::vector<Input>& inputs) {
     ScalingVerdict verdict{policy, fixed, hpa};
     const auto cheaper = [&](const FleetResult& r) {
         return r.gpu_hours <= (1.0 - worthwhile_saving) * fixed.gpu_hours;
@@ -70,8 +74,12 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
                 ? "Autoscaling would not pay with this configuration, although the tuned HPA saves GPU-hours."
                 : fmt::format(
                       "Autoscaling would not pay for this traffic and configuration: a static fleet ({}) "
-                      "does as well.",
-                      fixed.about);
+                      "does {}.",
+                      fixed.about,
+                      fixed.attainment > policy.attainment + comparable_attainment ||
+                              policy.gpu_hours * (1.0 - worthwhile_saving) > fixed.gpu_hours
+                          ? "better"
+                          : "as well");
     } else if (as_good(policy)) {
         verdict.outcome = "pays";
         conclusion = "Autoscaling would pay for this traffic.";
@@ -83,6 +91,9 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
     if (policy.attainment < reachable - tolerated_attainment_loss)
         verdict.sentences.push_back(
             fmt::format("The overprovisioned fleet attains {:.1f} %.", 100.0 * reachable));
+    if (const auto names = assumed_names(inputs); !names.empty())
+        verdict.sentences.push_back(
+            fmt::format("Assumed, and not measured on your deployment: {}.", fmt::join(names, ", ")));
     verdict.sentences.push_back(conclusion);
     return verdict;
 }

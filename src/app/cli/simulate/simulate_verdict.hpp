@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/simulate/simulate_inputs.hpp"
+
 namespace dynaplan::app {
 
 // A static fleet is comparable if its attainment is at most this far below the policy's.
@@ -25,11 +27,10 @@ struct ScalingVerdict {
 
     // The share of the other fleet's GPU-hours that the policy saves. Negative if it uses more.
     [[nodiscard]] double saving(const FleetResult& other) const;
-    [[nodiscard]] std::string text() const;
 };
 
 // `fixed` is the cheapest comparable static fleet. `reachable` is the attainment with ample capacity.
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable);
+                             double reachable, const std::vector<Input>& inputs);
 
 }  // namespace dynaplan::app

@@ -1,10 +1,14 @@
 #include "app/cli/simulate/simulated_recording.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <cstddef>
+#include <variant>
 
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
 #include "wire/journal/journal_reader.hpp"
+#include "wire/step/json_effect_reader.hpp"
 
 namespace dynaplan::app {
 
@@ -23,6 +27,7 @@ Result<void> read_segment(const JournalSegment& segment, bool first, ReadRecordi
     if (const std::int64_t ms = reader->header().started_unix_ms; first && ms > 0)
         to.start = TimePoint{Millis{static_cast<double>(ms)}};
     Event event;
+    wire::EffectLineReader effects;
     for (std::size_t i = 0;; ++i) {
         if (i % records_between_looks == 0) {
             if (interrupted()) return failure(segment.path + ": interrupted");
@@ -38,6 +43,11 @@ Result<void> read_segment(const JournalSegment& segment, bool first, ReadRecordi
                     to.learnt.begin_with(*planner);
                 break;
             case wire::JournalItemKind::effect:
+                if (const auto effect = effects.read(item->text)) {
+                    const auto* report = std::get_if<DiagnosticsReport>(&effect->body);
+                    if (report != nullptr && report->startup) to.learnt.take_startup(*report->startup);
+                }
+                break;
             case wire::JournalItemKind::note: break;
             case wire::JournalItemKind::torn_tail:
             case wire::JournalItemKind::end: return {};
@@ -51,11 +61,16 @@ Result<ReadRecording> read_recording(const std::string& source) {
     const auto segments = find_journal({source});
     if (!segments) return tl::unexpected{segments.error()};
     ReadRecording recording;
+    recording.source = source;
     Progress progress;
     for (const JournalSegment& segment : *segments) {
         const bool first = &segment == &segments->front();
         if (auto read = read_segment(segment, first, recording, progress); !read)
             return tl::unexpected{read.error()};
+    }
+    const auto config = nlohmann::json::parse(recording.config_json, nullptr, false);
+    for (const Mode mode : {Mode::prefill, Mode::decode, Mode::agg}) {
+        if (config.contains("mode") && config["mode"] == std::string{to_string(mode)}) recording.mode = mode;
     }
     return recording;
 }

@@ -9,8 +9,10 @@
 namespace dynaplan::app {
 
 struct ReadRecording {
+    std::string source;
     trial::Recording learnt;
     std::string config_json;         // that the run began with
+    Mode mode = Mode::disagg;        // of that configuration
     std::optional<TimePoint> start;  // Unix time
 };
 

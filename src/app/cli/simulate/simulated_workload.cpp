@@ -46,38 +46,53 @@ sim::Load load_of(sim::Shape shape, const WorkloadOptions& o, Seconds length) {
     return load;
 }
 
-Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, const AppConfig& config,
-                            Workload workload) {
+Workload empty_workload(const WorkloadOptions& o) {
+    constexpr std::int64_t isl_most = 1'000'000;
+    constexpr std::int64_t osl_most = 100'000;
+    Workload workload;
+    workload.traffic.isl = {o.isl.value_or(3000.0), o.spread, isl_most};
+    workload.traffic.osl = {o.osl.value_or(300.0), o.spread, osl_most};
+    workload.traffic.trace.rate = o.scale;
+    workload.traffic.trace.speed = o.speed;
+    return workload;
+}
+
+constexpr const char* only_for_shapes =
+    "--rate and --peak apply only to load shapes; use --scale with a trace";
+
+trial::Measurements measurements_of(const traffic::HistoryFleet& fleet) {
+    trial::Measurements m{fleet.mode, fleet.hit_rate, {}, {fleet.startup_s, fleet.startup_s}};
+    trial::PassFit fit;
+    for (const PassTotals& pass : fleet.passes) fit.add_mean(pass);
+    if (const auto time = fit.solve())
+        m.pass_time.prefill = m.pass_time.decode = sim::PassTime{*time, {}, {}};
+    return m;
+}
+
+Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, const AppConfig& config) {
     const bool is_url = is_http_url(source);
     const auto files = is_url ? std::vector<std::string>{} : find_trace_files(source);
     if (!files) {
         return failure(fmt::format("{}; WORKLOAD must be a request trace, a Prometheus URL or one of {}",
                                    files.error().message, workload_shapes));
     }
-    if (auto usable = check_trace_options(o); !usable) return tl::unexpected{usable.error()};
+    if (o.rate || o.peak) return failure(only_for_shapes);
     const auto trace =
-        is_url ? read_prometheus_history({source, o.history, o.reader, std::nullopt, !o.kv_hit_rate}, config)
+        is_url ? read_prometheus_history({source, o.history, o.reader, std::nullopt, true}, config)
                : scan_request_files(*files, o.reader);
     if (!trace) return failure(trace.error().message);
+    Workload workload = empty_workload(o);
     workload.warnings = trace->warnings;
     if (o.isl || o.osl)
         workload.warnings.emplace_back(
             "--isl and --osl do not change the lengths of a trace; they only replace lengths of 0");
     workload.assumptions = trace->assumptions;
-    if (const std::optional<double> measured = trace->hit_rate) {
-        constexpr double max_hit_rate = 0.95;
-        workload.traffic.kv_hit_rate = std::min(*measured, max_hit_rate);
-        if (*measured > max_hit_rate)
-            workload.warnings.push_back(fmt::format(
-                "simulating a prefix cache hit rate of {:g}, the highest that is supported", max_hit_rate));
-    }
+    workload.measured = measurements_of(trace->fleet);
     workload.about = fmt::format("{} ({})", source, trace->origin);
     workload.unknown = trace->unknown;
     constexpr TimePoint year_2001 = at_seconds(1e9);  // smaller numbers have another origin
     if (trace->period.first > year_2001) workload.start = trace->period.first;
 
-    workload.traffic.trace.rate = o.scale;
-    workload.traffic.trace.speed = o.speed;
     const Seconds end = trace->period.end - trace->period.first;
     // A few seconds for the last answers.
     constexpr Seconds rest{10.0};
@@ -114,23 +129,29 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
 
 }  // namespace
 
-Result<void> check_trace_options(const WorkloadOptions& o) {
-    if (!o.rate && !o.peak) return {};
-    return failure("--rate and --peak apply only to load shapes; use --scale with a trace");
+Result<Workload> make_workload(const WorkloadOptions& o, const ReadRecording& recording) {
+    if (o.rate || o.peak) return failure(only_for_shapes);
+    Workload workload = empty_workload(o);
+    workload.traffic.trace.entries = recording.learnt.requests(recording.mode);
+    if (workload.traffic.trace.empty())
+        return failure(
+            fmt::format("{0}: contains no requests in its traffic metrics or FPMs; add a request trace: "
+                        "dynaplan simulate requests.csv --from {0}",
+                        recording.source));
+    workload.length = recording.learnt.length() / o.speed;
+    if (o.minutes) workload.length = std::min(workload.length, Seconds{60.0 * *o.minutes});
+    workload.about = "journal " + recording.source;
+    workload.start = recording.start;
+    return workload;
 }
 
 Result<Workload> make_workload(const WorkloadOptions& o, const AppConfig& config) {
-    constexpr std::int64_t isl_most = 1'000'000;
-    constexpr std::int64_t osl_most = 100'000;
-    Workload workload;
-    workload.traffic.isl = {o.isl.value_or(3000.0), o.spread, isl_most};
-    workload.traffic.osl = {o.osl.value_or(300.0), o.spread, osl_most};
-    workload.traffic.kv_hit_rate = o.kv_hit_rate.value_or(0.0);
     const std::string source = o.source.value_or("sine");
     const auto shape = shape_named(source);
-    if (!shape) return read_trace(source, o, config, std::move(workload));
+    if (!shape) return read_trace(source, o, config);
     if (o.scale != 1.0 || o.speed != 1.0)
         return failure("--scale and --speed apply only to traces; use --rate and --peak with a load shape");
+    Workload workload = empty_workload(o);
     workload.length = Seconds{60.0 * o.minutes.value_or(60.0)};
     workload.traffic.load = load_of(*shape, o, workload.length);
     workload.about = *shape == sim::Shape::constant

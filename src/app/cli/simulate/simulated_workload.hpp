@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "app/cli/simulate/simulated_recording.hpp"
 #include "app/config/config_app.hpp"
 #include "app/input/prometheus_history.hpp"
 #include "core/result.hpp"
@@ -26,9 +27,8 @@ struct WorkloadOptions {
     std::optional<double> osl;  // not given: 300
     double spread = 0.5;        // deviation of the logarithm of lengths
     // Of traces.
-    double scale = 1.0;                 // so many times as many requests
-    double speed = 1.0;                 // so many times as fast
-    std::optional<double> kv_hit_rate;  // not given: as in a history or a recording, else 0
+    double scale = 1.0;  // so many times as many requests
+    double speed = 1.0;  // so many times as fast
     wire::RequestTraceOptions reader{};
     HistoryOptions history{};
     std::optional<std::string> start_time{};  // of the wall clock, for schedules
@@ -43,6 +43,7 @@ struct Workload {
     Seconds unknown{0.0};            // gaps in the history
     Seconds omitted{0.0};            // of the trace, after the end of the run
     std::optional<TimePoint> start;  // Unix time, if the trace has one
+    trial::Measurements measured;    // by Prometheus
 };
 
 inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step, spike, onoff";
@@ -50,7 +51,7 @@ inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step,
 // An error: the source is neither a shape nor a trace that can be read, tells of no request, or has options
 // of the other kind.
 Result<Workload> make_workload(const WorkloadOptions&, const AppConfig& config = {});
-// What is wrong with the options where requests come from a trace or a recording.
-Result<void> check_trace_options(const WorkloadOptions&);
+// The requests of a journal.
+Result<Workload> make_workload(const WorkloadOptions&, const ReadRecording&);
 
 }  // namespace dynaplan::app

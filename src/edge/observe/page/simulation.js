@@ -87,6 +87,11 @@ function comparisonCard(data) {
   return card;
 }
 
+function inputsCard({inputs}) {
+  return tableCard('Inputs', 'What the simulation was told, measured or assumed.', ['Input', {name: 'Value', kind: 'prose'}, 'Origin', {name: 'Change with', kind: 'prose'}],
+    Object.entries(inputs).map(([name, input]) => [name, String(input.value), [input.origin, element('small', input.from)], input.change]));
+}
+
 function decisionCards({data, time, panels: shown}) {
   const roles = ROLES.filter((role) => shown.some((panel) => panel.id === role));
   const columns = ['Time', ...roles.map((role) => ({name: capitalized(roleLabel(data.mode, role)), kind: 'number'})), {name: 'Reason', kind: 'prose'}];
@@ -114,7 +119,7 @@ function drawSimulation(data) {
     const card = element('section', undefined, {class: 'card wide', id: panel.id});
     card.append(element('h2', panel.title), element('p', panel.about), element('div', undefined, {class: 'chart', role: 'img', 'aria-label': panel.title}));
     return card;
-  }), ...decisionCards(simulated));
+  }), inputsCard(data), ...decisionCards(simulated));
   const reset = document.getElementById('reset');
   simulated.time.moved = (range) => { reset.hidden = !range; };
   reset.onclick = () => simulated.time.zoom(null);
