@@ -37,8 +37,6 @@ void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<
         if (!has_role(mode, role)) continue;
         keep(engine_rps[role], d.engine_rps[role]);
         keep(correction[role], report.correction[role]);
-        const std::optional<RoleWhy>& why = report.why.role[role];
-        scale_down_at[role] = why && why->stages ? why->stages->scale_down_at : std::nullopt;
         floor[role] = d.throughput_lower_bound[role];
         const auto own = [role](const PerRole<std::optional<Reason>>& of_role, std::optional<Reason> of_all) {
             return of_role[role] ? of_role[role] : of_all;

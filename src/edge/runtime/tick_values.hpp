@@ -38,8 +38,6 @@ struct TickValues {
     std::optional<Reason> load_reason;  // of the last tick of the kind
     std::optional<Reason> throughput_reason;
     std::optional<Seconds> shrink_after;
-    // The earliest scale-down, while a role waits for it.
-    PerRole<std::optional<TimePoint>> scale_down_at;
 
     // Load and throughput ticks by role and reason, since the start of the process.
     using Counts = std::array<std::uint64_t, reason_count>;

@@ -21,4 +21,9 @@ std::string_view to_string(AttainmentSource source) {
     return names[static_cast<std::size_t>(source)];
 }
 
+std::string_view to_string(BreachKind kind) {
+    constexpr auto names = std::to_array<std::string_view>({"ttft", "itl", "queue"});
+    return names[static_cast<std::size_t>(kind)];
+}
+
 }  // namespace dynaplan

@@ -32,6 +32,15 @@ std::string_view to_string(Bottleneck);
 // front of them.
 enum class AttainmentSource : std::uint8_t { estimated, measured, unknown };
 std::string_view to_string(AttainmentSource);
+// How an engine misses its targets: by the wait in its queue, by its recent passes, or by the queue's length.
+enum class BreachKind : std::uint8_t { ttft, itl, queue };
+std::string_view to_string(BreachKind);
+
+struct Breach {
+    BreachKind kind{};
+    double value = 0.0;  // in ms, or in requests for `queue`
+    double limit = 0.0;
+};
 
 // Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
 struct DemandResult {
@@ -79,6 +88,7 @@ struct Stages {
     std::optional<EngineKey> slow_engine;      // needs much longer than the others for the same pass
     std::optional<TimePoint> scale_down_at{};  // if the role waits for it, and the load stays as it is
     std::optional<ScheduleResult> schedule{};
+    std::optional<Breach> breach{};  // of one engine, while every engine has one
 };
 
 }  // namespace dynaplan

@@ -182,6 +182,7 @@ public:
     double slowness = 1.0;
     bool acknowledges_when_ready = false;
     std::optional<Millis> estimated_itl;
+    DiagnosticsReport last_report;
 
 private:
     void take(const ScaleTo& order) { order_ = order; }
@@ -191,6 +192,7 @@ private:
         stages_ = report.why.role.decode.value_or(RoleWhy{}).stages.value_or(Stages{});
         reason_ = report.diagnostics.load_decision_reason;
         estimated_itl = report.diagnostics.estimated_itl;
+        last_report = report;
     }
     void take(const auto& /*unused*/) {}
 

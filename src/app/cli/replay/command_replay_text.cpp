@@ -61,17 +61,7 @@ std::string estimate_text(const DecisionRow& row) {
         const auto& why = row.scale.why.role[role];
         if (!target || !why || target == before(row, role)) continue;
         if (!text.empty()) text += "; ";
-        text += fmt::format("{}:", to_string(role));
-        if (why->estimate_max && why->target) {
-            text += fmt::format(" {} {:.1f} {} {:.4g} ms", role == Role::prefill ? "TTFT" : "ITL",
-                                why->estimate_max->count(),
-                                *why->estimate_max > *why->target ? ">" : "<=", why->target->count());
-        }
-        if (why->demand_rps && why->engine_rps)
-            text += fmt::format(" {:.3g} req/s at {:.3g} each", *why->demand_rps, *why->engine_rps);
-        for (const ClampStage stage : why->clamps) text += fmt::format(" [{}]", to_string(stage));
-        if (text.ends_with(':'))
-            text += " " + std::string{to_string(why->load_reason.value_or(row.scale.reason))};
+        text += fmt::format("{}: {}", to_string(role), wire::change_detail(role, *why, *target));
     }
     return text;
 }
@@ -258,7 +248,7 @@ void append_explanation(std::string& out, const ReplayJob& job) {
     }
     out += fmt::format("\nExplanation of the tick at {}:\n", clock_text(explained->at));
     for (const Role role : all_roles) {
-        const std::string text = wire::explanation_of(role, explained->report);
+        const std::string text = wire::explanation_of(role, explained->report, explained->at);
         if (!text.empty()) out += fmt::format("  {}: {}\n", to_string(role), text);
     }
 }

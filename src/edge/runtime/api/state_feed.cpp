@@ -61,15 +61,12 @@ void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<st
 void write_role_status(wire::JsonWriter& w, const Service& service, Role role) {
     const auto& report = service.diagnostics();
     if (!report) return;
-    const std::optional<TimePoint>& end = service.found().scale_down_at[role];
-    wire::ExplanationContext context{service.planner().config().advisory, service.found().shrink_after, {}};
-    if (end) {
-        context.scale_down_in = std::max(*end - service.now(), Seconds{1.0});
-        w.member("scale_down_at", seconds_of(*end));
-    }
-    w.member("conclusion", wire::conclusion_of(role, *report, context));
+    if (const auto& why = report->why.role[role]; why && why->stages && why->stages->scale_down_at)
+        w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
+    w.member("conclusion",
+             wire::conclusion_of(role, *report, {service.planner().config().advisory, service.now()}));
     write_texts(w, "findings", findings_of(service, role));
-    write_texts(w, "lines", wire::stage_lines(role, *report, context));
+    write_texts(w, "lines", wire::stage_lines(role, *report));
 }
 
 }  // namespace
@@ -156,7 +153,8 @@ std::string summary_json(const Service& service, const Surroundings& around) {
         w.member_or_null("gpus_per_replica", wire::count_of(planner.policy().capabilities()[role].num_gpu));
         w.member_or_null("reason", last_tick_reason(service, role));
         write_role_status(w, service, role);
-        w.member("text", report ? wire::explanation_of(role, *report) : std::string{}).end_object();
+        w.member("text", report ? wire::explanation_of(role, *report, service.now()) : std::string{})
+            .end_object();
     }
     w.end_object().key("decision");
     const decision::DecisionRecord* current = service.coordinator().current();

@@ -202,21 +202,24 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, dou
     l.severe = pass > tuning::clear_factor * cost_.planned.pass;
     if (const Backlog queue = dialect_.queue_of(facts); !queue.empty() || share_waiting > 0.0) {
         const double waiting = wait(queue, e) + share_waiting * cost_.per_waiting;
-        const bool overflowing = queue.requests > std::max(facts.last.batch, tuning::min_samples);
+        const double max_queue = std::max(facts.last.batch, tuning::min_samples);
+        const bool overflowing = queue.requests > max_queue;
         l.ttft += waiting;
         l.backlog = cost_.requests_in(queue.tokens, queue.requests + share_waiting) * cost_.per_waiting;
-        l.breach = l.ttft > cost_.planned.ttft || overflowing;
+        if (overflowing) l.breach = Breach{BreachKind::queue, queue.requests, max_queue};
+        if (l.ttft > cost_.planned.ttft)
+            l.breach = Breach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
         l.severe =
             l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, tuning::long_wait_s);
     }
-    l.breach = l.breach || pass > cost_.planned.pass;
+    if (pass > cost_.planned.pass) l.breach = Breach{BreachKind::itl, 1e3 * pass, 1e3 * cost_.planned.pass};
     return l;
 }
 
 bool Meter::in_breach(EngineIndex index) const {
     const Dialect::Engine* facts = dialect_.find(index);
     return cost_.known && facts != nullptr && number_of(index) < engines_.size() &&
-           latency(*facts, engines_[number_of(index)]).breach;
+           latency(*facts, engines_[number_of(index)]).breach.has_value();
 }
 
 Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now, double waiting,
@@ -261,12 +264,14 @@ Survey Meter::survey(std::span<const EngineObservation> reports, TimePoint now, 
         if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy) * cost_.overhead);
         if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
         s.backlog.add(l.backlog);
-        e.breach = l.breach;
+        e.breach = l.breach.has_value();
+        s.cause = l.breach;
         breaching += l.breach ? 1 : 0;
         severe += l.severe ? 1 : 0;
         outliers = outliers || l.breach || e.alone_since || slowdown_of(report.engine) > tuning::far_factor;
     }
     s.backlogged = severe;
+    if (breaching < s.engines) s.cause.reset();
     s.breach = s.engines > 0 && (breaching == s.engines || shedding);
     s.severe = s.breach && (severe == s.engines || shedding);
     if (outliers) find_outliers(reports, breaching, now, s);

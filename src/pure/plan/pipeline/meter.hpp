@@ -40,6 +40,7 @@ struct Survey {
     InFlight in_flight;
     bool breach = false;             // every engine misses a target
     bool severe = false;             // by more than chance explains
+    std::optional<Breach> cause;     // then that of one engine; an ITL is per pass
     std::optional<std::size_t> hot;  // positions in the snapshot
     std::optional<std::size_t> slow;
 };
@@ -135,7 +136,7 @@ private:
         double ttft = 0.0;
         double pass = 0.0;
         double backlog = 0.0;
-        bool breach = false;
+        std::optional<Breach> breach;
         bool severe = false;
     };
     [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;

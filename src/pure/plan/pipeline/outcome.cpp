@@ -101,6 +101,8 @@ void write_role(const Course& c, const Meter& meter, const Evidence& evidence, d
     why.stages = stages_of(c, meter.cost(), evidence, out.measured);
     if (c.limited.result.reason == c.stabilized.reason && tick.standing > config.minimum(role))
         why.stages->scale_down_at = c.scale_down_at;
+    if (auto& breach = why.stages->breach = tick.survey.cause; breach && breach->kind == BreachKind::itl)
+        *breach = {BreachKind::itl, breach->value / tokens_per_pass, breach->limit / tokens_per_pass};
     why.ready = tick.ready;
     why.expected = tick.expected;
     why.minimum = config.minimum(role);

@@ -74,6 +74,7 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     track_changes(demand, tick, in.reason == Reason::schedule_applied);
     const Seconds window = this->window(demand, tick, config);
     Replicas enough = enough_now(demand, capacity, tick, config);
+    const bool could_shrink = enough < tick.standing && !tick.survey.breach && tick.survey.backlogged == 0;
     if (tick.now - failed_.at < Seconds{tuning::history_s} &&
         demand.mean > tuning::near_share * failed_.load && config.scale_down_window == Seconds{0.0})
         enough = std::max(enough, failed_.count + Replicas{1});
@@ -116,6 +117,8 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         if (by_rate >= tick.standing)
             next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
     }
+    if (could_shrink && enough >= tick.standing && !capacity.missing)  // only `failed_` keeps the replicas
+        next_ = failed_.at + Seconds{tuning::history_s} + window;
     return out;
 }
 

@@ -18,7 +18,7 @@ public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
                                   const PlannerConfig&);
     [[nodiscard]] Seconds window(const Demand&, const RoleTick&, const PlannerConfig&) const;
-    // When the window and the rate allow the next scale-down, if no later tick needs the replicas.
+    // When the next scale-down is allowed, if the load stays as it is.
     [[nodiscard]] std::optional<TimePoint> next_scale_down() const { return next_; }
     // The evidence for a scale-down has a gap.
     void resume() { standing_.reset(); }

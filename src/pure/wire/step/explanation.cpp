@@ -7,6 +7,7 @@
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/step/json_effect.hpp"
+#include "wire/step/reason_text.hpp"
 
 namespace dynaplan::wire {
 
@@ -27,6 +28,8 @@ std::string brief(const Millis& ms) { return brief(ms.count()) + " ms"; }
 
 std::string replicas(Replicas n) { return std::to_string(n.count()); }
 
+std::string latency_name(Role role) { return role == Role::prefill ? "TTFT" : "ITL"; }
+
 std::string counts(const RoleWhy& y) {
     std::string out = replicas(y.ready) + " ready";
     if (y.expected && *y.expected != y.ready) out += ", " + replicas(*y.expected) + " expected";
@@ -41,7 +44,7 @@ std::string load_part(Role role, const RoleWhy& y) {
     if (!y.missing_capability.empty()) out += "; " + missing_capability_text(role, y);
     if (y.estimate_max && y.estimate_min && y.target && y.threshold) {
         const bool one = *y.estimate_max == *y.estimate_min;
-        out += std::string{role == Role::prefill ? "; TTFT" : "; ITL"} + " is estimated at " +
+        out += "; " + latency_name(role) + " is estimated at " +
                (one ? brief(*y.estimate_max)
                     : brief(y.estimate_min->count()) + " to " + brief(*y.estimate_max)) +
                " on " + std::to_string(y.engines) + (y.engines == 1 ? " engine" : " engines") +
@@ -88,14 +91,6 @@ std::string bounds_part(const RoleWhy& y) {
     return out;
 }
 
-std::string holds_part(Role role, const DiagnosticsReport& report) {
-    std::string out;
-    for (const Hold& h : report.holds) {
-        if (h.role == role) out += " Held: " + std::string{to_string(h.reason)} + ".";
-    }
-    return out;
-}
-
 std::string percent(double share) { return brief(100.0 * share) + "%"; }
 
 std::string source_of(DemandBasis basis) {
@@ -123,54 +118,45 @@ std::string resource_of(Bottleneck bottleneck) {
     return "compute";
 }
 
-// A clause that completes "because". Empty for reasons that need no explanation.
-std::string_view cause_of(Reason reason) {
-    switch (reason) {
-        case Reason::no_fpm_data: return "no engine metrics are being received";
-        case Reason::insufficient_data:
-        case Reason::model_not_ready: return "too few passes have been measured";
-        case Reason::scaling_in_progress: return "an earlier change is in progress";
-        case Reason::scale_down_refused_consolidation: return "fewer replicas could not handle the load";
-        case Reason::decision_pending: return "the last decision is not acknowledged";
-        case Reason::minimum_applied: return "the minimum applies";
-        case Reason::maximum_applied: return "the role is at its maximum replica count";
-        case Reason::schedule_applied: return "a schedule asks for them";
-        case Reason::step_capped: return "the step size is limited";
-        case Reason::budget_capped: return "the GPU budget is exhausted";
-        case Reason::sla_unreachable: return "more replicas cannot meet the target";
-        case Reason::worker_count_mismatch:
-        case Reason::engines_missing: return "some engines report no metrics";
-        case Reason::scale_from_zero: return "requests are arriving and no replica is running";
-        case Reason::standby: return "this planner is not the leader";
-        case Reason::store_unavailable: return "the decision store is unavailable";
-        case Reason::paused: return "the role is paused";
-        case Reason::latency_breach: return "engines miss a latency target";
-        case Reason::backlog: return "requests are queued";
-        case Reason::unserved_demand: return "the frontend queues or rejects requests";
-        case Reason::wake_unavailable:
-            return "no source would count a request at zero replicas; if something else wakes the fleet, set "
-                   "policy.scale_to_zero to always";
-        case Reason::growth_ineffective: return "more replicas would not help";
-        case Reason::scale_down_stabilizing: return "the scale-down stabilization window has not elapsed";
-        case Reason::scale_down_disabled: return "scale-down is disabled";
-        case Reason::engines_stuck: return "engines have work but run no passes";
-        case Reason::gpu_budget_guard_hold: return "the fleet must stay within its GPU bounds";
-        case Reason::gpu_budget_reconcile: return "the fleet is outside its GPU bounds";
-        case Reason::power_budget_clamped: return "the power budget is exhausted";
-        case Reason::power_budget_scale_up_suppressed: return "a scale-up could exceed the power budget";
-        case Reason::power_rebalance_staged: return "the other role must scale down first";
-        case Reason::traffic_unknown: return "the traffic source is failing";
-        case Reason::fleet_not_ready: return "the fleet refused the change";
-        case Reason::decision_refused: return "another planner wrote to the decision store";
-        case Reason::scale_down_capped_by_throughput: return "the traffic forecast requires this count";
-        default: return {};
-    }
+std::string in_about(TimePoint end, TimePoint now) {
+    return "in about " + brief(std::max(1.0, std::ceil((end - now).count()))) + " s";
+}
+
+std::string end_of(Reason reason, std::optional<TimePoint> deadline = {}, std::optional<TimePoint> now = {}) {
+    const ReasonText text = reason_text(reason);
+    if (text.end.empty()) return "";
+    return " This ends when " + std::string{text.end} +
+           (text.expires && deadline && now ? ", or " + in_about(*deadline, *now) : "") + ".";
+}
+
+// The end of a wait for a scale-down if its time is known, or else the end of `reason`.
+std::string end_of_wait(const RoleWhy& y, std::optional<Reason> reason, std::optional<TimePoint> now) {
+    if (!y.stages || !y.stages->scale_down_at || !now) return reason ? end_of(*reason) : "";
+    const std::string when = in_about(*y.stages->scale_down_at, *now);
+    if (y.stages->stabilize.reason != Reason::scale_down_refused_consolidation)
+        return " If the load stays low, the earliest scale-down is " + when + ".";
+    return " A scale-down at this load had to be undone. The wait ends when the mean load falls, or " + when +
+           ".";
+}
+
+// The load and the request rate are means over different windows, so after a change they differ.
+std::string rate_of_load(const RoleWhy& y, double load) {
+    if (!y.demand_rps || !y.engine_rps) return "";
+    constexpr double equal_share = 0.05;
+    const double rps = load * *y.engine_rps;
+    if (std::abs(rps - *y.demand_rps) <= equal_share * rps)
+        return " (" + brief(*y.demand_rps) + " requests/s)";
+    return " (the work of " + brief(rps) + " requests/s, as a mean over up to 2 minutes; arrivals within " +
+           "policy.averages_window_s are " + brief(*y.demand_rps) + " requests/s)";
 }
 
 std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
+    const bool from_traffic = demand.basis == DemandBasis::traffic;
     std::string out = " Demand: the load is " + (demand.load ? brief(*demand.load) + " replicas" : "unknown");
-    if (demand.load && y.demand_rps) out += " (" + brief(*y.demand_rps) + " requests/s)";
-    if (demand.forecast) {
+    if (demand.load && !from_traffic) out += rate_of_load(y, *demand.load);
+    if (from_traffic && y.demand_rps) {
+        out += ", and traffic metrics forecast " + brief(*y.demand_rps) + " requests/s";
+    } else if (demand.forecast) {
         out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
                brief(*demand.forecast) + ", based on " + source_of(demand.basis);
         constexpr double visible = 0.005;
@@ -185,13 +171,22 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
     return out + ".";
 }
 
-std::string capacity_sentence(const RoleWhy& y, const CapacityResult& capacity) {
+// The replicas that carry the forecast of measured work with headroom; not rounded.
+std::optional<double> need_of(const Stages& s) {
+    if (!s.demand.forecast || !s.capacity.utilization || s.demand.basis == DemandBasis::traffic)
+        return std::nullopt;
+    return *s.demand.forecast / *s.capacity.utilization;
+}
+
+std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
+    const CapacityResult& capacity = s.capacity;
     if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
     std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
     if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
+    if (const auto need = need_of(s)) out += ", so the forecast needs " + brief(*need) + " replicas";
     if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
-        out += ", estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
+        out += "; estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
     if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
     return out + ".";
 }
@@ -231,7 +226,7 @@ std::string schedule_sentence(const std::optional<ScheduleResult>& range) {
 // ", because CAUSE (reason)."
 std::string because(Reason reason, std::string_view other_cause = {}) {
     std::string out;
-    if (const std::string_view cause = cause_of(reason); !cause.empty())
+    if (const std::string_view cause = reason_text(reason).cause; !cause.empty())
         out.append(", because ").append(cause).append(other_cause);
     return out + " (" + std::string{to_string(reason)} + ").";
 }
@@ -243,22 +238,85 @@ std::string stage_sentence(const std::string& name, const StageResult& stage, co
     return out + (passed_on || stage.reason == Reason::no_change ? "." : because(stage.reason));
 }
 
-std::string estimate_sentence(Role role, const RoleWhy& y) {
-    if (!y.estimate_max || !y.target) return "";
-    return std::string{role == Role::prefill ? " TTFT" : " ITL"} + " is estimated at " +
-           brief(*y.estimate_max) + "; the target is " + brief(*y.target) + ".";
+std::string breach_text(const Breach& breach) {
+    const std::string excess = brief(breach.value) + " > " + brief(breach.limit);
+    if (breach.kind == BreachKind::queue) return excess + " queued requests";
+    return (breach.kind == BreachKind::itl ? "ITL of recent passes " : "TTFT behind the queue ") + excess +
+           " ms";
 }
 
-std::string stages_part(Role role, const RoleWhy& y, const Stages& s,
-                        const std::optional<MeasuredOutcomes>& measured) {
-    std::string out = estimate_sentence(role, y) + demand_sentence(y, s.demand) +
-                      capacity_sentence(y, s.capacity) + outcomes_sentence(s.capacity, measured) +
-                      schedule_sentence(s.schedule) + stage_sentence("Recommend", s.recommend, nullptr) +
-                      stage_sentence("Stabilize", s.stabilize, &s.recommend) +
-                      stage_sentence("Hold", s.hold, &s.stabilize) +
-                      stage_sentence("Limit", s.limit, &s.hold);
-    for (const std::string& finding : engine_findings(s)) out += " " + finding;
-    return out;
+// Says why the count is not the need of the forecast, rounded up.
+std::string recommend_sentence(const Stages& s) {
+    const std::string out = stage_sentence("Recommend", s.recommend, nullptr);
+    const Reason reason = s.recommend.reason;
+    if (s.breach) return out + " One engine has " + breach_text(*s.breach) + ".";
+    const std::optional<double> need = need_of(s);
+    if (!need || (reason != Reason::no_change && reason != Reason::scale_up)) return out;
+    constexpr double rounding = 1e-6;
+    const double surplus = static_cast<double>(s.recommend.replicas.count()) - std::ceil(*need - rounding);
+    if (surplus < 0.0) return out + " A small shortfall, or the first interval of a jump, orders no more.";
+    return surplus > 0.0 ? out + " This also covers the rise until another order could be ready." : out;
+}
+
+// `held` follows the recommendation.
+std::vector<std::string> lines_of(Role role, const RoleWhy& y, const DiagnosticsReport& report,
+                                  const std::string& held) {
+    std::vector<std::string> lines{counts(y)};
+    const auto add = [&lines](const std::string& sentences) {
+        if (!sentences.empty()) lines.push_back(sentences.substr(1));  // without the separating space
+    };
+    if (!y.stages) {
+        for (const std::string& part : {load_part(role, y), throughput_part(y), bounds_part(y)}) add(part);
+        return lines;
+    }
+    const Stages& s = *y.stages;
+    if (y.estimate_max && y.target) {
+        lines.back() += " " + latency_name(role) + " is estimated at " + brief(*y.estimate_max) +
+                        " now; the target is " + brief(*y.target) + ".";
+    }
+    add(demand_sentence(y, s.demand));
+    add(capacity_sentence(y, s));
+    add(outcomes_sentence(s.capacity, report.measured));
+    add(schedule_sentence(s.schedule));
+    // The later stages do not show a hold if the stabilize stage has already kept the count.
+    add(recommend_sentence(s) + (s.recommend.replicas != s.hold.replicas ? held : ""));
+    add(stage_sentence("Stabilize", s.stabilize, &s.recommend));
+    if (report.shrink_after)
+        lines.back() += " The scale-down window is " + brief(report.shrink_after->count()) + " s.";
+    add(stage_sentence("Hold", s.hold, &s.stabilize));
+    add(stage_sentence("Limit", s.limit, &s.hold));
+    return lines;
+}
+
+std::string held_sentence(const Hold& hold) { return " Held: " + std::string{to_string(hold.reason)} + "."; }
+
+std::string rates_text(double demand_rps, double engine_rps) {
+    return brief(demand_rps) + " req/s at " + brief(engine_rps) + " each";
+}
+
+std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bool grows) {
+    // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
+    const Replicas asked = s.recommend.replicas + y.unavailable;
+    const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
+    if (reason == Reason::latency_breach && s.breach) return breach_text(*s.breach);
+    const std::string_view cause = reason_text(reason).cause;
+    if (!cause.empty() && (grows || asked >= from)) return std::string{cause};
+    if (s.demand.basis == DemandBasis::traffic && y.demand_rps && y.engine_rps)
+        return "traffic forecast " + rates_text(*y.demand_rps, *y.engine_rps);
+    if (!s.demand.forecast || !s.capacity.utilization) return source_of(s.demand.basis);
+    return "forecast load " + brief(*s.demand.forecast) + " at " + percent(*s.capacity.utilization) +
+           " utilization" +
+           (s.demand.basis == DemandBasis::measured ? "" : ", from " + source_of(s.demand.basis));
+}
+
+std::string classic_detail(Role role, const RoleWhy& y, bool grows) {
+    std::string out;
+    if (y.estimate_max && y.target && grows == (*y.estimate_max > *y.target))
+        out = latency_name(role) + " " + brief(y.estimate_max->count()) + (grows ? " > " : " <= ") +
+              brief(*y.target);
+    if (y.demand_rps && y.engine_rps)
+        out += (out.empty() ? "" : ", ") + rates_text(*y.demand_rps, *y.engine_rps);
+    return out.empty() ? std::string{to_string(y.load_reason.value_or(Reason::scale))} : out;
 }
 
 std::string effect_of(Reason hold, bool scaling) {
@@ -277,27 +335,27 @@ std::string effect_of(Reason hold, bool scaling) {
     }
 }
 
-std::string hold_sentence(const Hold& hold, bool scaling) {
+std::string hold_sentence(const Hold& hold, bool scaling, std::optional<TimePoint> now) {
     // The wait after a start or reconnect has the same reason, but always a deadline.
     const bool may_be_new = hold.reason == Reason::engines_missing && hold.deadline;
     return effect_of(hold.reason, scaling) +
-           because(hold.reason, may_be_new ? " or have only just connected" : "");
+           because(hold.reason, may_be_new ? " or have only just connected" : "") +
+           end_of(hold.reason, hold.deadline, now);
 }
 
-std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
-                               const ExplanationContext& context) {
+std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count, std::optional<TimePoint> now) {
     const bool by_load = y.load_reason && *y.load_reason != Reason::disabled;
     Reason reason =
         y.held.value_or(by_load ? *y.load_reason : y.throughput_reason.value_or(Reason::no_change));
     // At the minimum, the end of the window changes nothing.
     if (y.minimum == count && y.load_desired && *y.load_desired < count) reason = Reason::minimum_applied;
     const std::string out = "Keeping " + pluralized(count.count(), "replica");
+    if (reason == Reason::no_change && y.stages && y.load_desired == Replicas{0} && count > Replicas{0})
+        return out + ": a scale to zero needs policy.idle_windows without requests.";
     if (reason == Reason::no_change) return out + ": no change is needed.";
     if (reason == Reason::insufficient_data && !y.missing_capability.empty())
         return out + ", because " + missing_capability_text(role, y) + " (insufficient_data).";
-    if (!context.scale_down_in) return out + because(reason);
-    return out + because(reason) + " If the load stays low, the earliest scale-down is in about " +
-           brief(std::ceil(context.scale_down_in->count())) + " s.";
+    return out + because(reason) + end_of_wait(y, reason, now);
 }
 
 }  // namespace
@@ -320,13 +378,19 @@ std::vector<std::string> engine_findings(const Stages& s) {
     return findings;
 }
 
-std::string explanation_of(Role role, const DiagnosticsReport& report) {
+std::string explanation_of(Role role, const DiagnosticsReport& report, std::optional<TimePoint> now) {
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return "";
-    if (y->stages)
-        return counts(*y) + stages_part(role, *y, *y->stages, report.measured) + holds_part(role, report);
-    return counts(*y) + load_part(role, *y) + throughput_part(*y) + bounds_part(*y) +
-           holds_part(role, report);
+    std::string out;
+    for (const std::string& line : lines_of(role, *y, report, "")) out += (out.empty() ? "" : " ") + line;
+    for (const std::string& finding : engine_findings(y->stages.value_or(Stages{}))) out += " " + finding;
+    std::optional<Reason> wait = y->held;
+    for (const Hold& hold : report.holds) {
+        if (hold.role != role) continue;
+        out += held_sentence(hold) + end_of(hold.reason, hold.deadline, now);
+        wait.reset();
+    }
+    return out + end_of_wait(*y, wait, now);
 }
 
 std::string conclusion_of(Role role, const DiagnosticsReport& report, const ExplanationContext& context) {
@@ -340,38 +404,26 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     }
     const bool scaling = !out.empty();
     for (const Hold& hold : report.holds) {
-        if (hold.role == role) out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling);
+        if (hold.role == role) out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
     }
-    return out.empty() ? unchanged_sentence(role, *y, count, context) : out;
+    return out.empty() ? unchanged_sentence(role, *y, count, context.now)
+                       : out + end_of_wait(*y, {}, context.now);
 }
 
-std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report,
-                                     const ExplanationContext& context) {
+std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report) {
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return {};
-    std::vector<std::string> lines{counts(*y)};
-    const auto add = [&lines](const std::string& sentences) {
-        if (!sentences.empty()) lines.push_back(sentences.substr(1));  // without the separating space
-    };
-    if (!y->stages) {
-        for (const std::string& part : {load_part(role, *y), throughput_part(*y), bounds_part(*y)}) add(part);
-        return lines;
-    }
-    const Stages& s = *y->stages;
-    lines.back() += estimate_sentence(role, *y);
-    add(demand_sentence(*y, s.demand));
-    add(capacity_sentence(*y, s.capacity));
-    add(outcomes_sentence(s.capacity, report.measured));
-    add(schedule_sentence(s.schedule));
-    // The later stages do not show a hold if the stabilize stage has already kept the count.
-    add(stage_sentence("Recommend", s.recommend, nullptr) +
-        (s.recommend.replicas != s.hold.replicas ? holds_part(role, report) : ""));
-    add(stage_sentence("Stabilize", s.stabilize, &s.recommend));
-    if (context.scale_down_window)
-        lines.back() += " The scale-down window is " + brief(context.scale_down_window->count()) + " s.";
-    add(stage_sentence("Hold", s.hold, &s.stabilize));
-    add(stage_sentence("Limit", s.limit, &s.hold));
-    return lines;
+    std::string held;
+    for (const Hold& hold : report.holds) held += hold.role == role ? held_sentence(hold) : "";
+    return lines_of(role, *y, report, held);
+}
+
+std::string change_detail(Role role, const RoleWhy& y, Replicas target) {
+    const Replicas from = y.expected.value_or(y.ready);
+    std::string out = y.stages ? pipeline_detail(y, *y.stages, from, target > from)
+                               : classic_detail(role, y, target > from);
+    for (const ClampStage stage : y.clamps) out += " [" + std::string{to_string(stage)} + "]";
+    return out;
 }
 
 void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport& report,
@@ -382,7 +434,7 @@ void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsRe
         if (!report.why.role[role]) continue;
         std::string why;
         append_role_why_json(why, *report.why.role[role]);
-        w.key(to_string(role)).begin_object().member("text", explanation_of(role, report));
+        w.key(to_string(role)).begin_object().member("text", explanation_of(role, report, at));
         if (extra) extra(w, role);
         w.key("why").raw(why).end_object();
     }

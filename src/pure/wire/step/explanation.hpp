@@ -15,21 +15,21 @@ namespace dynaplan::wire {
 
 class JsonWriter;
 
-// Some sentences: "3 ready. Load scaling: no_change; ITL is estimated at 28.1 to 35.2 ms: more when every
-// engine is above 50 ms, fewer when every engine is below 40 ms."
-[[nodiscard]] std::string explanation_of(Role, const DiagnosticsReport&);
+// The stages and holds of a role in one line. With `now`, it says how long each wait lasts.
+[[nodiscard]] std::string explanation_of(Role, const DiagnosticsReport&, std::optional<TimePoint> now = {});
 
 // What a running planner knows in addition to the report.
 struct ExplanationContext {
     bool advisory = false;
-    std::optional<Seconds> scale_down_window;
-    std::optional<Seconds> scale_down_in;  // until the earliest scale-down
+    std::optional<TimePoint> now;
 };
 
 // The result of the tick or the holds that prevent one: "Keeping 3 replicas, because ... (reason)."
 [[nodiscard]] std::string conclusion_of(Role, const DiagnosticsReport&, const ExplanationContext&);
 // The replica counts, then one line for each stage.
-[[nodiscard]] std::vector<std::string> stage_lines(Role, const DiagnosticsReport&, const ExplanationContext&);
+[[nodiscard]] std::vector<std::string> stage_lines(Role, const DiagnosticsReport&);
+// A few words on what made a role change to `target`, and what clamped it: "63 > 20 queued requests [step]".
+[[nodiscard]] std::string change_detail(Role, const RoleWhy&, Replicas target);
 // A clause that names RoleWhy::missing_capability and the setting that supplies it.
 [[nodiscard]] std::string missing_capability_text(Role, const RoleWhy&);
 // A sentence for a hot and for a slow engine, if there is one.

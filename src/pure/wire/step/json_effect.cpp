@@ -44,6 +44,10 @@ void write_stages(JsonWriter& w, const Stages& s) {
     write_engine(w, "hot_engine", s.hot_engine);
     write_engine(w, "slow_engine", s.slow_engine);
     if (s.scale_down_at) w.member("scale_down_at", seconds_of(*s.scale_down_at));
+    if (const auto& breach = s.breach) {
+        w.key("breach").begin_object().member("kind", to_string(breach->kind));
+        w.member("value", breach->value).member("limit", breach->limit).end_object();
+    }
     if (const auto& range = s.schedule) {
         w.key("schedule").begin_object().member("name", range->name);
         w.member("replicas", range->replicas.count()).member("begins_in_s", range->begins_in.count());

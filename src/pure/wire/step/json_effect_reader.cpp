@@ -102,7 +102,7 @@ void read_name(std::optional<std::string_view> name, Enum last, Enum& out) {
     }
 }
 
-// Of a tick's explanation, only the request rate, the attainment and their origins are read.
+// Of a tick's explanation, only the request rate, the attainment, their origins and `held` are read.
 void read_why(Members& m, Why& out) {
     const auto roles = m.get<object>("why");
     if (!roles) return;
@@ -116,6 +116,7 @@ void read_why(Members& m, Why& out) {
             continue;
         RoleWhy& why = out.role[role].emplace();
         why.demand_rps = Members{of_role}.get<double>("demand_rps");
+        why.held = Members{of_role}.reason("held");
         Stages& stages = why.stages.emplace();
         read_name(Members{demand}.get<std::string_view>("basis"), DemandBasis::unserved, stages.demand.basis);
         Members c{capacity};

@@ -48,7 +48,7 @@ TEST_CASE("explanation: forecast, clamps and holds are named") {
     CHECK(wire::explanation_of(Role::decode, report) ==
           "2 ready. Throughput scaling: set_lower_bound, recommends 5; 30 requests/s are forecast, and "
           "engine capacity is 6.67 requests/s before burst headroom. Adjusted by: floor step. Lower bound: 1 "
-          "(minimum), 5 (forecast). Held: decision_pending.");
+          "(minimum), 5 (forecast). Held: decision_pending. This ends when the scheduler answers.");
     std::string json;
     wire::append_explanation_json(json, at_seconds(185.0), report);
     CHECK(json.starts_with(R"({"t":185,"roles":{"decode":{"text":"2 ready.)"));
@@ -71,9 +71,11 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
                         EngineKey{"8", 0}};
     CHECK(
         wire::explanation_of(Role::decode, report) ==
-        "3 ready, 4 expected. ITL is estimated at 35.3 ms; the target is 50 ms. Demand: the load is 2.5 "
+        "3 ready, 4 expected. ITL is estimated at 35.3 ms now; the target is 50 ms. Demand: the load is 2.5 "
         "replicas (10 requests/s), and the forecast for the next 120 s is 4.5, based on a recurring pattern. "
-        "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, "
+        "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, so "
+        "the "
+        "forecast needs 5.63 replicas; "
         "estimated SLO attainment over about 10 minutes is 99%. Recommend: 6 replicas (scale_up). Stabilize: "
         "6 replicas. Hold: 6 "
         "replicas. Limit: 5 replicas, because the GPU budget is exhausted (budget_capped). Engine 7 (rank 1) "
@@ -96,4 +98,41 @@ TEST_CASE("explanation: stages without data say so") {
     report.why.role.decode.emplace().stages.emplace();
     CHECK(wire::explanation_of(Role::decode, report)
               .starts_with("0 ready. Demand: the load is unknown. Capacity: unknown."));
+}
+
+TEST_CASE("explanation: a hold names its deadline only if it ends then") {
+    DiagnosticsReport report = quiet_tick();
+    const auto conclusion = [&report](Reason reason) {
+        report.holds = {{Role::decode, reason, at_seconds(5.0), at_seconds(65.0)}};
+        return wire::conclusion_of(Role::decode, report, {false, at_seconds(25.0)});
+    };
+    CHECK(conclusion(Reason::decision_pending).ends_with("the scheduler answers, or in about 40 s."));
+    CHECK(conclusion(Reason::budget_capped).ends_with("This ends when the load or the bounds change."));
+}
+
+TEST_CASE("explanation: the detail of a change gives its cause") {
+    RoleWhy why;
+    why.ready = Replicas{2};
+    why.estimate_max = Millis{8.9};
+    why.target = Millis{20.0};
+    why.load_reason = Reason::scale_up;
+    const auto detail = [&why](std::int64_t target) {
+        return wire::change_detail(Role::decode, why, Replicas{target});
+    };
+    CHECK(detail(3) == "scale_up");  // the classic policy, for another cause than the ITL
+    CHECK(detail(1) == "ITL 8.9 <= 20 ms");
+    Stages& s = why.stages.emplace();
+    s.demand = {DemandBasis::measured, 2.5, 3.0};
+    s.capacity.utilization = 0.8;
+    s.recommend = s.limit = {Replicas{4}, Reason::scale_up};
+    CHECK(detail(4) == "forecast load 3 at 80% utilization");
+    s.recommend.reason = Reason::backlog;
+    CHECK(detail(4) == "requests are queued");
+    s.recommend.reason = Reason::latency_breach;
+    s.breach = Breach{BreachKind::ttft, 2500.0, 2000.0};
+    CHECK(detail(4) == "TTFT behind the queue 2500 > 2000 ms");
+    s.recommend = {Replicas{1}, Reason::scale_down};
+    s.limit.reason = Reason::minimum_applied;
+    why.clamps = {ClampStage::minimum};
+    CHECK(detail(4) == "the minimum applies [minimum]");
 }

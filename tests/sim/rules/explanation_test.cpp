@@ -1,0 +1,163 @@
+// What an operator reads at every tick: figures that agree with each other, and the end of each wait.
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <doctest/doctest.h>
+
+#include "fluid_fleet.hpp"
+#include "plan/pipeline/tuning.hpp"
+#include "wire/step/explanation.hpp"
+
+using namespace dynaplan;
+using namespace dynaplan::fluid;
+
+namespace {
+
+static_assert(plan::pipeline::tuning::level_s == 120.0, "explanations say: a mean over up to 2 minutes");
+
+bool says(const std::string& text, std::string_view words) { return text.find(words) != std::string::npos; }
+
+// The number that follows these words, or NaN.
+double after(const std::string& text, std::string_view words) {
+    const std::size_t at = text.find(words);
+    return at == std::string::npos ? NAN : std::stod(text.substr(at + words.size()));
+}
+
+std::string text_of(const Fleet& fleet) {
+    return wire::explanation_of(Role::decode, fleet.last_report, at_seconds(fleet.now));
+}
+
+std::string conclusion_of(const Fleet& fleet) {
+    return wire::conclusion_of(Role::decode, fleet.last_report, {false, at_seconds(fleet.now)});
+}
+
+void each_tick(Fleet& fleet, double load, double seconds, const std::function<void()>& check) {
+    for (std::int64_t i = 0; i < std::llround(seconds / tick_s); ++i) {
+        fleet.serve(load, tick_s);
+        INFO(fleet.sample, " at ", fleet.now, " s: ", text_of(fleet));
+        check();
+    }
+}
+
+// Steady load, an overload, a fall to an eighth, and steps up and down.
+void rise_and_fall(Fleet& fleet, const std::function<void()>& check) {
+    for (const double share : {0.6, 2.0, 0.25, 0.25, 0.5, 0.3, 0.6})
+        each_tick(fleet, share * fleet.sample.size(), 300.0, check);
+}
+
+// Three digits are printed.
+bool about(double printed, double value, double share = 0.02) {
+    return std::abs(printed - value) <= share * value;
+}
+
+}  // namespace
+
+TEST_CASE("explanations: the figures of a tick agree, or the text names their windows") {
+    int equal_rates = 0;
+    int named_windows = 0;
+    for (const Sample& s : samples(40)) {
+        Fleet fleet{s};
+        rise_and_fall(fleet, [&] {
+            const std::string text = text_of(fleet);
+            if (!says(text, "planned utilization")) return;
+            const double load = after(text, "the load is ");
+            const double rate = load * after(text.substr(text.find("limited by")), " to ");
+            if (says(text, "the work of ")) {
+                ++named_windows;
+                CHECK(about(after(text, "the work of "), rate));
+                CHECK(says(text, "over up to 2 minutes; arrivals within policy.averages_window_s are "));
+            } else {
+                ++equal_rates;
+                CHECK(about(after(text, " replicas ("), rate, 0.07));
+            }
+            const double forecast = after(text.substr(text.find("the forecast for")), " s is ");
+            const double margin = says(text, "margin of") ? after(text, "margin of ") : 0.0;
+            CHECK(1.02 * forecast >= load + margin);
+            const double need = after(text, "the forecast needs ");
+            CHECK(about(need, 100.0 * forecast / after(text, "planned utilization is ")));
+            // Any other count than the need, rounded up, has a cause.
+            const std::string recommend = text.substr(text.find("Recommend: "));
+            const double count = after(recommend, "Recommend: ");
+            if (count >= 0.99 * need && count < 1.01 * need + 1.0) return;
+            const std::string line = recommend.substr(0, recommend.find("Stabilize: "));
+            CHECK((says(line, "because") || says(line, "shortfall") || says(line, "also covers") ||
+                   says(line, " > ")));
+        });
+    }
+    CHECK(equal_rates > 500);
+    CHECK(named_windows > 100);
+}
+
+TEST_CASE("explanations: every wait has an end, and no scale-down comes before its earliest time") {
+    int timed_waits = 0;
+    for (const Sample& s : samples(41, 4)) {
+        Fleet fleet{s};
+        fleet.acknowledges_when_ready = s.seed % 2 == 0;
+        double earliest = 0.0;
+        std::int64_t before = fleet.target;
+        rise_and_fall(fleet, [&] {
+            if (fleet.target < before) CHECK(fleet.now + tick_s >= earliest);
+            const bool waits =
+                fleet.target == before && fleet.ticks.back().stages.recommend.replicas.count() != before;
+            before = fleet.target;
+            earliest = 0.0;
+            if (!waits && fleet.last_report.holds.empty()) return;
+            for (const std::string& text : {conclusion_of(fleet), text_of(fleet)}) {
+                CHECK((says(text, " ends when ") || says(text, "the earliest scale-down is in about")));
+                if (says(text, "earliest")) earliest = fleet.now + after(text, "scale-down is in about ");
+            }
+            timed_waits += earliest > 0.0 ? 1 : 0;
+        });
+    }
+    CHECK(timed_waits > 100);
+}
+
+TEST_CASE("explanations: the wait after a scale-down that had to be undone ends when it says") {
+    int waits = 0;
+    for (const Sample& s : samples(42, 20)) {
+        if (s.replicas > 200) continue;
+        Fleet fleet{s};
+        const double load = 0.5 * s.size();
+        while (fleet.target == s.replicas && fleet.now < 1200.0) fleet.serve(load, tick_s);
+        fleet.serve(load, 300.0);
+        // An operator adds replicas at the same load, which marks the smaller count as too low.
+        fleet.feed(ConfigChanged{{{"min_endpoint", fleet.target + 2}}});
+        fleet.serve(load, s.startup_s + 30.0);
+        fleet.feed(ConfigChanged{{{"min_endpoint", std::int64_t{1}}}});
+        double end = 0.0;
+        each_tick(fleet, load, 900.0, [&] {
+            const std::string text = conclusion_of(fleet);
+            if (says(text, "had to be undone")) end = fleet.now + after(text, "or in about ");
+        });
+        if (end == 0.0) continue;
+        ++waits;
+        each_tick(fleet, load, end - fleet.now, [] {});
+        each_tick(fleet, load, 60.0, [&] { CHECK_FALSE(says(conclusion_of(fleet), "had to be undone")); });
+    }
+    CHECK(waits > 0);
+}
+
+TEST_CASE("explanations: the detail of a scale-up shows something above its limit, or the forecast") {
+    int breaches = 0;
+    for (const Sample& s : samples(43)) {
+        Fleet fleet{s};
+        std::int64_t before = fleet.target;
+        rise_and_fall(fleet, [&] {
+            const RoleWhy why = fleet.last_report.why.role.decode.value_or(RoleWhy{});
+            const std::optional<Breach> breach = fleet.ticks.back().stages.breach;
+            if (breach) CHECK(breach->value > breach->limit);
+            breaches += breach ? 1 : 0;
+            if (std::exchange(before, fleet.target) >= fleet.target) return;
+            const std::string detail = wire::change_detail(Role::decode, why, Replicas{fleet.target});
+            INFO(detail);
+            CHECK((says(detail, " > ") || says(detail, "forecast load") || says(detail, "queued")));
+        });
+    }
+    CHECK(breaches > 0);
+}
