@@ -3,18 +3,17 @@ info:
   title: Dynaplan HTTP API
   version: "1"
   description: |
-    `dynaplan serve` provides this API at `http.listen`. A scheduler waits for the next decision, applies it,
+    `dynaplan serve` provides this API at `http.listen`. A scheduler waits for the open decision, applies it,
     and acknowledges it:
 
-        GET  /v1/decisions/next?after=-1&wait=30s    -> 200 {"decision_id": 0, "prefill": null, "decode": 5, ...}
-        POST /v1/decisions/0/complete                -> 200, or .../fail
-        GET  /v1/decisions/next?after=0&wait=30s     -> 204 on timeout; retry
+        GET  /v1/decisions/open?wait=30s    -> 200 {"decision_id": 0, "prefill": null, "decode": 5, ...}
+        POST /v1/decisions/0/complete       -> 200, or .../fail
+        GET  /v1/decisions/open?wait=30s    -> 204 on timeout; retry
 
     IDs start at 0 and never repeat, even after a restart or failover. At most one decision is open (`published`) at a time.
-    After a restart, a scheduler reads the newest decision (`/v1/state`, or the last of `/v1/decisions`) and applies it again
-    if it is open. Counts are absolute.
+    A scheduler that restarts gets the open decision again. Counts are absolute.
 
-    A standby serves reads, and answers 503 to `complete` and `fail`.
+    A standby serves reads, and answers 503 to `open`, `complete` and `fail`.
 
     Errors have the body `{"error": "..."}`. Every GET route also supports HEAD. An unknown path
     returns 404, and an unsupported method returns 405 with `Allow`.
@@ -28,24 +27,37 @@ servers:
   - url: http://127.0.0.1:9086
 security: []
 paths:
-  /v1/decisions/next:
+  /v1/decisions/open:
     get:
-      summary: Wait for the oldest decision after an ID
+      summary: Wait for the open decision
+      description: Never returns a decision that is acknowledged, failed, timed out or superseded.
       parameters:
         - name: after
           in: query
-          description: The last ID seen. The default, -1, selects the oldest stored decision.
+          description: Only a decision with a larger ID, to wait for one that supersedes the decision being applied.
           schema: {type: integer, format: int64, minimum: -1, default: -1}
-        - name: wait
+        - &wait
+          name: wait
           in: query
           description: How long to wait for one, as `30s`, `500ms`, or a number of seconds; 0 (the default) to 60 s.
           schema: {type: string, pattern: '^[0-9]+(\.[0-9]+)?(ms|s)?$', default: 0s}
-      responses:
+      responses: &awaited
         "200": {$ref: '#/components/responses/Decision'}
         "204": {description: The wait timed out.}
         "400": {$ref: '#/components/responses/Refusal'}
         "503": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/decisions/next:
+    get:
+      summary: Wait for the oldest decision after an ID
+      description: Returns decisions in any state, for following the history. Apply only one that is `published`.
+      parameters:
+        - name: after
+          in: query
+          description: The last ID seen. The default, -1, selects the oldest stored decision.
+          schema: {type: integer, format: int64, minimum: -1, default: -1}
+        - *wait
+      responses: *awaited
   /v1/decisions:
     get:
       summary: List stored decisions, oldest first (at least the last 100)
@@ -660,6 +672,15 @@ components:
         limit: {$ref: '#/components/schemas/StageResult'}
         hot_engine: {$ref: '#/components/schemas/EngineName'}
         slow_engine: {$ref: '#/components/schemas/EngineName'}
+        breach:
+          type: object
+          description: While every engine misses a target, how one of them does. In ms, or in requests for `queue`.
+          required: [kind, value, limit]
+          additionalProperties: false
+          properties:
+            kind: {type: string, enum: [ttft, itl, queue]}
+            value: {type: number}
+            limit: {type: number}
         scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
     AttainmentSource:
       type: string
@@ -851,7 +872,7 @@ components:
       type: array
       description: "The replica counts, then one line for each stage."
       items: {type: string}
-    ScaleDownAt: {type: number, description: "The earliest scale-down if the load stays low, in Unix seconds. Absent if the role does not wait for one."}
+    ScaleDownAt: {type: number, description: "The earliest scale-down if the load stays as it is, in Unix seconds. Absent if the role does not wait for one."}
     Warnings:
       type: array
       description: "Current problems of scrapes or discovery, the traffic source and the decision store."

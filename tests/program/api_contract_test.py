@@ -67,8 +67,12 @@ class Contract(LiveCase):
         self.expect(200, planner, "GET", "/v1/decisions/0")
         self.assertTrue(self.expect(200, planner, "GET", "/v1/state")["holds"])
         self.expect(200, planner, "POST", "/v1/decisions/0/fail")
+        for _ in range(2):  # as after a restart of the scheduler
+            self.assertEqual(self.expect(200, planner, "GET", "/v1/decisions/open?wait=30s")["decision_id"], 1)
+        self.expect(204, planner, "GET", "/v1/decisions/open?after=1&wait=1ms")
         self.expect(200, planner, "GET", "/v1/decisions/next?after=0&wait=30s")
         self.expect(200, planner, "POST", "/v1/decisions/1/complete")
+        self.expect(204, planner, "GET", "/v1/decisions/open")
         self.expect(204, planner, "PUT", "/v1/inventory", {"decode": {"ready": 3, "expected": None, "rolling": True}})
         until(lambda: self.ask(planner, "GET", "/readyz")[0] == 200, "the planner is ready")
         state = self.expect(200, planner, "GET", "/v1/state")
@@ -102,6 +106,7 @@ class Contract(LiveCase):
             self.expect(422, planner, "PATCH", path, {"decode_min_endpoint": -5})
         for query in ("after=x", "after=-2", "wait=61s", "more=1"):
             self.expect(400, planner, "GET", "/v1/decisions/next?" + query)
+            self.expect(400, planner, "GET", "/v1/decisions/open?" + query)
         self.expect(400, planner, "GET", "/v1/decisions/x")
         self.expect(404, planner, "GET", "/v1/decisions/5")
         for verb in ("complete", "fail"):
@@ -208,10 +213,11 @@ class Contract(LiveCase):
         until(lambda: second.call("GET", "/v1/decisions")[0] == 200, "the store is read")
         self.assertEqual(self.expect(200, second, "GET", "/v1/decisions")["decisions"], [])
         self.expect(503, second, "GET", "/v1/decisions/7")
+        self.expect(503, second, "GET", "/v1/decisions/open?wait=30s")
 
     def test_0_a_store_that_is_not_there(self) -> None:
         planner = self.planner(NOWHERE, "--set", "decisions.store=etcd", "--set", "etcd.endpoints=http://127.0.0.1:9")
-        for path in ("", "/7", "/next", "/next?wait=10ms"):
+        for path in ("", "/7", "/open", "/next", "/next?wait=10ms"):
             self.expect(503, planner, "GET", "/v1/decisions" + path)
 
     def test_0_a_decision_that_is_no_longer_kept(self) -> None:

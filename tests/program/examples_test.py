@@ -50,6 +50,13 @@ class Examples(LiveCase):
         self.assertEqual((inventory["ready"], inventory["expected"]), (decision["decode"],) * 2)
         self.assertLessEqual(len(program.read_text().splitlines()), 45)
 
+    def test_the_python_scheduler_starts_at_the_open_decision(self) -> None:
+        planner = self.planner()
+        planner.decision(0)
+        planner.call("POST", "/v1/decisions/0/fail")
+        scheduler = self.start(Program(sys.executable, ROOT / "docs/examples" / "python-scheduler" / "scheduler.py", planner.url))
+        self.assertRegex(scheduler.out.line(0), "^1 acknowledged")
+
     def test_the_python_scheduler_leaves_alone_what_nobody_decided(self) -> None:
         planner = self.planner("", "--set", "mode=disagg", "--set", "ttft=1000", "--set", "prefill_engine_num_gpu=1")
         scheduler = self.start(Program(sys.executable, ROOT / "docs/examples" / "python-scheduler" / "scheduler.py", planner.url))

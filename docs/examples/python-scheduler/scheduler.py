@@ -23,21 +23,14 @@ def call(method, path, body=None):
         time.sleep(1)
 
 
-state = call("GET", "/v1/state")
 fleet = {}  # the replicas of each role that has been decided upon; the others stay as they are
-after = -1
-if state["decision"]:  # the newest comes again if it is open: its acknowledgement may have been lost
-    after = state["decision"]["decision_id"] - (state["decision"]["state"] == "published")
 while True:
-    decision = call("GET", f"/v1/decisions/next?after={after}&wait=30s")
+    decision = call("GET", "/v1/decisions/open?wait=30s")  # never one that is over, so a restart is safe
     if decision is None:
-        continue  # nothing new in 30 s
-    after = decision["decision_id"]
-    if decision["state"] != "published":
-        continue  # over before we came to it
+        continue  # nothing to do in 30 s
     for role in ("prefill", "decode"):
         if decision[role] is not None:
             fleet[role] = [f"{role}-{i}" for i in range(decision[role])]  # a real one starts and stops engines here
     call("PUT", "/v1/inventory", {role: {"ready": len(r), "expected": len(r)} for role, r in fleet.items()})
-    settled = call("POST", f"/v1/decisions/{after}/complete")
-    print(after, settled["state"], {role: len(replicas) for role, replicas in fleet.items()}, flush=True)
+    settled = call("POST", f"/v1/decisions/{decision['decision_id']}/complete")
+    print(decision["decision_id"], settled["state"], {role: len(replicas) for role, replicas in fleet.items()}, flush=True)

@@ -12,24 +12,35 @@ namespace dynaplan::runtime {
 
 namespace {
 
+using net::Reply;
+
 net::HttpResponse json(unsigned status, std::string body) {
-    net::HttpResponse response;
-    response.status = status;
-    response.body = std::move(body);
-    return response;
+    return {.status = status, .body = std::move(body)};
 }
 
-net::HttpResponse text(unsigned status, std::string body) {
-    net::HttpResponse response = json(status, std::move(body));
-    response.content_type = "text/plain; charset=utf-8";
-    return response;
+net::HttpResponse text(std::string body, std::string_view content_type = "text/plain; charset=utf-8") {
+    return {.content_type = std::string{content_type}, .body = std::move(body)};
 }
+
+net::HttpResponse bad_request(const Error& error) {
+    return net::error_response(net::http_status::bad_request, error.message);
+}
+
+net::HttpResponse unavailable(std::string_view why) {
+    return net::error_response(net::http_status::unavailable, why);
+}
+
+net::HttpResponse found(const decision::DecisionRecord& record) {
+    return json(net::http_status::ok, decision_json(record));
+}
+
+// Only a leader that has read the store knows which decision is open.
+bool in_charge(const Service& service) { return service.leading() && service.coordinator().restored(); }
 
 net::HttpResponse standing_by(const Service& service) {
     if (service.leading() && service.store_takes_nothing && service.store_takes_nothing())
-        return net::error_response(net::http_status::unavailable,
-                                   "decision store unavailable: " + service.store_reason());
-    return net::error_response(net::http_status::unavailable, "not the leader, or still starting; retry");
+        return unavailable("decision store unavailable: " + service.store_reason());
+    return unavailable("not the leader, or still starting; retry");
 }
 
 net::HttpResponse settlement_response(const Service& service, const decision::Settlement& settled,
@@ -37,7 +48,7 @@ net::HttpResponse settlement_response(const Service& service, const decision::Se
     using Status = decision::Settlement::Status;
     switch (settled.status) {
         case Status::done:
-            if (settled.record) return json(net::http_status::ok, decision_json(*settled.record));
+            if (settled.record) return found(*settled.record);
             // Over long ago: nothing is known of it but that.
             return json(net::http_status::ok, "{\"decision_id\":" + std::to_string(id) + "}");
         case Status::never_published:
@@ -53,14 +64,9 @@ net::HttpResponse settlement_response(const Service& service, const decision::Se
 void answer_later(const Api::Parts::Later& make, std::string_view content_type, net::Reply reply) {
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     make([waiting, content_type](const Api::Parts::Text& made) {
-        if (!made) {
-            waiting->answer(
-                net::error_response(net::http_status::unavailable, "no data yet; retry in a few seconds"));
-            return;
-        }
-        net::HttpResponse response = text(net::http_status::ok, "");
+        if (!made) return waiting->answer(unavailable("no data yet; retry in a few seconds"));
+        net::HttpResponse response = text("", content_type);
         response.shared_body = made;
-        response.content_type = content_type;
         waiting->answer(std::move(response));
     });
 }
@@ -73,38 +79,38 @@ Api::Api(Parts parts)
       schedules_{parts_.service, control_, parts_.changed},
       scale_api_{parts_.scale_requests, parts_.dynamo_namespace},
       feed_{parts_.service, parts_.around} {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
-    router_.add("GET", "/v1/decisions/next", [this](HttpRequest r, const RouteParameters&, Reply reply) {
-        next_decision(r, std::move(reply));
+    router_.add("GET", "/v1/decisions/next", [this](const auto& request, const auto&, Reply reply) {
+        await_decision(request, false, std::move(reply));
     });
-    router_.add("GET", "/v1/decisions", [this](HttpRequest, const RouteParameters&, Reply reply) {
-        list_decisions(std::move(reply));
+    router_.add("GET", "/v1/decisions/open", [this](const auto& request, const auto&, Reply reply) {
+        await_decision(request, true, std::move(reply));
     });
-    router_.add("GET", "/v1/decisions/{id}", [this](HttpRequest, const RouteParameters& p, Reply reply) {
-        show_decision(p["id"], std::move(reply));
+    router_.add("GET", "/v1/decisions",
+                [this](const auto&, const auto&, Reply reply) { reply.answer(list_decisions()); });
+    router_.add("GET", "/v1/decisions/{id}", [this](const auto&, const auto& path, Reply reply) {
+        reply.answer(show_decision(path["id"]));
     });
-    router_.add("POST", "/v1/decisions/{id}/complete",
-                [this](HttpRequest, const RouteParameters& p, Reply reply) {
-                    settle(p["id"], true, std::move(reply));
-                });
-    router_.add("POST", "/v1/decisions/{id}/fail",
-                [this](HttpRequest, const RouteParameters& p, Reply reply) {
-                    settle(p["id"], false, std::move(reply));
-                });
-    router_.add("PUT", "/v1/inventory", [this](HttpRequest r, const RouteParameters&, Reply reply) {
-        put_inventory(r, std::move(reply));
+    router_.add("POST", "/v1/decisions/{id}/complete", [this](const auto&, const auto& path, Reply reply) {
+        settle(path["id"], true, std::move(reply));
     });
-    router_.add("POST", "/v1/gateway", [this](const HttpRequest& r, const RouteParameters&, Reply reply) {
-        post_gateway(r, std::move(reply));
+    router_.add("POST", "/v1/decisions/{id}/fail", [this](const auto&, const auto& path, Reply reply) {
+        settle(path["id"], false, std::move(reply));
     });
-    router_.add("GET", "/v1/state", [this](HttpRequest, const RouteParameters&, Reply reply) {
+    router_.add("PUT", "/v1/inventory", [this](const auto& request, const auto&, Reply reply) {
+        reply.answer(put_inventory(request.body));
+    });
+    router_.add("POST", "/v1/gateway", [this](const auto& request, const auto&, Reply reply) {
+        reply.answer(post_gateway(request.body));
+    });
+    router_.add("GET", "/v1/state", [this](const auto&, const auto&, Reply reply) {
         reply.answer(json(net::http_status::ok,
                           state_json(parts_.service, parts_.around, parts_.bus, parts_.journal)));
     });
-    router_.add("GET", "/v1/explain",
-                [this](HttpRequest, const RouteParameters&, Reply reply) { explain(std::move(reply)); });
+    router_.add("GET", "/v1/explain", [this](const auto&, const auto&, Reply reply) {
+        reply.answer(parts_.service.diagnostics()
+                         ? json(net::http_status::ok, explanation_json(parts_.service, parts_.around))
+                         : unavailable("no tick has run yet; retry in a few seconds"));
+    });
     control_.add_to(router_);
     schedules_.add_to(router_);
     scale_api_.add_to(router_);
@@ -115,41 +121,30 @@ Api::Api(Parts parts)
 }
 
 void Api::add_dashboard(net::Router& router) {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
-    router.add("GET", "/v1/events",
-               [this](HttpRequest, const RouteParameters&, Reply reply) { listen(std::move(reply)); });
+    router.add("GET", "/v1/events", [this](const auto&, const auto&, Reply reply) {
+        if (!feed_.add(reply)) reply.answer(unavailable("subscriber limit reached; retry later"));
+    });
     if (parts_.run) {
-        router.add("GET", "/v1/run", [this](HttpRequest, const RouteParameters&, Reply reply) {
+        router.add("GET", "/v1/run", [this](const auto&, const auto&, Reply reply) {
             answer_later(parts_.run, "application/json", std::move(reply));
         });
     }
     if (parts_.dashboard) {
-        router.add("GET", "/", [this](HttpRequest, const RouteParameters&, Reply reply) {
-            net::HttpResponse page = text(net::http_status::ok, parts_.dashboard());
-            page.content_type = "text/html; charset=utf-8";
-            reply.answer(std::move(page));
+        router.add("GET", "/", [this](const auto&, const auto&, Reply reply) {
+            reply.answer(text(parts_.dashboard(), "text/html; charset=utf-8"));
         });
     }
 }
 
-void Api::listen(net::Reply reply) {
-    if (feed_.add(reply)) return;
-    reply.answer(net::error_response(net::http_status::unavailable, "subscriber limit reached; retry later"));
-}
-
 void Api::add_health(net::Router& router) {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
-    router.add("GET", "/healthz", [](HttpRequest, const RouteParameters&, Reply reply) {
-        reply.answer(text(net::http_status::ok, "ok\n"));
+    router.add("GET", "/healthz", [](const auto&, const auto&, Reply reply) { reply.answer(text("ok\n")); });
+    router.add("GET", "/readyz", [this](const auto&, const auto&, Reply reply) {
+        const std::vector<Missing> missing = parts_.service.missing();
+        reply.answer(json(missing.empty() ? net::http_status::ok : net::http_status::unavailable,
+                          missing_json(missing)));
     });
-    router.add("GET", "/readyz",
-               [this](HttpRequest, const RouteParameters&, Reply reply) { ready(std::move(reply)); });
     if (parts_.metrics) {
-        router.add("GET", "/metrics", [this](HttpRequest, const RouteParameters&, Reply reply) {
+        router.add("GET", "/metrics", [this](const auto&, const auto&, Reply reply) {
             answer_later(parts_.metrics, "text/plain; version=0.0.4; charset=utf-8", std::move(reply));
         });
     }
@@ -182,8 +177,7 @@ void Api::changed() {
     const decision::DecisionRecord* current = parts_.service.coordinator().current();
     if (current != nullptr && current->decision_id != newest_seen_) {
         newest_seen_ = current->decision_id;
-        waiters_.published(
-            [this](DecisionId after) { return parts_.service.coordinator().first_after(after); });
+        waiters_.published();
     }
     feed_.changed();
 }
@@ -194,89 +188,50 @@ net::HttpResponse Api::none_yet() const {
                                                    : standing_by(parts_.service);
 }
 
-void Api::next_decision(const net::HttpRequest& request, net::Reply reply) {
+void Api::await_decision(const net::HttpRequest& request, bool open_only, net::Reply reply) {
     const Result<NextQuery> query = next_query(request);
-    if (!query) {
-        reply.answer(net::error_response(net::http_status::bad_request, query.error().message));
-        return;
-    }
-    if (const auto* record = parts_.service.coordinator().first_after(query->after)) {
-        reply.answer(json(net::http_status::ok, decision_json(*record)));
-        return;
-    }
-    if (query->wait <= Seconds{0.0}) {
-        reply.answer(none_yet());
-        return;
-    }
+    if (!query) return reply.answer(bad_request(query.error()));
+    const Service& service = parts_.service;
+    if (open_only && !in_charge(service)) return reply.answer(standing_by(service));
+    const auto find = [&service, open_only, after = query->after]() -> const decision::DecisionRecord* {
+        if (!open_only) return service.coordinator().first_after(after);
+        const decision::DecisionRecord* newest = service.coordinator().current();
+        const bool open = newest != nullptr && newest->state == DecisionState::published;
+        return open && newest->decision_id > after && in_charge(service) ? newest : nullptr;
+    };
+    if (const auto* record = find()) return reply.answer(found(*record));
+    if (query->wait <= Seconds{0.0}) return reply.answer(none_yet());
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
-    const auto ticket = waiters_.add(
-        query->after, parts_.service.now() + query->wait,
-        [this, waiting](const decision::DecisionRecord* record) {
-            waiting->answer(record != nullptr ? json(net::http_status::ok, decision_json(*record))
-                                              : none_yet());
-        });
-    if (!ticket) {
-        waiting->answer(net::error_response(net::http_status::unavailable,
-                                            "too many clients are waiting for a decision; retry later"));
-        return;
-    }
+    const auto ticket = waiters_.add(find, service.now() + query->wait,
+                                     [this, waiting](const decision::DecisionRecord* record) {
+                                         waiting->answer(record != nullptr ? found(*record) : none_yet());
+                                     });
+    if (!ticket)
+        return waiting->answer(unavailable("too many clients are waiting for a decision; retry later"));
     waiting->on_gone([this, ticket = *ticket] { waiters_.drop(ticket); });
 }
 
-void Api::explain(net::Reply reply) {
-    const Service& service = parts_.service;
-    if (!service.diagnostics()) {
-        reply.answer(net::error_response(net::http_status::unavailable,
-                                         "no tick has run yet; retry in a few seconds"));
-        return;
-    }
-    reply.answer(json(net::http_status::ok, explanation_json(service, parts_.around)));
+net::HttpResponse Api::list_decisions() const {
+    if (!parts_.service.coordinator().informed()) return standing_by(parts_.service);
+    std::string list;
+    for (const decision::DecisionRecord& record : parts_.service.coordinator().records())
+        list += (list.empty() ? "" : ",") + decision_json(record);
+    return json(net::http_status::ok, R"({"decisions":[)" + list + "]}");
 }
 
-void Api::list_decisions(net::Reply reply) {
-    if (!parts_.service.coordinator().informed()) {
-        reply.answer(standing_by(parts_.service));
-        return;
-    }
-    std::string body = R"({"decisions":[)";
-    bool first = true;
-    for (const decision::DecisionRecord& record : parts_.service.coordinator().records()) {
-        if (!std::exchange(first, false)) body += ',';
-        body += decision_json(record);
-    }
-    body += "]}";
-    reply.answer(json(net::http_status::ok, std::move(body)));
-}
-
-void Api::show_decision(const std::string& id, net::Reply reply) {
+net::HttpResponse Api::show_decision(const std::string& id) const {
     const Result<DecisionId> number = decision_id(id);
-    if (!number) {
-        reply.answer(net::error_response(net::http_status::bad_request, number.error().message));
-        return;
-    }
-    const decision::DecisionRecord* record = parts_.service.coordinator().find(*number);
-    if (record == nullptr && !parts_.service.coordinator().restored()) {
-        reply.answer(standing_by(parts_.service));
-        return;
-    }
-    if (record == nullptr) {
-        reply.answer(net::error_response(net::http_status::not_found,
-                                         "decision " + id + " not found, or no longer retained"));
-        return;
-    }
-    reply.answer(json(net::http_status::ok, decision_json(*record)));
+    if (!number) return bad_request(number.error());
+    if (const auto* record = parts_.service.coordinator().find(*number)) return found(*record);
+    if (!parts_.service.coordinator().restored()) return standing_by(parts_.service);
+    return net::error_response(net::http_status::not_found,
+                               "decision " + id + " not found, or no longer retained");
 }
 
 void Api::settle(const std::string& id, bool completed, net::Reply reply) {
     const Result<DecisionId> number = decision_id(id);
-    if (!number) {
-        reply.answer(net::error_response(net::http_status::bad_request, number.error().message));
-        return;
-    }
-    if (!parts_.service.leading() || !parts_.service.coordinator().restored()) {
-        reply.answer(standing_by(parts_.service));
-        return;
-    }
+    if (!number) return reply.answer(bad_request(number.error()));
+    if (!in_charge(parts_.service)) return reply.answer(standing_by(parts_.service));
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     const auto answer = [this, waiting, id = *number](const decision::Settlement& settled) {
         waiting->answer(settlement_response(parts_.service, settled, id));
@@ -289,38 +244,23 @@ void Api::settle(const std::string& id, bool completed, net::Reply reply) {
 }
 
 // Who stands by is told nothing: when it leads one day, the counts would be old.
-void Api::put_inventory(const net::HttpRequest& request, net::Reply reply) {
-    if (parts_.service.another_leads && parts_.service.another_leads()) {
-        reply.answer(standing_by(parts_.service));
-        return;
-    }
-    Result<std::vector<InventoryRead>> roles =
-        inventory_of(request.body, parts_.service.planner().config().mode);
-    if (!roles) {
-        reply.answer(net::error_response(net::http_status::bad_request, roles.error().message));
-        return;
-    }
+net::HttpResponse Api::put_inventory(const std::string& body) {
+    if (parts_.service.another_leads && parts_.service.another_leads()) return standing_by(parts_.service);
+    const Result<std::vector<InventoryRead>> roles =
+        inventory_of(body, parts_.service.planner().config().mode);
+    if (!roles) return bad_request(roles.error());
     for (const InventoryRead& role : *roles) parts_.service.take(EventBody{role});
-    reply.answer(json(net::http_status::no_content, ""));
+    return json(net::http_status::no_content, "");
 }
 
-void Api::post_gateway(const net::HttpRequest& request, net::Reply reply) {
+net::HttpResponse Api::post_gateway(const std::string& body) {
     if (!take_figures_)
-        return reply.answer(
-            net::error_response(net::http_status::not_found, "this route needs gateway.push: true"));
-    if (parts_.service.another_leads && parts_.service.another_leads())
-        return reply.answer(standing_by(parts_.service));
-    const Result<wire::GatewayFigures> figures = gateway_figures_of(request.body);
-    if (!figures)
-        return reply.answer(net::error_response(net::http_status::bad_request, figures.error().message));
+        return net::error_response(net::http_status::not_found, "this route needs gateway.push: true");
+    if (parts_.service.another_leads && parts_.service.another_leads()) return standing_by(parts_.service);
+    const Result<wire::GatewayFigures> figures = gateway_figures_of(body);
+    if (!figures) return bad_request(figures.error());
     take_figures_(*figures);
-    reply.answer(json(net::http_status::no_content, ""));
-}
-
-void Api::ready(net::Reply reply) {
-    const std::vector<Missing> missing = parts_.service.missing();
-    reply.answer(
-        json(missing.empty() ? net::http_status::ok : net::http_status::unavailable, missing_json(missing)));
+    return json(net::http_status::no_content, "");
 }
 
 }  // namespace dynaplan::runtime

@@ -82,18 +82,15 @@ public:
     [[nodiscard]] std::size_t listening() const { return feed_.listeners(); }
 
 private:
-    void next_decision(const net::HttpRequest&, net::Reply);
+    void await_decision(const net::HttpRequest&, bool open_only, net::Reply);
     [[nodiscard]] net::HttpResponse none_yet() const;
-    void explain(net::Reply);
-    void list_decisions(net::Reply);
-    void show_decision(const std::string& id, net::Reply);
+    [[nodiscard]] net::HttpResponse list_decisions() const;
+    [[nodiscard]] net::HttpResponse show_decision(const std::string& id) const;
     void settle(const std::string& id, bool completed, net::Reply);
-    void put_inventory(const net::HttpRequest&, net::Reply);
-    void post_gateway(const net::HttpRequest&, net::Reply);
-    void ready(net::Reply);
+    net::HttpResponse put_inventory(const std::string& body);
+    net::HttpResponse post_gateway(const std::string& body);
     void add_health(net::Router&);
     void add_dashboard(net::Router&);
-    void listen(net::Reply);
 
     Parts parts_;
     Control control_;

@@ -16,12 +16,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-net::HttpResponse json(const ordered_json& body) {
-    net::HttpResponse response;
-    response.status = net::http_status::ok;
-    response.body = body.dump();
-    return response;
-}
+net::HttpResponse json(const ordered_json& body) { return {.body = body.dump()}; }
 
 ordered_json json_of(const FieldValue& value) {
     return std::visit(
@@ -156,22 +151,18 @@ net::HttpResponse patch_budgets(const std::string& body, GpuBudgets budgets,
 }
 
 void Control::add_to(net::Router& router) {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
-    router.add("GET", "/v1/config", [this](HttpRequest, const RouteParameters&, Reply reply) {
+    router.add("GET", "/v1/config", [this](const auto&, const auto&, net::Reply reply) {
         reply.answer(json(changeable(service_.planner().config())));
     });
-    router.add("PATCH", "/v1/config", [this](HttpRequest request, const RouteParameters&, Reply reply) {
+    router.add("PATCH", "/v1/config", [this](const auto& request, const auto&, net::Reply reply) {
         reply.answer(patch_config(request.body));
     });
-    router.add("GET", "/v1/min-endpoints", [this](HttpRequest, const RouteParameters&, Reply reply) {
+    router.add("GET", "/v1/min-endpoints", [this](const auto&, const auto&, net::Reply reply) {
         reply.answer(json(minimums(service_.planner().config())));
     });
-    router.add("PATCH", "/v1/min-endpoints",
-               [this](HttpRequest request, const RouteParameters&, Reply reply) {
-                   reply.answer(patch_minimums(request.body));
-               });
+    router.add("PATCH", "/v1/min-endpoints", [this](const auto& request, const auto&, net::Reply reply) {
+        reply.answer(patch_minimums(request.body));
+    });
 }
 
 // Read as a config event of the step protocol, so that both take the same.

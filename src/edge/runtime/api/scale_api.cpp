@@ -37,10 +37,7 @@ void ScaleApi::take(const std::string& body, net::Reply reply) {
         return reply.answer(net::error_response(net::http_status::bad_request, request.error().message));
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     const bool taken = requests_->take(std::move(*request), [waiting](const ScaleAnswer& answer) {
-        net::HttpResponse response;
-        response.status = net::http_status::ok;
-        response.body = wire::scale_answer_json(answer);
-        waiting->answer(std::move(response));
+        waiting->answer({.body = wire::scale_answer_json(answer)});
     });
     if (!taken)
         waiting->answer(net::error_response(net::http_status::unavailable,
@@ -50,7 +47,6 @@ void ScaleApi::take(const std::string& body, net::Reply reply) {
 net::HttpResponse ScaleApi::health() const {
     if (requests_ == nullptr) return not_set_up();
     net::HttpResponse response;
-    response.status = net::http_status::ok;
     wire::JsonWriter json{response.body};
     json.begin_object().member("status", "healthy").member("component", "GlobalPlanner");
     json.member("namespace", std::string_view{dynamo_namespace_}).key("managed_namespaces");

@@ -91,7 +91,6 @@ net::HttpResponse Schedules::list() const {
     const PlannerConfig& config = service_.planner().config();
     const TimePoint now = wall();
     net::HttpResponse response;
-    response.status = net::http_status::ok;
     wire::JsonWriter w{response.body};
     w.begin_object().key("schedules").begin_array();
     for (const schedule::Entry& entry : entries_) {

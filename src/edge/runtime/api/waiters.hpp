@@ -16,44 +16,24 @@ namespace dynaplan::runtime {
 class Waiters {
 public:
     using Answer = std::function<void(const decision::DecisionRecord*)>;  // none: the time is over
+    using Find = std::function<const decision::DecisionRecord*()>;  // what a client waits for, once it exists
     using Ticket = std::uint64_t;
     // Half of the connections that the HTTP server grants: clients that wait never keep out the one that
     // acknowledges.
     static constexpr std::size_t most = 128;
 
     // Empty when too many wait already.
-    std::optional<Ticket> add(DecisionId after, TimePoint until, Answer answer) {
+    std::optional<Ticket> add(Find find, TimePoint until, Answer answer) {
         if (waiting_.size() >= most) return std::nullopt;
-        waiting_.push_back({++last_, after, until, std::move(answer)});
+        waiting_.push_back({++last_, std::move(find), until, std::move(answer)});
         return last_;
     }
     // The client has gone.
     void drop(Ticket ticket) {
         waiting_.remove_if([ticket](const Waiter& w) { return w.ticket == ticket; });
     }
-    // `find(after)`: the oldest decision with a larger id, or none.
-    void published(const std::function<const decision::DecisionRecord*(DecisionId)>& find) {
-        for (auto w = waiting_.begin(); w != waiting_.end();) {
-            if (const decision::DecisionRecord* record = find(w->after)) {
-                const Answer answer = std::move(w->answer);
-                w = waiting_.erase(w);
-                answer(record);
-            } else {
-                ++w;
-            }
-        }
-    }
-    void expire(TimePoint now) {
-        for (auto w = waiting_.begin(); w != waiting_.end();) {
-            if (w->until <= now) {
-                const Answer answer = std::move(w->answer);
-                w = waiting_.erase(w);
-                answer(nullptr);
-            } else {
-                ++w;
-            }
-        }
-    }
+    void published() { answer(std::nullopt); }
+    void expire(TimePoint now) { answer(now); }
     [[nodiscard]] std::optional<TimePoint> next_expiry() const {
         std::optional<TimePoint> next;
         for (const Waiter& w : waiting_) next = next ? std::min(*next, w.until) : w.until;
@@ -64,10 +44,24 @@ public:
 private:
     struct Waiter {
         Ticket ticket;
-        DecisionId after;
+        Find find;
         TimePoint until;
         Answer answer;
     };
+    // Answers each client whose decision exists, or whose time is over.
+    void answer(std::optional<TimePoint> now) {
+        for (auto w = waiting_.begin(); w != waiting_.end();) {
+            const decision::DecisionRecord* record = w->find();
+            if (record == nullptr && now < w->until) {
+                ++w;
+                continue;
+            }
+            const Answer reply = std::move(w->answer);
+            w = waiting_.erase(w);
+            reply(record);
+        }
+    }
+
     std::list<Waiter> waiting_;
     Ticket last_ = 0;
 };
