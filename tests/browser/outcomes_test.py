@@ -135,6 +135,37 @@ class Outcomes(unittest.TestCase):
         frontend.failing = True
         self.browser.until(NOW, lambda text: "Frontend metrics: " in text and "500" in text)
 
+    def test_a_scraped_fleet_shows_its_model_and_its_measured_latencies(self) -> None:
+        self.serve()
+        compared = ("TTFT (measured)", "ITL (measured)")
+        self.browser.until(TILES, lambda tiles: all("estimated" in tiles.get(name, {}).get("about", "") for name in compared))
+        heading = self.browser.until("document.getElementById('run').innerText", lambda text: "model demo" in text)
+        self.assertNotIn("namespace", heading)
+
+    def test_a_narrow_report_shows_every_wait_and_the_status_of_each_decision(self) -> None:
+        events, journal, page = (self.folder / name for name in ("events.jsonl", "run.journal", "report.html"))
+        inventory = {"t": 0, "event": "inventory", "role": "prefill", "ready": 1, "expected": 1}
+        events.write_text("".join(json.dumps(event) + "\n" for event in [inventory, *capped_engine(120)]))
+        config = json.dumps({"mode": "prefill", "ttft": 1000, "prefill_engine_num_gpu": 1})
+        for words in (["replay", events, "--config", config, "--journal", journal], ["report", journal, "--out", page]):
+            subprocess.run([DYNAPLAN, *words], check=True, stdout=subprocess.DEVNULL)
+        # Add a wait that only the reasons of ticks show.
+        wait = {"speaker": "load", "reason": "scale_down_refused_consolidation", "ticks": 1, "total_s": 3600,
+                "spans": [{"from": 0, "to": 1000, "ticks": 1}]}
+        page.write_text(page.read_text().replace('"spans":[{"speaker"', f'"spans":[{json.dumps(wait)},{{"speaker"', 1))
+        with Browser(390, 1400) as browser:
+            browser.open(page)
+            browser.draw_all()
+            browser.picture(PICTURES / "report-narrow.png", whole_page=True)
+            self.assertRegex(browser.text("#blocking"), r"(?s)Reason\s+Total\s+Fewer.*scale_down_refused_consolidation\s+1 h")
+            self.assertIn("scale_down_refused_consolidation", browser.ask("document.querySelector('#holds .chart').textContent"))
+            self.assertRegex(browser.ask(TILES)["Holds"]["about"], "^1 h")
+            for table in ("#recent", "#decisions"):
+                self.assertIn("#0 pending", browser.text(table))
+                self.assertTrue(browser.ask(f"(({{scrollWidth, clientWidth}}) => scrollWidth <= clientWidth)"
+                                            f"(document.querySelector('{table} .table'))"), table)
+            self.assertEqual(browser.complaints, [])
+
     def test_without_a_measured_ttft_the_dashboard_shows_an_estimate_or_says_unknown(self) -> None:
         page = FakeVllm.page
         self.enterContext(unittest.mock.patch.object(

@@ -79,6 +79,7 @@ public:
         runtime::DiscoveryView view;
         view.backend = "scrape";
         view.workers = fleet_.workers();
+        view.model = fleet_.model();
         view.remarks = fleet_.failures();
         view.remarks.insert(view.remarks.end(), skipped_.begin(), skipped_.end());
         for (const List& list : lists_) {

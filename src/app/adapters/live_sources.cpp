@@ -67,6 +67,7 @@ public:
             view.workers = state.workers;
             view.remarks = std::move(state.remarks);
             view.refused = roster_->counts().refused;
+            if (roster_->models().size() == 1) view.model = *roster_->models().begin();
         } else if (static_) {
             view.workers = static_->workers();
         }

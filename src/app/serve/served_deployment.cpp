@@ -71,7 +71,8 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     auto opened = open_journal(loaded_, *service_, poster());
     if (!opened) return failure("journal.dir: " + opened.error().message);
     folder_ = std::move(*opened);
-    watch_.emplace(loaded_, RunWatch::Parts{journal(), service_->planner(), poster(), begun});
+    watch_.emplace(loaded_, RunWatch::Parts{journal(), service_->planner(), poster(), begun,
+                                            [this] { return around_.discovery().model; }});
     service_->write_to(*watch_);
     return open_api();
 }

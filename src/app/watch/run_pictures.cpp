@@ -86,6 +86,7 @@ void RunPictures::take(const RunNote& note) {
     const std::vector<std::string> explanations = explanations_of(note);
     hand_over(recent_, note, explanations);
     if (!note.models.empty()) models_ = note.models;
+    served_model_ = note.served_model;
     page_data_.reset();
     if (!since_report_) return;
     hand_over(*since_report_, note, explanations);
@@ -95,11 +96,13 @@ void RunPictures::take(const RunNote& note) {
 
 std::shared_ptr<const std::string> RunPictures::page_data() {
     const report::Collector& run = recent_.collector();
-    if (!page_data_ && !run.empty()) {
-        const report::RunPicture picture{run, models_, std::string{program_version}, 0.0, {}};
-        page_data_ = std::make_shared<const std::string>(report::page_data(picture));
-    }
+    if (!page_data_ && !run.empty())
+        page_data_ = std::make_shared<const std::string>(report::page_data(picture_of(run)));
     return page_data_;
+}
+
+report::RunPicture RunPictures::picture_of(const report::Collector& run) const {
+    return {run, models_, std::string{program_version}, 0.0, {}, served_model_};
 }
 
 void RunPictures::finish() {
@@ -119,7 +122,7 @@ void RunPictures::write_report() {
 
 Result<std::string> RunPictures::try_report() {
     namespace fs = std::filesystem;
-    const report::RunPicture picture{*since_report_, models_, std::string{program_version}, 0.0, {}};
+    const report::RunPicture picture = picture_of(*since_report_);
     const fs::path folder{config_.output_dir};
     std::error_code error;
     fs::create_directories(folder, error);

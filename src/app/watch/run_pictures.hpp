@@ -26,6 +26,7 @@ struct RunNote {
     std::vector<std::variant<Event, Effect>> passed;
     std::int64_t reports_left_out = 0;         // of engines: each is shown once a tick
     std::vector<report::ModelPicture> models;  // empty: as before
+    std::string served_model;
 };
 
 class RunPictures {
@@ -47,6 +48,7 @@ public:
     [[nodiscard]] std::uint64_t reports_failed() const { return failed_; }
 
 private:
+    [[nodiscard]] report::RunPicture picture_of(const report::Collector&) const;
     void write_report();
     Result<std::string> try_report();
 
@@ -54,6 +56,7 @@ private:
     report::RecentRun recent_;
     std::optional<report::Collector> since_report_;  // empty: no reports
     std::vector<report::ModelPicture> models_;
+    std::string served_model_;
     std::shared_ptr<const std::string> page_data_;
     std::atomic<std::uint64_t> written_{0};
     std::atomic<std::uint64_t> failed_{0};

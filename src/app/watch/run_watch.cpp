@@ -95,6 +95,7 @@ void RunWatch::hand_over() {
         note_.models = report::picture_of(parts_.planner);
         models_at_ = last_tick_;
     }
+    note_.served_model = parts_.served_model();
     RunNote note = std::exchange(note_, {});
     if (desk_->notes_waiting >= notes_waiting_most) {
         ++left_out_;

@@ -29,6 +29,7 @@ public:
         const plan::Planner& planner;
         std::function<void(std::function<void()>)> post;  // a task for the loop, from any thread
         TimePoint begun;  // what engines have said before belongs to an earlier life
+        std::function<std::string()> served_model;
     };
 
     RunWatch(const LoadedConfig&, Parts);

@@ -89,6 +89,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
                     "set mode: agg",
                     now);
     engine.read_at = engine.reached_at = now;
+    if (!scrape->model.empty()) model_ = std::move(scrape->model);
     if (scrape->asleep) return sleep(engine, now);
     for (const std::string& notice : scrape->notices) options_.on_notice(notice);
     for (const FpmArrived& report : scrape->reports) engine.reported_at[report.fpm.dp_rank] = now;

@@ -50,6 +50,8 @@ public:
     bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now);
 
     [[nodiscard]] PerRole<std::int64_t> workers() const;
+    // The model that the latest page named.
+    [[nodiscard]] const std::string& model() const { return model_; }
     // One line for each of the first targets that fail.
     [[nodiscard]] std::vector<std::string> failures() const;
 
@@ -94,6 +96,7 @@ private:
     port::BusCounts& counts_;
     std::map<std::string, Engine> engines_;
     wire::FleetOutcomes outcomes_;
+    std::string model_;
     bool listed_ = false;
     bool stale_ = false;
     bool complete_ = false;    // as last sent in DiscoveryChanged

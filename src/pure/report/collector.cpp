@@ -291,6 +291,12 @@ void Collector::take_reasons(const DiagnosticsReport& report, TimePoint at) {
             if (by_role && of[role]) spans_.says(role, *of[role]);
         }
         if (!by_role && all) spans_.says(std::nullopt, *all);
+        // Without load scaling, no other reason shows that the pipeline policy waits.
+        for (const Role role : all_roles) {
+            const std::optional<RoleWhy>& why = report.why.role[role];
+            if (speaker == Speaker::throughput && !settings_.load_scaling && why && why->stages && why->held)
+                spans_.says(role, *why->held);
+        }
         spans_.end();
     };
     if (report.ran_load) conclusions(Speaker::load, d.load_decision_reason, d.load_decision_reason_of);

@@ -44,8 +44,9 @@ private:
         w_.member("from", seconds_of(c_.first())).member("to", seconds_of(c_.last()));
         w_.member_or_null("unix_offset", run_.unix_offset);
         w_.member("program", std::string_view{run_.program_version});
-        w_.member("preset", std::string_view{s.preset}).member("model", std::string_view{s.model});
-        w_.member("namespace", std::string_view{s.name_space});
+        w_.member("preset", std::string_view{s.preset});
+        w_.member("model", std::string_view{s.model.empty() ? run_.served_model : s.model});
+        w_.member("namespace", std::string_view{s.name_space}).member("scraped", s.scraped);
         w_.member_or_null("mode", s.mode ? std::optional{to_string(*s.mode)} : std::nullopt);
         w_.member("advisory", s.advisory);
         w_.member_or_null("target_ttft_ms", wire::count_of(s.ttft));
@@ -87,12 +88,9 @@ private:
     [[nodiscard]] Seconds sampled_width() const {
         Seconds widest{0.0};
         const Seconds least = width_for(stretches);
-        for (std::size_t i = 0; i < measure_count; ++i) {
-            for (const Role role : all_roles) {
-                const Curve& curve = c_.curve(static_cast<Measure>(i), role);
-                if (curve.thinned(least)) widest = std::max(widest, curve.width(least));
-            }
-        }
+        each_line(c_, [&](const MeasureInfo&, std::optional<Role>, const Curve& curve) {
+            if (curve.thinned(least)) widest = std::max(widest, curve.width(least));
+        });
         return widest;
     }
     [[nodiscard]] Seconds width_for(double count) const { return (c_.last() - c_.first()) / count; }
@@ -119,18 +117,12 @@ private:
 
     void write_lines() {
         w_.key("lines").begin_array();
-        for (std::size_t i = 0; i < measure_count; ++i) {
-            const auto measure = static_cast<Measure>(i);
-            for (const Role role : all_roles) {
-                if (!info(measure).by_role && role != Role::prefill) continue;
-                const Curve& curve = c_.curve(measure, role);
-                if (curve.empty()) continue;
-                w_.begin_object().member("name", info(measure).name).member("unit", info(measure).unit);
-                if (info(measure).by_role) w_.member("role", to_string(role));
-                write_points(curve, width_for(stretches));
-                w_.end_object();
-            }
-        }
+        each_line(c_, [&](const MeasureInfo& m, std::optional<Role> role, const Curve& curve) {
+            w_.begin_object().member("name", m.name).member("unit", m.unit);
+            if (role) w_.member("role", to_string(*role));
+            write_points(curve, width_for(stretches));
+            w_.end_object();
+        });
         w_.end_array();
     }
 

@@ -11,20 +11,6 @@ namespace {
 
 using wire::JsonWriter;
 
-// f(measure, role or none, curve) for each line that has a value.
-template <class F>
-void each_line(const Collector& c, F f) {
-    for (std::size_t i = 0; i < measure_count; ++i) {
-        const auto measure = static_cast<Measure>(i);
-        for (const Role role : all_roles) {
-            const bool by_role = info(measure).by_role;
-            if (!by_role && role != Role::prefill) continue;
-            const Curve& curve = c.curve(measure, role);
-            if (!curve.empty()) f(info(measure), by_role ? std::optional{role} : std::nullopt, curve);
-        }
-    }
-}
-
 // f(name, engine, curve)
 template <class F>
 void each_engine_line(const Collector& c, F f) {

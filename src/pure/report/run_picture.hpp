@@ -19,7 +19,22 @@ struct RunPicture {
     // Added to the run's times it gives seconds since 1970; empty: only times since the start are known.
     std::optional<double> unix_offset;
     std::vector<std::string> notes;
+    std::string served_model{};  // as the workers name it; the setting model_name takes precedence
 };
+
+// f(measure, role or none, curve) for each line that has a value.
+template <class F>
+void each_line(const Collector& c, F f) {
+    for (std::size_t i = 0; i < measure_count; ++i) {
+        const auto measure = static_cast<Measure>(i);
+        for (const Role role : all_roles) {
+            const bool by_role = info(measure).by_role;
+            if (!by_role && role != Role::prefill) continue;
+            const Curve& curve = c.curve(measure, role);
+            if (!curve.empty()) f(info(measure), by_role ? std::optional{role} : std::nullopt, curve);
+        }
+    }
+}
 
 // The engines to be shown, of one role and one of the two values: where there are more than `most`, those
 // with the highest peaks. In the order in which they appeared.

@@ -42,6 +42,7 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     if (name == "preset") s.preset = word_of(v);
     if (name == "model_name") s.model = word_of(v);
     if (name == "namespace") s.name_space = word_of(v);
+    if (name == "scrape.targets") s.scraped = v == FieldValue{true};
     if (name == "advisory") s.advisory = v == FieldValue{true};
     if (name == "enable_load_scaling") s.load_scaling = v == FieldValue{true};
     if (name == "ttft") s.ttft = millis();
@@ -70,6 +71,7 @@ void flatten(const nlohmann::json& object, const std::string& prefix, int depth,
     for (const auto& [key, value] : object.items()) {
         const std::string name = prefix + key;
         if (value.is_object() && depth < depth_most) flatten(value, name + ".", depth + 1, out);
+        if (value.is_array() && name == "scrape.targets") out.emplace_back(name, !value.empty());
         if (value.is_null()) out.emplace_back(name, FieldValue{});
         if (value.is_boolean()) out.emplace_back(name, value.get<bool>());
         if (value.is_number_integer()) out.emplace_back(name, value.get<std::int64_t>());

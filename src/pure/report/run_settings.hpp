@@ -22,6 +22,7 @@ struct RunSettings {
     std::string model;  // model_name, where it is given
     std::string name_space;
     std::optional<Mode> mode;
+    bool scraped = false;  // the engines are no Dynamo workers, and have no namespace
     bool advisory = false;
     bool load_scaling = true;
     std::optional<Millis> ttft;  // targets
@@ -36,8 +37,8 @@ struct RunSettings {
     void set(std::span<const NamedValue>);
 };
 
-// The scalars of a configuration written as JSON, sections as dotted names; lists are left out. Empty for
-// what is no JSON object.
+// The scalars of a configuration written as JSON, sections as dotted names; lists are left out, but
+// scrape.targets gives whether it has entries. Empty for what is no JSON object.
 std::vector<NamedValue> values_in_json(std::string_view config);
 
 }  // namespace dynaplan::report

@@ -27,7 +27,6 @@ const counted = (count, noun) => `${grouped.format(count)} ${noun}${count === 1 
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
 const ROLES = ['prefill', 'decode'];
-const roleLabel = (mode, role) => mode === 'agg' ? 'replicas' : role;
 
 // "3 → 5", or "5" where nothing changes; empty where the decision has no opinion on the role.
 function change(decision, role) {
@@ -61,7 +60,7 @@ function stageLines(stages) {
     ...(source === 'measured' ? known(capacity.estimated_attainment, (v) => `estimated ${percentText(v)}`) : []),
   ];
   const lines = [
-    [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas`),
+    [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas over up to 2 min`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
      ...(demand.margin ? [`margin ${number(demand.margin)}`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
@@ -73,6 +72,8 @@ function stageLines(stages) {
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
   }
+  const {breach} = stages;
+  if (breach) lines.push(`breach: ${breach.kind} ${number(breach.value)} > ${number(breach.limit)} ${breach.kind === 'queue' ? 'requests' : 'ms'}`);
   for (const kind of ['hot', 'slow']) {
     const engine = stages[`${kind}_engine`];
     if (engine) lines.push(`${kind} engine: ${engine.worker_id} rank ${engine.dp_rank}`);
@@ -94,7 +95,7 @@ function whyOf(role, why) {
   }
   const [demand, each] = ['demand_rps', 'engine_rps'].map(take);
   const stages = take('stages');
-  if (demand !== undefined && each !== undefined) lines.push(`demand ${number(demand)} requests/s, capacity ${number(each)} per replica`);
+  if (demand !== undefined && each !== undefined) lines.push(`${stages && stages.demand?.basis !== 'traffic' ? 'recent arrivals' : 'forecast'} ${number(demand)} requests/s, capacity ${number(each)} per replica`);
   if (stages) lines.push(...stageLines(stages));
   for (const kind of ['load', 'throughput']) {
     const [reason, desired] = [take(`${kind}_reason`), take(`${kind}_desired`)];
@@ -120,8 +121,8 @@ function whyOf(role, why) {
 // [role, sentences] for each role that the decision is about.
 const why = (decision) => ROLES.filter((role) => decision.why && decision.why[role]).map((role) => [role, whyOf(role, decision.why[role])]);
 
-function decisionHover(decision, role) {
-  const lines = [`<b>${role} ${change(decision, role)}</b>   ${plain(decision.reason)}`, plain(describe(decision).text), plain(fate(decision))];
+function decisionHover(run, decision, role) {
+  const lines = [`<b>${run.withRole(role, change(decision, role))}</b>   ${plain(decision.reason)}`, plain(describe(decision).text), plain(fate(decision))];
   if (decision.times > 1) lines.push(`proposed ${decision.times} times`);
   for (const [of, sentences] of why(decision)) {
     if (of === role) lines.push('', ...sentences.map(plain));

@@ -14,8 +14,12 @@ class Run {
   }
 
   roles() { return {agg: ['decode'], prefill: ['prefill'], decode: ['decode']}[this.data.run.mode] || ROLES; }
-  // An aggregated engine has the role decode.
-  roleName(role) { return roleLabel(this.data.run.mode, role); }
+  // The rows of `spans` in which scaling was restricted: holds, and reasons of ticks that are a wait and repeat no hold.
+  holds() {
+    const guards = this.data.spans.filter((row) => row.speaker === 'guard');
+    const repeats = (row) => guards.some(({reason, role}) => reason === row.reason && role === (row.role ?? role));
+    return [...guards, ...this.data.spans.filter((row) => describe(row).ends && !repeats(row))];
+  }
   // `text` after the role's name, which mode agg leaves out.
   withRole(role, text, separator = ' ') { return this.data.run.mode === 'agg' ? text : role + separator + text; }
   // See sideBySide().
@@ -110,17 +114,16 @@ function decisionTraces(run) {
         symbol: decisions.map((decision) => (grows(decision, role) > 0 ? 'triangle-up' : 'triangle-down') + (done(decision) ? '' : '-open')),
         color: look.color(role), size: 9, line: {color: decisions.map((d) => look.color(done(d) ? 'card' : 'limit')), width: 1.2},
       },
-      text: decisions.map((decision) => decisionHover(decision, role)), hovertemplate: '%{text}<br><br>%{x}<extra></extra>',
+      text: decisions.map((decision) => decisionHover(run, decision, role)), hovertemplate: '%{text}<br><br>%{x}<extra></extra>',
     }];
   });
 }
 
 const rowName = (row) => (row.speaker === 'throughput' ? 'throughput: ' : '') + (row.warm_up ? 'warm-up' : row.reason);
-const spanRows = (run, speakers) => new Set(run.data.spans.filter((row) => speakers.includes(row.speaker)).map(rowName)).size;
+const tickReasons = (run) => run.data.spans.filter((row) => row.speaker !== 'guard');
 
 // Bars from beginning to end. A row is a reason; the roles share it, prefill above decode.
-function spanTraces(run, speakers) {
-  const rows = run.data.spans.filter((row) => speakers.includes(row.speaker));
+function spanTraces(run, rows) {
   const total = new Map();
   for (const row of rows) total.set(rowName(row), (total.get(rowName(row)) || 0) + row.total_s);
   const both = ROLES.every((role) => rows.some((row) => row.role === role));

@@ -107,7 +107,7 @@ const panels = [
     needs: 'gpus_in_use', whole: true,
     traces: (run) => [
       ...run.trace('gpus_in_use', {label: 'in use', color: 'fleet', width: 2, steps: true, fill: 'tozeroy', fillcolor: look.faint('fleet', 0.12)}),
-      ...(run.roles().length < 2 ? [] : run.roles().flatMap((role) => run.trace('gpus', {role, label: run.roleName(role), color: role, width: 2, steps: true}))),
+      ...(run.roles().length < 2 ? [] : run.roles().flatMap((role) => run.trace('gpus', {role, label: role, color: role, width: 2, steps: true}))),
       ...run.trace('gpu_budget', {label: 'budget', color: 'limit', dash: 'dash', width: 1.2, steps: true}),
     ],
   },
@@ -139,16 +139,16 @@ const panels = [
     traces: (run) => answerTraces(run),
   },
   {
-    id: 'holds', title: 'Holds', wide: true, rows: ['guard'], hover: 'closest',
+    id: 'holds', title: 'Holds', wide: true, rows: (run) => run.holds(), hover: 'closest',
     about: (run) => 'Periods in which scaling was restricted.' + (run.roles().length > 1 ? ' Orange is prefill, blue is decode.' : ''),
     unknown: 'No holds.',
-    traces: (run) => spanTraces(run, ['guard']),
+    traces: (run) => spanTraces(run, run.holds()),
   },
   {
-    id: 'conclusions', title: 'Tick reasons', wide: true, rows: ['load', 'throughput'], hover: 'closest',
+    id: 'conclusions', title: 'Tick reasons', wide: true, rows: (run) => tickReasons(run), hover: 'closest',
     about: 'Why the planner did or did not scale at each tick.',
     unknown: 'No ticks were recorded.',
-    traces: (run) => spanTraces(run, ['load', 'throughput']),
+    traces: (run) => spanTraces(run, tickReasons(run)),
   },
   ...ROLES.map((role) => ({
     id: `model-${role}`, title: (run) => 'Forward pass time' + (run.data.run.mode === 'agg' ? '' : `: ${role}`), timeless: true, hover: 'closest', unit: 'ms',

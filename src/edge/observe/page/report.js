@@ -41,7 +41,7 @@ function arrangePanels(run, shown) {
 }
 
 function panelHeight(run, panel) {
-  const rows = panel.rows ? spanRows(run, panel.rows) : 0;
+  const rows = panel.rows ? new Set(panel.rows(run).map(rowName)).size : 0;
   return rows ? 48 + 26 * rows : panel.height || 230;
 }
 
@@ -69,6 +69,7 @@ function panelLayout(run, panel, traces) {
     layout.margin.l = 14 + 6.3 * Math.max(...run.data.spans.map((row) => rowName(row).length));
   }
   if (!panel.timeless) Object.assign(layout.xaxis, run.time.layout());
+  if (panel.rows && innerWidth <= 600) Object.assign(layout.xaxis, {nticks: 2, tickangle: 0});  // the names leave little room
   const own = panel.layout ? panel.layout(run) : {};
   if (own.xaxis) Object.assign(layout.xaxis, own.xaxis, {title: {...layout.xaxis.title, ...own.xaxis.title}, fixedrange: true});
   if (own.xaxis) layout.margin.b = 40;

@@ -129,11 +129,10 @@ function endOf(condition, state, now) {
   if (!ends) return 'No hold.';
   const clock = (seconds) => `${timeZone.text(1000 * seconds).slice(11)} ${timeZone.name()}`;
   const start = `${condition.since ? `Since ${clock(condition.since)}. ` : ''}Ends when ${ends}`;
-  if (condition.reason === 'scale_down_stabilizing' && state.scale_down_window_s) {
-    const earliest = condition.earliest && !state.holds.length ? ` Not before about ${clock(condition.earliest)}.` : '';
-    return `${start} (${duration(state.scale_down_window_s)}; longer after a recent scale-up).${earliest}`;
-  }
-  if (!condition.deadline) return `${start}.`;
+  const {reason, earliest} = condition;
+  if (earliest && reason === 'scale_down_refused_consolidation') return `${start}, or at about ${clock(earliest)}.`;
+  const length = reason === 'scale_down_stabilizing' && state.scale_down_window_s ? ` (${duration(state.scale_down_window_s)})` : '';
+  if (!condition.deadline) return `${start}${length}.${earliest ? ` Not before about ${clock(earliest)}.` : ''}`;
   const left = duration(Math.max(0, Math.ceil(condition.deadline - now)));
   return expires ? `${start}, at the latest in ${left} (${clock(condition.deadline)}).` : `${start}. Next check in ${left}.`;
 }

@@ -2,24 +2,29 @@
 
 function writeRun(run) {
   const {dated} = run.time;
-  const {program, preset, mode, model, namespace, advisory} = run.data.run;
+  const {program, preset, mode, model, namespace, scraped, advisory} = run.data.run;
   const [from, to] = [0, run.time.length].map((ms) => timeZone.text(run.time.at(ms)));
   const when = dated ? `${from} to ${from.slice(0, 10) === to.slice(0, 10) ? to.slice(11) : to} ${timeZone.name()}` : 'times are relative to the start';
-  const parts = [model && `model ${model}`, namespace && `namespace ${namespace}`, when, mode && `mode ${mode}`,
+  const parts = [model && `model ${model}`, namespace && !scraped && `namespace ${namespace}`, when, mode && `mode ${mode}`,
                  preset && `preset ${preset}`, advisory && 'dry run', program && `dynaplan ${program}`];
   document.getElementById('run').textContent = parts.filter(Boolean).join('  ·  ');
 }
+
+const sumOf = (items, value) => items.reduce((sum, item) => sum + value(item), 0);
+
+// Without the normal waits after a start.
+const longestHolds = (run) => run.holds().filter((row) => !row.warm_up).sort((a, b) => b.total_s - a.total_s);
 
 function keyFigures(run) {
   const {totals} = run.data;
   const {target_ttft_ms: ttft, target_itl_ms: itl, gpu_budget: budget} = run.data.run;
   const seconds = run.time.length / 1000;
-  const gpus = run.roles().map((role) => [run.roleName(role), totals[`gpu_hours_${role}`]]);
-  const hours = gpus[0][1] === null ? null : gpus.reduce((sum, [, value]) => sum + value, 0);
+  const hours = totals.gpu_hours_decode === null ? null : sumOf(run.roles(), (role) => totals[`gpu_hours_${role}`]);
+  const holds = longestHolds(run);
   const targets = [run.roles().includes('prefill') || run.data.run.mode === 'agg' ? `TTFT ${number(ttft ?? 0)} ms` : '', run.roles().includes('decode') ? `ITL ${number(itl ?? 0)} ms` : ''];
   const share = (part, whole) => `${(100 * part / whole).toFixed(part === whole ? 0 : 1)}%`;
   return [
-    ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, 'FPM')}`],
+    ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, run.data.run.scraped ? 'scrape' : 'FPM')}`],
     ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
      hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, budget ${budget}`)],
     ...(totals.measured_requests > 0 ? [['SLO attainment (measured)', percentText(totals.measured_met / totals.measured_requests),
@@ -28,7 +33,8 @@ function keyFigures(run) {
     ['Time within targets (estimated)', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'No data',
      `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
     ['Decisions', grouped.format(totals.published), `published, of ${grouped.format(totals.proposed)} proposed`],
-    ['Holds', grouped.format(totals.holds), totals.holds ? `${duration(totals.held_s)} summed over roles` : 'excluding warm-up'],
+    ['Holds', grouped.format(sumOf(holds.flatMap((row) => row.spans), (span) => span.joined ?? 1)),
+     holds.length ? `${duration(sumOf(holds, (row) => row.total_s))} in total` : 'excluding warm-up'],
   ];
 }
 
@@ -44,7 +50,7 @@ function writeNotes(run) {
 
 const OVERVIEW_ROWS = 5;
 
-const decisionColumns = (run) => ['Time', ...run.roles().map((role) => ({name: capitalized(run.roleName(role)), kind: 'number'})), 'Reason', 'Status'];
+const decisionColumns = (run) => ['Time', ...run.roles().map((role) => ({name: run.roles().length > 1 ? capitalized(role) : 'Replicas', kind: 'number'})), 'Reason', {name: 'Status', kind: 'status'}];
 
 const decisionCells = (run, decision, reason) => [
   run.time.text(decision.t), ...run.roles().map((role) => change(decision, role)), reason,
@@ -60,10 +66,9 @@ function writeRecentDecisions(run) {
 
 // The first screen of a finished run.
 function writeOverview(run) {
-  const holds = run.data.spans.filter((row) => (row.speaker === 'guard' && !row.warm_up) || row.reason === 'scale_down_stabilizing')
-    .sort((a, b) => b.total_s - a.total_s);
-  const rows = holds.slice(0, OVERVIEW_ROWS).map((row) => [reasonLabel(row), run.roleName(row.role), duration(row.total_s)]);
-  const columns = [{name: 'Reason', kind: 'prose'}, 'Role', {name: 'Total', kind: 'number'}];
+  const ifRoles = (cell) => run.roles().length > 1 ? [cell] : [];
+  const rows = longestHolds(run).slice(0, OVERVIEW_ROWS).map((row) => [reasonLabel(row), ...ifRoles(row.role ?? 'both'), duration(row.total_s)]);
+  const columns = [{name: 'Reason', kind: 'prose'}, ...ifRoles('Role'), {name: 'Total', kind: 'number'}];
   fill('blocking', [element('h2', 'Longest holds'), rows.length ? dataTable('Longest holds', columns, rows) : element('p', 'No holds in this period.')]);
   writeRecentDecisions(run);
   document.getElementById('overview').hidden = false;

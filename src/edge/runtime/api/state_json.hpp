@@ -21,6 +21,7 @@ struct DiscoveryView {
     PerRole<std::int64_t> workers;
     std::vector<std::string> remarks;
     std::map<std::string, std::uint64_t, std::less<>> refused;  // records that were not used, by cause
+    std::string model;  // that the workers serve; empty if it is unknown
 };
 
 // Who carries decisions out where that is no external scheduler.

@@ -165,6 +165,7 @@ public:
         page_.ranks[std::max<std::int64_t>(rank, 0)];
         if (page_.ranks.size() > EnginePage::max_ranks)
             return failure("more than " + std::to_string(EnginePage::max_ranks) + " data-parallel ranks");
+        page_.model = label(labels, "model_name").substr(0, max_model_bytes);
         for (const Role role : all_roles) {
             if (label(labels, "engine_type") == to_string(role)) page_.role = role;
         }
@@ -195,6 +196,7 @@ public:
 
 private:
     static constexpr std::size_t max_buckets = 200;
+    static constexpr std::size_t max_model_bytes = 256;
 
     // Errors are counted for the whole server, and also before its engine has seen a request.
     Quantities* quantities_of(std::int64_t rank, Quantity quantity) {

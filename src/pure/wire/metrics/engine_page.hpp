@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "core/result.hpp"
@@ -28,6 +29,7 @@ struct EnginePage {
     static constexpr std::size_t max_ranks = 1024;
     const EngineTraits* engine = nullptr;
     std::optional<Role> role;
+    std::string model;                         // empty if the page names none
     std::map<std::int64_t, Quantities> ranks;  // not empty
     Quantities shared;                         // counted for all ranks together
     std::map<double, double> ttft_buckets;     // of all ranks: the requests up to each bound in seconds

@@ -141,6 +141,7 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
                        "; correct mode or the role of its scrape target");
     EngineScrape out;
     out.engine = page->engine->name;
+    out.model = page->model;
     out.role = s.options.role.value_or(page->role.value_or(Role::decode));
     out.role_known = s.options.role || page->role;
     for (const auto& rank : page->ranks) out.ranks.push_back(rank.first);

@@ -24,6 +24,7 @@ struct EngineReaderOptions {
 
 struct EngineScrape {
     std::string_view engine;  // its name
+    std::string model;
     Role role{};
     bool role_known = false;          // from the options or the page
     std::vector<std::int64_t> ranks;  // data-parallel, ascending
