@@ -124,15 +124,17 @@ void check_trace_segment(const json& vector, Report& report) {
     wire::TraceReader reader;
     reader.feed(*bytes);
     reader.finish();
+    std::uint64_t lines = 0;
     for (auto step = reader.next(); step != wire::TraceReader::Step::end; step = reader.next()) {
+        ++lines;
         if (step == wire::TraceReader::Step::record) {
             got["counter_ids"].push_back(reader.record().fpm.pass.counter_id);
         }
     }
-    got["lines"] = reader.counts().lines;
+    got["lines"] = lines;
     got["result"] = reader.damage().empty() ? "ok" : "partial";
     constexpr std::size_t plain_max = std::size_t{64} << 20U;
-    const auto plain = reader.compressed() ? wire::gunzip(*bytes, plain_max) : bytes;
+    const auto plain = bytes->starts_with("\x1f\x8b") ? wire::gunzip(*bytes, plain_max) : bytes;
     if (plain) got["plain_hex"] = hex_of(*plain);
     report.compare_members("", vector.at("expect"), got);
 }

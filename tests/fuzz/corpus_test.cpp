@@ -11,6 +11,7 @@
 #include "core/fpm.hpp"
 #include "fuzz/generator.hpp"
 #include "fuzz/targets.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "wire/base/gzip.hpp"
 #include "wire/trace/fpm_trace.hpp"
 

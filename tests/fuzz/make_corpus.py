@@ -149,6 +149,20 @@ def put_request_traces():
     put("request_trace", "parallel_arrays", b'{\n"start_times": [1.5, 2, NaN],\n"input_lens": [1, 2, 3], "output_lens": [4, 5, 6]}')
     put("request_trace", "records", b'{"data": [{"created": 1776758400, "usage": {"prompt_tokens": 5, "completion_tokens": "6"}}, 7]}')
     put("request_trace", "aiperf", b'{"metadata": {"request_start_ns": 1}, "metrics": {"error_isl": {"value": 5}}, "error": {}}\n')
+    record = b'{"start_time": %d, "done_at": 1776758999, "text": "a\\"]", "prompt_tokens": 5, "output_tokens": 6}'
+    records = b",".join(record % (1776758400 + i) for i in range(50))
+    put("request_trace", "long_nested", b'{"runs": [{"ok": [' + records + b'], "itls": [[1, 2]], "errored": [' + record % 7 + b",]}]}")
+    put("request_trace", "by_id", b'{"a": ' + record % 1 + b', "b": ' + record % 2 + b"}")
+    put("request_trace", "usage_pages", b'{\n"data": [{"start_time": 0, "results": []}, {"start_time": 60, "results": '
+                                        b'[{"input_tokens": 9, "output_tokens": 3, "num_model_requests": 3}]}]}\n{\n"data": []}')
+    put("request_trace", "otlp", b'{"resourceSpans": [{"scopeSpans": [{"spans": [{"name": "a", "startTimeUnixNano": "1", "attributes": ['
+                                 b'{"key": "gen_ai.usage.input_tokens", "value": {"intValue": "5"}}, {"key": '
+                                 b'"gen_ai.usage.output_tokens", "value": {"intValue": "6"}}]}, {"name": "a"}, {"name": "b"}]}]}]}\n')
+    put("request_trace", "failed", b'{"time": 1, "status": 503}\n{"time": 2, "usage": {"input": 5, "output": 6}}\n{"usage": null}\n')
+    put("request_trace", "usage_totals", b"end_time,period_start,requests,tokens_in,tokens_out\n1776758400,1776758340,,,\n" + b"".join(
+        b"%d,%d,%d,%d,%d\n" % (1776758460 + 60 * i, 1776758400 + 60 * i, 2 + i, 900 * (2 + i), 9 * (2 + i)) for i in range(6)))
+    put("request_trace", "access_log", b'192.0.2.1 - - [21/Apr/2026:08:00:00 +0000] "POST / HTTP/1.1" 200 9\n')
+    put("target_file", "pasted", b'```yaml\r- targets: ["a:1"]\r  labels: {Role: "Decode "}\r```\r')
     put("request_trace", "compressed", member + gzip.compress(b"", mtime=0) + member)
     put("request_trace", "compressed_and_damaged", member + member[:30] + b"\xff\xff" + member[32:] + b"garbage" + member[:-4])
 

@@ -70,6 +70,13 @@ class Limits(unittest.TestCase):
             self.assertLess(peaks[1], 2 * peaks[0])
 
     @measures_memory
+    def test_a_json_array_beyond_the_line_limit_is_read_in_bounded_memory(self) -> None:
+        records = (f'{{"time":{i / 100},"isl":900,"osl":9,"prompt":"{"x" * 200}"}}' for i in range(180_000))
+        self.input.write_text('{"data":{"requests":[' + ",".join(records) + "]}}")
+        self.assertGreater(self.input.stat().st_size, 40 << 20)
+        self.assertIn("180000 requests", self.run_within(100, "forecast", "input", "--interval", "60", "--predictor", "constant").stderr)
+
+    @measures_memory
     def test_many_workers_fit_or_get_a_clear_message(self) -> None:
         self.input.write_text("".join(trace_line(*fpm) for fpm in fpms(range(1), range(10_000))))
         self.assertIn("10000 decode", self.run_within(200, "replay", "input").stdout)

@@ -165,7 +165,7 @@ class Traces(unittest.TestCase):
 
     def test_token_totals_equal_their_means(self) -> None:
         totals = table("time,requests,input_tokens,output_tokens", "{s},10,9000,90", range(2))
-        self.assertIn("if they are totals", self.run_on(totals, *SIMULATE).stderr)
+        self.assert_refused(totals, "isl_total=input_tokens")
         self.assertEqual(self.run_on(totals, *SIMULATE, "--columns", "isl_total=input_tokens,osl_total=output_tokens").stdout,
                          self.run_on(table("time,requests,isl,osl", "{s},10,900,9", range(2)), *SIMULATE).stdout)
 
@@ -175,7 +175,7 @@ class Traces(unittest.TestCase):
                            (table("time,requests,isl_total,osl_total", "{s},1{m},1{m}00,1{m}0"), "cumulative counter"),
                            (table("time,isl_total,osl_total", "{s},900,9"), "if a row covers several requests"),
                            (table("date,requests,isl,osl", "2026-04-21,2,900,9"), "--row-seconds"),
-                           (table("time,api_calls,isl,osl", "{s},5,900,9"), 'unused numeric columns: "api_calls"')):
+                           (table("time,hits,isl,osl", "{s},5,900,9"), 'unused numeric columns: "hits"')):
             self.assertIn(says, self.run_on(text, *SIMULATE, "--minutes", "1").stderr)
 
     def forecast(self, text: str, *flags: str) -> str:
@@ -210,7 +210,7 @@ class Traces(unittest.TestCase):
             table("start_time,num_model_requests,input_tokens,output_tokens", "{unix},30.0,27000.0,270.0"),
             json.dumps({"results": [{"date": f"2026-04-21 08:{m:02}", "metrics": {
                 "api_requests": 30, "prompt_tokens": 27000, "completion_tokens": 270}} for m in MINUTES]}))
-        self.assertIn("if they are totals", self.forecast(table("time,RequestCount,InputTokenCount,OutputTokenCount", "{s},5,900,9")))
+        self.assertIn("tokens are means", self.forecast(table("time,RequestCount,InputTokenCount,OutputTokenCount", "{s},5,900,9")))
         for times in (range(0, 1200, 15), (60 * m * m for m in MINUTES)):
             text = rows_at("time,model,n,qwen2.5,isl,osl", "{unix},a,5,1.5,900,9", times)
             self.assertIn('unused numeric columns: "n", "qwen2.5"', self.forecast(text))
@@ -246,7 +246,7 @@ class Traces(unittest.TestCase):
         self.assertIn("2026-04-21T08:20:00Z to 2026-04-21T08:30:00Z", self.forecast(minutes(*range(20), *range(30, 50))))
         self.assertIn("2026-04-21T08:10:00Z to 2026-04-21T08:20:00Z", self.forecast(minutes(*range(20), *range(10, 30))))
         nulls = table(RATES, "{s},2,900,9").replace("\n300,2,900,9", "\n300,,,")
-        self.assertIn("300 s to 360 s", self.forecast(nulls, "--skip-bad-rows"))
+        self.assertIn("no traffic in 1 empty row (trace:7:", self.forecast(nulls))
         self.assertNotIn("warning", self.forecast(minutes(*MINUTES, *MINUTES)))
         self.assertEqual(self.forecast(minutes(*MINUTES, 900_000)).count("warning"), 1)
 
@@ -306,6 +306,29 @@ class Traces(unittest.TestCase):
                            (table("Timestamp,Model,Request tokens,Response tokens", "{s},a,100.5,9"), "20 requests")):
             with self.subTest(text[:60]):
                 self.assertIn(says, self.run_on(text, *FORECAST).stderr)
+
+    def test_a_dash_is_standard_input(self) -> None:
+        def piped(*words: str) -> subprocess.CompletedProcess:
+            return subprocess.run([PROGRAM, *words], cwd=self.folder, input=PLAIN, capture_output=True, text=True, timeout=100)
+
+        expected = json.loads(self.run_on(PLAIN, *SIMULATE).stdout)["rows"]
+        self.assertEqual(json.loads(piped("simulate", "-", *SIMULATE[2:]).stdout)["rows"], expected)
+        self.assertIn("20 windows of 60 s, 20 requests", piped("forecast", "-", *FORECAST[2:]).stderr)
+
+    def test_replay_points_to_simulate(self) -> None:
+        event = {"schema": "dynamo.request.trace.v1", "event_type": "request_end",
+                 "request": {"request_received_ms": 1000 * EPOCH, "input_tokens": 900, "output_tokens": 9}}
+        done = self.run_on(jsonl([{"timestamp": 1, "event": event}]), "replay", "trace", code=1)
+        self.assertIn("dynaplan simulate trace", done.stderr)
+        self.assertNotIn("expected a string", done.stdout + done.stderr)
+
+    def test_pasted_files_are_read(self) -> None:
+        for text in ("```yaml\nttft: 450\nitl: 40\n```\n", "ttft: 450\ritl: 40\r", '```json\r\n{"ttft": 450}\r\n```'):
+            self.assertRegex(self.run_on(text, "config", "show", "trace").stdout, r"ttft: 450\b")
+        self.assertIn("trace:3: itl", self.run_on("```\rttft: 450\ritl: fast\r```", "config", "check", "trace", code=2).stderr)
+        (self.folder / "prefill_raw_data.json").write_text(
+            '```json\n{"prefill_isl": [200, 800], "prefill_ttft": [15, 41], "prefill_thpt_per_gpu": [13333, 19512]}\n```\n')
+        self.assertIn("800", self.run_on("", "profile", "show", ".").stdout)
 
     def test_errors_name_the_cause(self) -> None:
         for text, says in (('{"data": {"resultType": "matrix"}}', "Prometheus"), ('{"experiments": []}', "GenAI-Perf"),

@@ -72,7 +72,8 @@ struct Content {
 
 Content read(const std::string& path) {
     wire::TraceReader reader;
-    reader.feed(bytes_of(path));
+    const std::string bytes = bytes_of(path);
+    reader.feed(bytes);
     reader.finish();
     wire::StepLineParser parser;
     Content c;
@@ -95,7 +96,7 @@ Content read(const std::string& path) {
     }
     c.counts = reader.counts();
     c.sound = reader.damage().empty();
-    c.compressed = reader.compressed();
+    c.compressed = bytes.starts_with("\x1f\x8b");
     return c;
 }
 
@@ -117,7 +118,7 @@ TEST_CASE("make_recording: a trace of both roles that reads back whole") {
     CHECK(c.in_order);
     CHECK(c.says_simulated);
     CHECK(c.counts.records > 3000);
-    CHECK(c.counts.other_lines == 0);
+    CHECK(c.events.empty());
     CHECK(c.components.size() == 2);
     CHECK(c.components.at("prefill") > 100);
     CHECK(c.components.at("backend") > 1000);

@@ -14,11 +14,11 @@
 #include "core/fields/config_field.hpp"
 #include "plan/planner.hpp"
 #include "sim/fleet.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "trial/closed_loop.hpp"
 #include "wire/base/gzip.hpp"
 #include "wire/step/json_event.hpp"
 #include "wire/trace/fpm_trace.hpp"
-#include "wire/trace/fpm_trace_writer.hpp"
 
 namespace {
 
@@ -104,7 +104,8 @@ public:
             write_early();
             line(event);
         }
-        if (text_.size() >= wire::trace_flush_bytes) flush();
+        constexpr std::size_t member_bytes = std::size_t{1} << 20U;  // of text, as in Dynamo
+        if (text_.size() >= member_bytes) flush();
     }
     void finish() {
         write_early();

@@ -35,11 +35,6 @@ Result<std::string> read_file(const std::string& path) {
     return text;
 }
 
-std::string_view without_bom(std::string_view text) {
-    constexpr std::string_view bom = "\xEF\xBB\xBF";
-    return text.substr(0, bom.size()) == bom ? text.substr(bom.size()) : text;
-}
-
 Result<Node> parse(const std::string& extension, std::string_view text) {
     if (extension == ".yaml" || extension == ".yml") return parse_yaml(text);
     if (extension == ".json") return parse_json(text);
@@ -65,25 +60,6 @@ std::string_view wide_encoding(std::string_view text) {
     if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) return "UTF-16";
     const auto zero = [text](std::size_t i) { return text[i] == '\0'; };
     return text.size() >= 4 && zero(0) != zero(1) && zero(0) == zero(2) && zero(1) == zero(3) ? "UTF-16" : "";
-}
-
-// Names the first invisible character that may have caused `error`. Parsers often fail some lines after it.
-std::string whitespace_hint(std::string_view text, std::string_view error) {
-    int error_line = 0;
-    std::from_chars(error.data(), error.data() + error.size(), error_line);
-    const bool tabs_allowed = looks_like_json(text);
-    for (int number = 1; number <= error_line && !text.empty(); ++number) {
-        std::string_view line = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(line.size() + 1, text.size()));
-        line = line.substr(0, line.find('#'));
-        const auto indent = line.find_first_not_of(" \t\r");
-        if (indent == std::string_view::npos) continue;
-        const std::string place = "; line " + std::to_string(number);
-        if (!tabs_allowed && line.find('\t') < indent) return place + " is indented with a tab: use spaces";
-        if (const auto name = find_unicode_space(line); !name.empty())
-            return place + " contains <" + std::string{name} + ">: use a regular space";
-    }
-    return {};
 }
 
 // Finds a "key:value" line up to the line of `error`. YAML reads it as text, and often fails only later.
@@ -123,6 +99,24 @@ Result<Document> checked(std::string place, std::string_view text, Result<Node> 
 
 }  // namespace
 
+std::string whitespace_hint(std::string_view text, std::string_view error) {
+    int error_line = 0;
+    std::from_chars(error.data(), error.data() + error.size(), error_line);
+    const bool tabs_allowed = looks_like_json(text);
+    for (int number = 1; number <= error_line && !text.empty(); ++number) {
+        std::string_view line = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        line = line.substr(0, line.find('#'));
+        const auto indent = line.find_first_not_of(" \t\r");
+        if (indent == std::string_view::npos) continue;
+        const std::string place = "; line " + std::to_string(number);
+        if (!tabs_allowed && line.find('\t') < indent) return place + " is indented with a tab: use spaces";
+        if (const auto name = find_unicode_space(line); !name.empty())
+            return place + " contains <" + std::string{name} + ">: use a regular space";
+    }
+    return {};
+}
+
 tl::unexpected<Error> document_failure(int line, std::string_view what) {
     constexpr std::size_t shown_max = 200;  // parsers quote what they read, whole
     return failure(std::to_string(line) + ": " + printable(what, shown_max));
@@ -146,7 +140,7 @@ Result<Document> read_document(const std::string& value) {
     if (!text) return failure(text.error().message);
     if (const auto encoding = wide_encoding(*text); !encoding.empty())
         return failure(value + ": is encoded as " + std::string{encoding} + "; save it as UTF-8");
-    const std::string_view body = without_bom(*text);
+    const std::string body = plain_text(*text);
     if (body.find('\0') != std::string_view::npos) return failure(value + ": is not a text file");
     if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) {
         return failure(value + ": is empty; write {} for all defaults");

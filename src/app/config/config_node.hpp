@@ -27,11 +27,17 @@ struct Node {
     int line = 0;                   // of the value's beginning; of the key in a map
 };
 
+// Undoes what editors and copying do to a text: a byte order mark, CR line ends and Markdown fences. Lines
+// keep their numbers.
+std::string plain_text(std::string_view text);
+
 // The error's message begins with the line: "3: mapping values are not allowed here".
 Result<Node> parse_yaml(std::string_view text);
 Result<Node> parse_json(std::string_view text);
 // How both of them fail: one line that can be printed, however long what they quote is.
 tl::unexpected<Error> document_failure(int line, std::string_view what);
+// Names the first invisible character that may have caused `error`. Parsers often fail some lines after it.
+std::string whitespace_hint(std::string_view text, std::string_view error);
 
 // Where a configuration came from, and what it says.
 struct Document {

@@ -220,6 +220,21 @@ private:
 
 }  // namespace
 
+std::string plain_text(std::string_view text) {
+    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+    std::string plain;
+    while (!text.empty()) {
+        const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+        if (!line.substr(std::min(line.find_first_not_of(' '), line.size())).starts_with("```"))
+            plain += line;
+        text.remove_prefix(line.size());
+        if (text.empty()) break;
+        plain += '\n';
+        text.remove_prefix(text.starts_with("\r\n") ? 2 : 1);
+    }
+    return plain;
+}
+
 Result<Node> parse_yaml(std::string_view text) {
     try {
         std::istringstream in{std::string{text}};

@@ -18,10 +18,8 @@ bool is_visible_ascii(std::string_view text) {
 
 // Removes the first line from `text` and returns it without its comment and surrounding blanks.
 std::string_view pop_line(std::string_view& text) {
-    std::string_view line = text.substr(0, text.find_first_of("\r\n"));
-    text.remove_prefix(line.size());
-    if (text.starts_with('\r')) text.remove_prefix(1);
-    if (text.starts_with('\n')) text.remove_prefix(1);
+    std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
     // A '#' within a word starts no comment: it may be part of a password.
     line = line.substr(0, line.starts_with('#') ? 0 : std::min(line.find(" #"), line.find("\t#")));
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
@@ -46,11 +44,21 @@ struct GroupLabels {
     std::string path{};
 };
 
+// In lower case and without spaces, so that "Decode " is not taken for a role that is meant for something
+// else.
+std::string letters_of(std::string_view text) {
+    std::string letters;
+    for (const char c : text) {
+        if (c != ' ') letters += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    }
+    return letters;
+}
+
 // Other labels, and roles such as "gpu-node", are meant for Prometheus.
 Result<void> read_group_labels(const Node& map, GroupLabels& out) {
     for (std::size_t i = 0; i < map.keys.size(); ++i) {
         const std::string value = text_of(map.items[i].scalar);
-        if (map.keys[i] == "role") out.role = role_from(value);
+        if (letters_of(map.keys[i]) == "role") out.role = role_from(letters_of(value));
         if (map.keys[i] == "__scheme__") out.scheme = value;
         if (map.keys[i] == "__metrics_path__") out.path = value.starts_with('/') ? value : "/" + value;
         if (map.keys[i] != "worker_id") continue;
@@ -141,13 +149,17 @@ Result<std::vector<TargetLine>> parse_target_file(std::string_view text) {
             1, "the file exceeds the limit of " + std::to_string(config_bytes_max) + " bytes");
     if (text.find('\0') != std::string_view::npos)
         return document_failure(1, "the file is binary or UTF-16; save it as UTF-8");
-    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+    const std::string plain = plain_text(text);
     TargetLines targets;
-    std::string_view rest = text;
+    std::string_view rest = plain;
     for (int number = 1; !rest.empty(); ++number) {
         const std::string_view line = pop_line(rest);
         if (line.empty()) continue;
-        if (targets.empty() && starts_document(line)) return parse_groups(text);
+        if (targets.empty() && starts_document(line)) {
+            auto groups = parse_groups(plain);
+            if (!groups) groups.error().message += whitespace_hint(plain, groups.error().message);
+            return groups;
+        }
         if (const auto added = add_target({number, std::string{line}}, targets); !added)
             return tl::unexpected{added.error()};
     }

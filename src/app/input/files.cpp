@@ -93,10 +93,12 @@ Result<InputFile> InputFile::open(const std::string& path) {
     InputFile input;
     input.path_ = path;
     struct stat status {};
-    if (::stat(path.c_str(), &status) != 0) return failure(path + ": " + reason_of(errno));
+    if (path != standard_input && ::stat(path.c_str(), &status) != 0)
+        return failure(path + ": " + reason_of(errno));
     if (S_ISDIR(status.st_mode))
         return failure(path + ": is a directory; specify its files, for example '" + path + "/*'");
-    input.file_.reset(std::fopen(path.c_str(), "rb"));
+    input.file_.reset(path == standard_input ? ::fdopen(::dup(STDIN_FILENO), "rb")
+                                             : std::fopen(path.c_str(), "rb"));
     if (!input.file_) return failure(path + ": " + reason_of(errno));
     if (S_ISREG(status.st_mode)) input.size_ = static_cast<std::uint64_t>(status.st_size);
     if (const auto filled = input.fill(); !filled) return tl::unexpected{filled.error()};

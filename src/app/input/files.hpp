@@ -16,6 +16,9 @@
 
 namespace dynaplan::app {
 
+// The path that stands for standard input, which is read like a pipe.
+inline constexpr std::string_view standard_input = "-";
+
 // A path that does not exist and has glob characters becomes the files that it matches; segments of rotated
 // traces follow each other by index. A pattern without a match stays, to be reported as missing.
 std::vector<std::string> expand_paths(const std::vector<std::string>& given);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "app/config/config_node.hpp"
 #include "app/input/files.hpp"
 #include "wire/profile/npz.hpp"
 #include "wire/profile/pre_swept.hpp"
@@ -49,7 +50,8 @@ Result<Arrays> read_arrays(const std::string& path) {
     if (!file) return tl::unexpected{file.error()};
     const auto bytes = file->read_all(file_bytes_max);
     if (!bytes) return tl::unexpected{bytes.error()};
-    auto arrays = path.ends_with(".json") ? wire::read_profile_json(*bytes) : wire::read_npz(*bytes);
+    auto arrays =
+        path.ends_with(".json") ? wire::read_profile_json(plain_text(*bytes)) : wire::read_npz(*bytes);
     if (!arrays) return failure(path + ": " + arrays.error().message);
     return arrays;
 }

@@ -87,7 +87,7 @@ public:
             out_.format == wire::RequestFormat::mooncake)
             file.options.time_unit = first_.time_unit;
         std::error_code not_regular;
-        const bool empty = std::filesystem::file_size(path, not_regular) == 0;
+        const bool empty = std::filesystem::file_size(path == standard_input ? "" : path, not_regular) == 0;
         if (not_regular || empty) file.rows.emplace();
         if (empty) {
             out_.warnings.push_back(path + ": is empty");
@@ -143,6 +143,7 @@ public:
         if (const auto timed = check_times(); !timed) return tl::unexpected{timed.error()};
         if (carried_.count > 0)
             out_.warnings.push_back("carried over missing lengths in " + carried_.text(""));
+        if (empty_.count > 0) out_.warnings.push_back("assuming no traffic in " + empty_.text("empty "));
         return std::move(out_);
     }
 
@@ -172,6 +173,7 @@ private:
         tally(invalid_, file, info.invalid);
         tally(outliers_, file, info.outliers);
         tally(carried_, file, info.carried);
+        tally(empty_, file, info.empty);
         for (const std::string& warning : info.warnings) {
             if (reported_.insert(warning).second) out_.warnings.push_back(prefix(path) + warning);
         }
@@ -268,6 +270,7 @@ private:
     RowTally invalid_;
     RowTally outliers_;
     RowTally carried_;
+    RowTally empty_;
 };
 
 }  // namespace

@@ -8,6 +8,8 @@
 #include <span>
 #include <string_view>
 
+#include "app/input/files.hpp"
+
 namespace dynaplan::app {
 
 namespace {
@@ -66,7 +68,8 @@ std::vector<std::string> split(std::string_view pattern) {
 Result<std::vector<std::string>> find_trace_files(const std::string& source) {
     std::error_code error;
     const fs::file_status status = fs::status(source, error);
-    if (fs::exists(status) && !fs::is_directory(status)) return std::vector{source};
+    if (source == standard_input || (fs::exists(status) && !fs::is_directory(status)))
+        return std::vector{source};
 
     Search search;
     if (fs::is_directory(status)) {

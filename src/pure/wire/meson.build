@@ -2,10 +2,10 @@
 wire_step_src = files('journal/journal_fpm.cpp', 'journal/journal_reader.cpp', 'journal/journal_writer.cpp', 'step/json_effect.cpp', 'step/json_effect_reader.cpp', 'step/json_event.cpp',
   'step/json_effect_compare.cpp', 'step/json_event_writer.cpp', 'base/json_nearest.cpp', 'step/json_scenario.cpp', 'base/json_writer.cpp')
 wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_decode.cpp', 'fpm/fpm_encode.cpp', 'fpm/fpm_error.cpp', 'fpm/fpm_json.cpp',
-  'trace/fpm_trace.cpp', 'trace/fpm_trace_path.cpp', 'trace/fpm_trace_reader.cpp', 'trace/fpm_trace_writer.cpp', 'base/gzip.cpp', 'base/msgpack_cursor.cpp',
+  'trace/fpm_trace.cpp', 'trace/fpm_trace_path.cpp', 'trace/fpm_trace_reader.cpp', 'base/gzip.cpp', 'base/msgpack_cursor.cpp',
   'trace/trace_lines.cpp', 'trace/trace_text_source.cpp', 'base/utf8.cpp')
 # Traces of requests, as others publish and record them.
-wire_request_src = files('base/date_time.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
+wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
   'base/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
   'trace/request_doubts.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
   'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',

@@ -47,13 +47,14 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
     job.damaged(input.path(), reader.damage(), reader.counts().damages);
 }
 
-std::string no_fpms_message(const ReplayJob& job) {
+std::string no_fpms_message(ReplayJob& job, const replay::Recording& recording) {
     for (const InputFile& input : job.inputs) {
         if (input.size() == 0) continue;  // a pipe cannot be read twice
         if (const auto trace = scan_request_files({input.path()}); trace || trace.error().recognized)
             return input.path() + ": is a request trace, not an FPM trace; run: dynaplan simulate " +
                    input.path();
     }
+    job.refusals = recording.refusals();  // those of a request trace would only mislead
     return "nothing to replay: no valid FPMs; for a request trace, use dynaplan simulate";
 }
 
@@ -180,10 +181,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     for (InputFile& input : job.inputs) read_file(job, input, recording, progress);
     job.read_time = Clock::now() - began;
 
-    if (recording.engines().empty()) {
-        job.refusals = recording.refusals();
-        return job.problem(no_fpms_message(job));
-    }
+    if (recording.engines().empty()) return job.problem(no_fpms_message(job, recording));
     const auto loaded = settle(job, recording);
     if (!loaded) return;
     const auto past = warm_up_for(job, *loaded);

@@ -15,9 +15,12 @@ void TextNormalizer::convert(std::string& text, std::size_t from) {
 
 void TextNormalizer::decode(std::string& text) {
     if (encoding_ == Encoding::unknown) {
-        if (undecoded_.starts_with("\xff\xfe") || undecoded_[1] == '\0') {
+        // Without a byte order mark, the first character must be ASCII text. Damaged logs start with zeros
+        // too.
+        const auto is_ascii = [](char low, char high) { return high == '\0' && low >= '\t' && low <= '~'; };
+        if (undecoded_.starts_with("\xff\xfe") || is_ascii(undecoded_[0], undecoded_[1])) {
             encoding_ = Encoding::utf16_little;
-        } else if (undecoded_.starts_with("\xfe\xff") || undecoded_[0] == '\0') {
+        } else if (undecoded_.starts_with("\xfe\xff") || is_ascii(undecoded_[1], undecoded_[0])) {
             encoding_ = Encoding::utf16_big;
         } else {
             encoding_ = Encoding::utf8;

@@ -91,6 +91,10 @@ std::string syntax_error_of(std::string_view text) {
     const std::string_view rest = text.substr(before.size());
     if (rest.starts_with("NaN") || rest.starts_with("Infinity"))
         message += ": NaN and Infinity are not allowed; use null for unknown values";
+    if ((rest.starts_with('}') || rest.starts_with(']')) &&
+        before.substr(0, before.find_last_not_of(" \t\r\n") + 1).ends_with(','))
+        message += ": remove the comma after the last value";
+    if (rest.starts_with('/') || rest.starts_with('#')) message += ": JSON has no comments";
     return message;
 }
 

@@ -138,11 +138,6 @@ std::string find_invalid_member(dom::object object, FpmError error, const std::s
     return {};
 }
 
-void append_member(std::string& out, std::string_view opening, std::string_view text) {
-    out += opening;
-    append_json_text(out, text);
-}
-
 }  // namespace
 
 std::string_view to_string(TraceLineCause cause) {
@@ -189,21 +184,6 @@ TraceLineResult TraceLineParser::parse(std::string_view line, TraceRecord& out) 
     dom::element root;
     if (parser_->dom.parse(line).get(root) != simdjson::SUCCESS) return refused(Cause::bad_json);
     return read_line(root, out);
-}
-
-void append_trace_line(std::string& out, const TraceRecord& record) {
-    out += R"({"timestamp":)";
-    append_json_number(out, record.timestamp_ms);
-    append_member(out, R"(,"event":{"schema":)", fpm_trace_schema);
-    append_member(out, R"(,"source":{"namespace":)", record.name_space);
-    append_member(out, R"(,"component":)", record.component);
-    append_member(out, R"(,"producer_id":)", record.producer_id);
-    append_member(out, R"(},"capture_mode":)", record.capture_mode);
-    out += R"(,"observed_at_unix_ms":)";
-    append_json_number(out, record.observed_at_unix_ms);
-    out += R"(,"fpm":)";
-    append_fpm_json(out, record.fpm);
-    out += "}}\n";
 }
 
 }  // namespace dynaplan::wire

@@ -1,6 +1,6 @@
 // One line of Dynamo's FPM trace files (event-plane specification 11, proto/fpm_trace.md): a report with the
-// time at which it was observed and where it came from. Files are read by wire/trace/fpm_trace_reader.hpp and
-// written by wire/trace/fpm_trace_writer.hpp; their names are the matter of wire/trace/fpm_trace_path.hpp.
+// time at which it was observed and where it came from. Files are read by wire/trace/fpm_trace_reader.hpp;
+// their names are the matter of wire/trace/fpm_trace_path.hpp.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +37,6 @@ enum class TraceLineCause : std::uint8_t {
     bad_fpm,        // the report itself is refused
     too_long,       // longer than the reader's limit; only from a reader
 };
-inline constexpr int trace_line_cause_count = static_cast<int>(TraceLineCause::too_long) + 1;
 
 std::string_view to_string(TraceLineCause);
 
@@ -74,9 +73,5 @@ private:
     struct Parser;
     std::unique_ptr<Parser> parser_;
 };
-
-// Appends the record as one line, line end included, with the members in the order in which Dynamo writes
-// them.
-void append_trace_line(std::string& out, const TraceRecord& record);
 
 }  // namespace dynaplan::wire

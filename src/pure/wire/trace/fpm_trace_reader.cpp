@@ -27,13 +27,12 @@ struct TraceReader::State {
 TraceReader::Step TraceReader::State::next() {
     for (;;) {
         const TraceLines::Got got = lines.next();
-        counts.empty_lines = lines.blank_lines();
-        counts.cut_text_bytes = lines.cut_text_bytes();
         counts.damages = lines.damages();
         switch (got) {
             case TraceLines::Got::need_more: return Step::need_more;
             case TraceLines::Got::end: return Step::end;
-            case TraceLines::Got::too_long: ++counts.lines; return refuse({TraceLineCause::too_long, {}}, {});
+            case TraceLines::Got::too_long: return refuse({TraceLineCause::too_long, {}}, {});
+            case TraceLines::Got::continued: continue;
             case TraceLines::Got::line: break;
         }
         if (const auto step = take_line()) return *step;
@@ -48,23 +47,17 @@ std::optional<TraceReader::Step> TraceReader::State::take_line() {
         lines.take_for_cut();
         return std::nullopt;
     }
-    ++counts.lines;
     if (parsed) {
         ++counts.records;
         return Step::record;
     }
-    if (parsed.error().cause == TraceLineCause::other_line) {
-        ++counts.other_lines;
-        return Step::other;
-    }
+    if (parsed.error().cause == TraceLineCause::other_line) return Step::other;
     return refuse(parsed.error(), line_text);
 }
 
 TraceReader::Step TraceReader::State::refuse(TraceLineError why, std::string_view line) {
     error = why;
     line_text = line;
-    ++counts.refused[static_cast<std::size_t>(why.cause)];
-    if (why.cause == TraceLineCause::bad_fpm) ++counts.refused_fpm[static_cast<std::size_t>(why.fpm)];
     return Step::refused;
 }
 
@@ -81,9 +74,7 @@ TraceRecord& TraceReader::record() { return state_->record; }
 std::string_view TraceReader::text() const { return state_->line_text; }
 TraceLineError TraceReader::error() const { return state_->error; }
 std::uint64_t TraceReader::line_number() const { return state_->lines.number(); }
-std::uint64_t TraceReader::line_offset() const { return state_->lines.offset(); }
 const TraceCounts& TraceReader::counts() const { return state_->counts; }
 const std::vector<TraceDamage>& TraceReader::damage() const { return state_->lines.damage(); }
-bool TraceReader::compressed() const { return state_->lines.compressed(); }
 
 }  // namespace dynaplan::wire

@@ -8,11 +8,10 @@
 //
 // Memory is bounded whatever the bytes say: one line (limits.line_bytes_max), 64 KiB of decompressed text,
 // what was fed and is not yet used, and up to 4 MiB of what was (to look for the next member after damage). A
-// gzip bomb runs into limits.expansion_max. Nothing is lost silently: refused lines are counted by cause and
+// gzip bomb runs into limits.expansion_max. Nothing is lost silently: refused lines are
 // reported one by one, damage of the container is kept with its offset.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -25,14 +24,8 @@
 namespace dynaplan::wire {
 
 struct TraceCounts {
-    std::uint64_t lines = 0;        // all but empty ones
-    std::uint64_t empty_lines = 0;  // skipped
     std::uint64_t records = 0;
-    std::uint64_t other_lines = 0;
-    std::array<std::uint64_t, trace_line_cause_count> refused{};  // by TraceLineCause; other_line stays 0
-    std::array<std::uint64_t, fpm_error_count> refused_fpm{};     // bad_fpm by its FpmError
-    std::uint64_t cut_text_bytes = 0;  // text of an incomplete line before damage, not used
-    std::uint64_t damages = 0;         // the first damages_kept of them are kept with their offsets
+    std::uint64_t damages = 0;  // the first damages_kept of them are kept with their offsets
 };
 
 class TraceReader {
@@ -61,11 +54,9 @@ public:
     [[nodiscard]] std::string_view text() const;
     [[nodiscard]] TraceLineError error() const;
     [[nodiscard]] std::uint64_t line_number() const;  // from 1, empty lines counted
-    [[nodiscard]] std::uint64_t line_offset() const;  // in the text, after decompression
 
     [[nodiscard]] const TraceCounts& counts() const;
     [[nodiscard]] const std::vector<TraceDamage>& damage() const;  // empty: the file was sound
-    [[nodiscard]] bool compressed() const;
 
 private:
     struct State;

@@ -21,48 +21,46 @@ constexpr PerColumn<std::string_view> derived_roles{"time", "rate", "isl_total",
 
 struct PublishedLayout {
     RequestFormat format;
-    bool json;
     PerColumn<std::string_view> names;
-    bool totals = false;
+    bool totals = false;  // these come both as tables and as JSON
+
+    [[nodiscard]] bool is_json() const {
+        return format == RequestFormat::mooncake || format == RequestFormat::llmservingsim ||
+               format == RequestFormat::vllm_bench;
+    }
 };
-constexpr std::array<PublishedLayout, 13> published_layouts{{
-    {RequestFormat::mooncake, true, {"timestamp", "", "inputlength", "outputlength"}},
-    {RequestFormat::llmservingsim, true, {"arrivaltimens", "", "inputtoks", "outputtoks"}},
-    {RequestFormat::vllm_bench, true, {"starttimes", "", "inputlens", "outputlens"}},
-    {RequestFormat::azure, false, {"timestamp", "", "contexttokens", "generatedtokens"}},
-    {RequestFormat::burstgpt, false, {"timestamp", "", "requesttokens", "responsetokens"}},
-    {RequestFormat::servegen, false, {"ts", "raterps", "islmean", "oslmean"}},
-    {RequestFormat::plain, false, {"time", "requests", "isl", "osl"}},
+constexpr std::array<PublishedLayout, 10> published_layouts{{
+    {RequestFormat::mooncake, {"timestamp", "", "inputlength", "outputlength"}},
+    {RequestFormat::llmservingsim, {"arrivaltimens", "", "inputtoks", "outputtoks"}},
+    {RequestFormat::vllm_bench, {"starttimes", "", "inputlens", "outputlens"}},
+    {RequestFormat::azure, {"timestamp", "", "contexttokens", "generatedtokens"}},
+    {RequestFormat::burstgpt, {"timestamp", "", "requesttokens", "responsetokens"}},
+    {RequestFormat::servegen, {"ts", "raterps", "islmean", "oslmean"}},
+    {RequestFormat::plain, {"time", "requests", "isl", "osl"}},
     // LiteLLM's daily spend tables.
-    {RequestFormat::plain, false, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
-    {RequestFormat::json, true, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
-    {RequestFormat::json,
-     true,
-     {"date", "metricsapirequests", "metricsprompttokens", "metricscompletiontokens"},
-     true},
+    {RequestFormat::plain, {"date", "apirequests", "prompttokens", "completiontokens"}, true},
     {RequestFormat::plain,
-     false,
      {"date", "metricsapirequests", "metricsprompttokens", "metricscompletiontokens"},
      true},
-    // OpenAI's usage export.
-    {RequestFormat::plain, false, {"starttime", "nummodelrequests", "inputtokens", "outputtokens"}, true},
-    {RequestFormat::json, true, {"starttime", "nummodelrequests", "inputtokens", "outputtokens"}, true},
+    // OpenAI's usage export and API.
+    {RequestFormat::plain, {"starttime", "nummodelrequests", "inputtokens", "outputtokens"}, true},
 }};
 
 // Folded names between spaces, in order of preference.
 constexpr PerColumn<std::string_view> usual_names{
-    " arrivaltime arrivedat arrival requeststart requestreceived receivedat starttime starttimes startedat "
-    "timestamp time datetime ts t createdat created eventtime start unixtime epoch timeofday "
-    "startdate date ",
+    " arrivaltime arrivedat arrival requeststart requeststarttime requestreceived receivedat submittime "
+    "submittedat launchtime sendtime starttime starttimes startedat timestamp time datetime ts t createdat "
+    "created eventtime start unixtime epoch timeofday startdate date ",
     " requests numrequests numreq requestcount nrequests totalrequests requeststotal apirequests "
-    "nummodelrequests requestscount reqcount invocations invocationcount reqs count cnt "
+    "nummodelrequests requestscount reqcount invocations invocationcount apicalls totalcalls reqs count cnt "
     "raterps rps qps rpm requestrate requestss rate ",
     " isl inputlength inputtokens prompttokens inputlen inputlens inputtoks promptlength promptlen "
     "inputsequencelength inputtokencount prompttokencount contexttokens requesttokens prefilltokens tokensin "
-    "intokens ",
+    "intokens tokensprompt tokensinput inputtoken tokencountprompt promptevalcount usageinput ",
     " osl outputlength outputtokens completiontokens outputlen outputlens outputtoks completionlength "
     "responselength outputsequencelength outputtokencount completiontokencount generatedtokens "
-    "generationtokens responsetokens decodetokens tokensout outtokens "};
+    "generationtokens responsetokens decodetokens tokensout outtokens tokenscompletion tokensoutput "
+    "outputtoken tokencountcompletion candidatestokencount evalcount usageoutput "};
 
 struct NameMatch {
     std::size_t rank = std::string_view::npos;  // lower is better
@@ -84,7 +82,9 @@ const TimeUnit* strip_time_unit(std::string_view& name) {
         const std::size_t at = name.find_last_of(boundary);
         if (at == std::string_view::npos || at < 1 || (name[at - 1] <= 'Z' && name[at] == 'S')) continue;
         const std::string word = fold_name(name.substr(at));
-        if (const TimeUnit* unit = find_time_unit(word == "sec" ? "s" : word)) {
+        const TimeUnit* unit = find_time_unit(word == "sec" ? "s" : word);
+        if (unit == nullptr) unit = find_time_unit(word + "seconds");  // "milli" or "nano"
+        if (unit != nullptr && !word.empty()) {
             name = name.substr(0, at);
             return unit;
         }
@@ -115,13 +115,8 @@ double strip_period(std::string_view name, std::string& folded) {
     return folded == "rpm" ? 60.0 : 0.0;
 }
 
-NameMatch match_name(TraceColumn column, std::string_view name) {
-    if (column == date_column) column = time_column;
+NameMatch match_plain_name(TraceColumn column, std::string_view name) {
     NameMatch match;
-    const std::size_t dot = name.rfind('.');
-    const bool nested = dot != std::string_view::npos;
-    if (nested && column == count_column) return match;
-    if (nested) name.remove_prefix(dot + 1);
     if (column == time_column) match.unit = strip_time_unit(name);
     std::string folded = fold_name(name);
     if (column != time_column) match.per_seconds = strip_period(name, folded);
@@ -131,14 +126,30 @@ NameMatch match_name(TraceColumn column, std::string_view name) {
             strip_affix(folded, "mean") || strip_affix(folded, "avg") || strip_affix(folded, "average");
         match.derived = strip_affix(folded, "total") || strip_affix(folded, "sum");
     }
-    for (const std::string_view filler : {"utc", "unix", "epoch", "num", is_length(column) ? "tokens" : ""}) {
+    for (const std::string_view filler : {"utc", "unix", "epoch", "num"}) {
         if (rank() == std::string_view::npos) strip_affix(folded, filler);
+    }
+    for (const std::string_view filler : {"genai", "llm", "usage", "native", "n", "tokens"}) {
+        if (rank() == std::string_view::npos && is_length(column)) strip_affix(folded, filler);
     }
     match.rank = rank();
     if (match.rank == std::string_view::npos) return match;
     if (column == count_column) match.derived = match.rank >= usual_names[column].find(" raterps ");
     match.derived = match.derived || match.per_seconds > 0.0;
-    if (nested) match.rank += usual_names[column].size();
+    if (match.derived) ++match.rank;  // "output_tokens" before "output_tokens_per_second"
+    return match;
+}
+
+// A nested field matches by its last key, or by its last two, as in "tokens.input".
+NameMatch match_name(TraceColumn column, std::string_view name) {
+    if (column == date_column) column = time_column;
+    const std::size_t dot = name.rfind('.');
+    if (dot == std::string_view::npos) return match_plain_name(column, name);
+    if (column == count_column) return {};
+    NameMatch match = match_plain_name(column, name.substr(dot + 1));
+    if (match.rank == std::string_view::npos && is_length(column))
+        match = match_plain_name(column, name.substr(name.substr(0, dot).rfind('.') + 1));
+    if (match.rank != std::string_view::npos) match.rank += usual_names[column].size();
     return match;
 }
 
@@ -163,9 +174,10 @@ std::optional<std::size_t> best_name(TraceColumn column, const std::vector<std::
 
 RequestLayout detect_columns(const std::vector<std::string>& names, const std::vector<std::string>& folded,
                              bool json) {
+    const RequestFormat generic = json ? RequestFormat::json : RequestFormat::plain;
     for (const PublishedLayout& published : published_layouts) {
-        RequestLayout layout{.format = published.format, .published = true};
-        bool complete = published.json == json;
+        RequestLayout layout{.format = published.totals ? generic : published.format, .published = true};
+        bool complete = published.totals || published.is_json() == json;
         for (const TraceColumn c : trace_columns) {
             layout.index[c] = position_of_name(folded, published.names[c]);
             layout.columns[c].derived = published.totals && is_length(c);
@@ -180,7 +192,7 @@ RequestLayout detect_columns(const std::vector<std::string>& names, const std::v
             layout.format = RequestFormat::bailian;
         return layout;
     }
-    RequestLayout layout{.format = json ? RequestFormat::json : RequestFormat::plain};
+    RequestLayout layout{.format = generic};
     for (const TraceColumn c : trace_columns) layout.index[c] = best_name(c, names);
     // Beside a request id, a rate is a setting of the load generator.
     auto& count = layout.index[count_column];
@@ -189,25 +201,44 @@ RequestLayout detect_columns(const std::vector<std::string>& names, const std::v
     auto& time = layout.index[time_column];
     if (const auto hour = position_of_name(folded, "hour"); hour && time && folded[*time] == "date")
         time = hour;
+    if (const auto other = std::ranges::find_if(names, is_time_name); !time && other != names.end())
+        time = static_cast<std::size_t>(other - names.begin());
     return layout;
 }
 
 // Completes a layout whose columns are known.
-void add_other_columns(RequestLayout& layout, const std::vector<std::string>& names) {
+void add_other_columns(RequestLayout& layout) {
     constexpr std::size_t unused_max = 64;
     constexpr std::string_view uncached = "input_tokens";
-    const ColumnChoice& isl = layout.columns[isl_column];
-    if (!isl.chosen && isl.name.ends_with(uncached)) {
-        const std::string prefix = isl.name.substr(0, isl.name.size() - uncached.size());
-        for (std::size_t i = 0; i < layout.cached.size(); ++i)
-            layout.cached[i] = prefix + std::string{cached_token_names[i]};
-    }
+    std::vector<std::string>& names = layout.names;
     for (std::size_t i = 0; i < names.size() && layout.unused.size() < unused_max; ++i) {
-        if (std::ranges::count(layout.index, std::optional{i}) == 0) layout.unused.push_back(i);
+        if (i == layout.index[date_column] || std::ranges::count(layout.index, std::optional{i}) == 0)
+            layout.unused.push_back(i);
+    }
+    const ColumnChoice& isl = layout.columns[isl_column];
+    if (isl.chosen || !isl.name.ends_with(uncached)) return;
+    for (std::size_t i = 0; i < layout.cached.size(); ++i) {
+        const std::string name =
+            isl.name.substr(0, isl.name.size() - uncached.size()).append(cached_token_names[i]);
+        // Later JSON records may have a field that the first one lacks.
+        if (!position_of_name(names, name)) names.push_back(name);
+        layout.cached[i] = position_of_name(names, name);
     }
 }
 
 }  // namespace
+
+bool is_time_name(std::string_view name) {
+    if (match_name(time_column, name).rank != std::string_view::npos) return true;
+    name.remove_prefix(name.rfind('.') + 1);
+    strip_time_unit(name);
+    const std::string folded = fold_name(name);
+    const auto ends_name = [name](std::string_view end) { return name.ends_with(end); };
+    constexpr std::array<std::string_view, 6> ends{"_at", " at", "At", "_ts", "_start", "_date"};
+    return folded.ends_with("time") || folded.find("timestamp") != std::string::npos || folded == "minute" ||
+           folded == "hour" || folded == "day" || name.starts_with("t_") ||
+           std::ranges::any_of(ends, ends_name);
+}
 
 std::string list_names(const std::vector<std::string>& names) {
     constexpr std::size_t shown = 20;
@@ -282,23 +313,30 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
             continue;
         }
         score += 2;
-        if (c == time_column) layout.unit = match.unit;
+        if (c == time_column) {
+            layout.unit = match.unit;
+            layout.columns[c].unsure = !choice && !options.time_unit && match.rank == std::string_view::npos;
+        }
         if (!layout.has_count() &&
             (layout.columns[c].per_seconds > 0.0 || (match.mean && !choice && !choices[count_column])))
             aggregate = name;
-        if (c == isl_column)
-            layout.possible_totals =
-                !choice && !match.mean && !derived &&
-                (folded[*index].ends_with("tokens") || folded[*index].ends_with("tokencount")) &&
-                !folded[*index].starts_with("isl");
+        if (is_length(c))
+            layout.columns[c].unsure =
+                !choice && !match.mean && !derived && !folded[*index].starts_with(column_roles[c]) &&
+                (folded[*index].find("tok") != std::string::npos || folded[*index].starts_with("usage"));
         if (std::ranges::count(names, name) > 1) layout.duplicate = name;
     }
     if (!missing.empty()) {
-        return tl::unexpected{
-            LayoutMismatch{score, "found " + list_names(names) +
-                                      "; a trace needs a time, an input length (isl) and an output length "
-                                      "(osl); name the missing columns with " +
-                                      options.name("columns") + " " + missing}};
+        if (!json && score == 1 &&
+            std::ranges::any_of(names, [](const auto& n) { return parse_cell_number(n, '.').has_value(); }) &&
+            options.header_line != 0)
+            missing +=
+                "; without a header, set " + options.name("header-line") + " 0 and use positions as names";
+        return tl::unexpected{LayoutMismatch{
+            score, "found " + list_names(names) +
+                       "; a trace needs a time and token counts of the input (isl) and output (osl); "
+                       "if the file has them, name them with " +
+                       options.name("columns") + " " + missing}};
     }
     if (!aggregate.empty()) {
         return tl::unexpected{
@@ -307,7 +345,8 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                                       options.name("columns") + " requests=NAME or rate=NAME"}};
     }
     layout.count_unknown = !layout.has_count() && !layout.published && !choices[count_column];
-    add_other_columns(layout, names);
+    layout.names = names;
+    add_other_columns(layout);
     return layout;
 }
 

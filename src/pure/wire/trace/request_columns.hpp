@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "wire/trace/request_options.hpp"
@@ -42,23 +41,24 @@ struct ColumnChoice {
     bool derived = false;      // a rate instead of a count, or a total instead of a mean length
     double per_seconds = 0.0;  // the period of a request rate or token rate; 0 for other columns
     bool chosen = false;       // named by the `columns` option
+    bool unsure = false;       // the name leaves open whether a time is a duration, or a length is a total
 };
 using ColumnChoices = PerColumn<std::optional<ColumnChoice>>;
 std::optional<ColumnChoices> parse_column_choices(std::string_view text);
 
 struct RequestLayout {
     RequestFormat format{};
+    std::vector<std::string> names{};  // of all columns
     PerColumn<ColumnChoice> columns{};
     PerColumn<std::optional<std::size_t>> index{};
     const TimeUnit* unit = nullptr;  // stated by the column's name
     char separator = '\0';           // none in JSON
     std::string duplicate{};         // a selected name that occurs twice
     bool count_unknown = false;      // neither a column, the format nor an option says what a row counts
-    bool possible_totals = false;    // the names do not say whether lengths are means
     bool published = false;          // the names are those of a known format
     bool hour_of_day = false;        // the time column has the hour of the date column
-    PerCachedColumn<std::string> cached{};  // names of columns to add to the ISL, which may be absent
-    std::vector<std::size_t> unused{};      // the first few columns without a role
+    PerCachedColumn<std::optional<std::size_t>> cached{};  // columns to add to the ISL
+    std::vector<std::size_t> unused{};  // the first few columns that are no time, count or length
 
     [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
     // "time=ts,isl=in,osl=out", as the `columns` option takes it.
@@ -66,7 +66,8 @@ struct RequestLayout {
 };
 
 struct LayoutMismatch {
-    int score = 0;  // the closest miss is the one to report
+    static constexpr int certain = 100;  // the file is known to be something else
+    int score = 0;                       // the closest miss is the one to report
     std::string message{};
 };
 using LayoutMatch = tl::expected<RequestLayout, LayoutMismatch>;
@@ -74,6 +75,9 @@ using LayoutMatch = tl::expected<RequestLayout, LayoutMismatch>;
 // Nested JSON fields are named "outer.inner".
 LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                           const RequestTraceOptions& options);
+
+// Whether the column may hold times, as "finish_time" or "sent_at" does.
+bool is_time_name(std::string_view name);
 
 // For messages: quoted, and cut off after the first few.
 std::string list_names(const std::vector<std::string>& names);
@@ -90,9 +94,11 @@ struct RawRow {
     std::string error{};            // set if the row is malformed
     bool lengths_optional = false;  // missing lengths are carried over
     PerCachedColumn<RawCell> cached{};
-    std::vector<std::pair<std::string, RawCell>> unused{};  // by column name; only in the first rows
+    std::vector<RawCell> unused{};  // of RequestLayout::unused; only in the first rows
 };
-inline constexpr std::size_t rows_with_unused_cells = 100;
-using TakeRawRow = std::function<void(const RawRow&)>;
+// The cell of a column of RequestLayout::names.
+using CellAt = std::function<RawCell(std::size_t)>;
+// The row comes without cells.
+using TakeRawRow = std::function<void(RawRow, const CellAt&)>;
 
 }  // namespace dynaplan::wire

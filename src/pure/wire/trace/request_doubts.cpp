@@ -1,8 +1,9 @@
-// The checks of RequestValues that look for a wrong choice of columns.
+// The checks of RequestValues that settle what a column holds, where its name leaves doubt.
 #include <algorithm>
 #include <cmath>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "wire/base/cell_text.hpp"
 #include "wire/trace/request_values.hpp"
@@ -14,10 +15,78 @@ namespace {
 
 bool is_midnight(double at) { return std::fmod(at, 86'400.0) == 0.0; }
 
+// A date or a Unix time in any unit, in seconds.
+std::optional<double> absolute_time(const RawCell& cell) {
+    const auto number = cell.number ? cell.number : parse_cell_number(cell.text, '.');
+    if (!number) return parse_any_cell_date(cell.text);
+    const TimeUnit* unit = SampleSpacing{{*number}}.unix_unit();
+    return unit != nullptr ? std::optional{*number / unit->ticks} : std::nullopt;
+}
+
+// Rows that could not be split have no cells.
+RawCell unused_cell(const RawRow& row, std::size_t position) {
+    return position < row.unused.size() ? row.unused[position] : RawCell{};
+}
+
+// Whether an unused column is a better arrival time than the time column: it is up to `lead_max` seconds
+// earlier. The start of a session or of a minute is earlier too, but many rows share it.
+bool is_earlier_time(const RequestValues::Sample& sample, std::size_t position, double lead_max,
+                     bool any_will_do) {
+    std::set<double> times;
+    std::set<double> others;
+    std::size_t rows = 0;
+    std::size_t earlier = 0;
+    for (const RawRow& row : sample) {
+        const auto time = absolute_time(row.cells[time_column]);
+        const auto other = absolute_time(unused_cell(row, position));
+        if (time) times.insert(*time);
+        if (other) others.insert(*other);
+        if (!time || !other) continue;
+        ++rows;
+        if (*other < *time && *time - *other <= lead_max) ++earlier;
+    }
+    if (times.empty()) return any_will_do && !others.empty();
+    return 2 * earlier > rows && others.size() > 1 && 10 * others.size() >= 9 * times.size();
+}
+
+// The texts that tell the series of an export apart, such as model and project.
+std::string series_of(const RawRow& row) {
+    std::string labels;
+    for (const RawCell& cell : row.unused) {
+        const bool number =
+            cell.number || parse_cell_number(cell.text, '.') || parse_cell_number(cell.text, ',');
+        if (!number && !parse_any_cell_date(cell.text)) labels.append(cell.text).append("\n");
+    }
+    return labels;
+}
+
+// Tests the slope of y over x.
+struct SlopeTest {
+    double n = 0.0, x = 0.0, y = 0.0, xx = 0.0, xy = 0.0, yy = 0.0;  // sums
+
+    void add(double a, double b) {
+        n += 1.0;
+        x += a;
+        y += b;
+        xx += a * a;
+        xy += a * b;
+        yy += b * b;
+    }
+
+    // Whether the slope is near `slope`, and more than 3 standard errors from `other`.
+    [[nodiscard]] bool is(double slope, double other) const {
+        const double spread = n * xx - x * x;
+        if (n < 5.0 || spread < 1e-6 * n * n) return false;
+        const double found = (n * xy - x * y) / spread;
+        const double variance = std::max((n * yy - y * y) / spread - found * found, 0.0) / (n - 2.0);
+        return std::abs(found - slope) < 0.5 && std::abs(found - other) > 3.0 * std::sqrt(variance);
+    }
+};
+
 // Compares the time column with another column that holds dates or times of day.
 struct RivalTimes {
-    std::vector<double> times;
-    std::vector<double> dates;  // of the same rows
+    std::vector<double> times{};
+    std::vector<double> dates{};  // of the same rows
     std::size_t times_of_day = 0;
     bool named_as_time = false;
 
@@ -56,40 +125,121 @@ struct RivalTimes {
     }
 };
 
-std::string unused_numeric_columns(const RequestValues::Sample& sample) {
+std::string unused_numeric_columns(const RequestValues::Sample& sample, const RequestLayout& layout) {
     constexpr std::size_t shown = 10;
     std::vector<std::string> names;
-    for (const RawRow& row : sample) {
-        for (const auto& [name, cell] : row.unused) {
-            const bool numeric =
-                cell.number || parse_cell_number(cell.text, '.') || parse_cell_number(cell.text, ',');
-            if (numeric && names.size() < shown && std::ranges::count(names, name) == 0)
-                names.push_back(name);
-        }
+    for (std::size_t i = 0; i < layout.unused.size() && names.size() < shown; ++i) {
+        const auto numeric = [i](const RawRow& row) {
+            const RawCell cell = unused_cell(row, i);
+            return cell.number || parse_cell_number(cell.text, '.') || parse_cell_number(cell.text, ',');
+        };
+        if (std::ranges::any_of(sample, numeric)) names.push_back(layout.names[layout.unused[i]]);
     }
     return names.empty() ? "" : list_names(names);
 }
 
 }  // namespace
 
+// Of several times of a request, the earliest is its arrival. Times in other JSON objects are about something
+// else.
+void RequestValues::choose_time_column(Sample& sample) {
+    ColumnChoice& time = layout_.columns[time_column];
+    if (time.chosen || layout_.published || joined_dates_) return;
+    const auto object_of = [](const std::string& name) { return name.substr(0, name.rfind('.') + 1); };
+    const double lead_max = layout_.has_count() ? 86'400.0 : 3600.0;
+    for (std::size_t i = 0; i < layout_.unused.size(); ++i) {
+        const std::string& name = layout_.names[layout_.unused[i]];
+        if (!is_time_name(name) || object_of(name) != object_of(time.name) ||
+            !is_earlier_time(sample, i, lead_max, time.unsure))
+            continue;
+        time.name = name;
+        layout_.index[time_column] = layout_.unused[i];
+        layout_.unit = nullptr;  // the magnitude gives it
+        layout_.hour_of_day = false;
+        for (RawRow& row : sample) row.cells[time_column] = unused_cell(row, i);
+    }
+}
+
+// Beside a count, a column such as "prompt_tokens" has totals if it grows in proportion to the count. If the
+// count hardly varies, only one reading may give lengths that requests usually have.
+RequestValues::Inferred RequestValues::choose_totals(const Sample& sample) {
+    constexpr PerColumn<std::pair<double, double>> usual_lengths{
+        {{}, {}, {16.0, 200'000.0}, {4.0, 16'000.0}}};
+    const TraceColumn c = layout_.columns[isl_column].unsure ? isl_column : osl_column;
+    const ColumnChoice& other = layout_.columns[c == isl_column ? osl_column : isl_column];
+    const bool beside_means = !other.unsure && !other.derived;
+    if (!layout_.columns[c].unsure || beside_means) return {};
+    bool whole = true;
+    SlopeTest growth;
+    std::map<std::string, std::pair<double, double>> first_rows;  // series differ in their lengths
+    PerColumn<double> sums{};
+    for (const RawRow& row : sample) {
+        const double count = requests(row).value_or(0.0);
+        const double tokens = length(row, c, count).value_or(0.0);
+        if (count == 0.0 || tokens == 0.0) continue;
+        const auto first = first_rows.try_emplace(series_of(row), count, tokens).first->second;
+        growth.add(std::log(count / first.first), std::log(tokens / first.second));
+        whole = whole && tokens == std::floor(tokens);
+        sums[count_column] += count;
+        for (const TraceColumn each : {isl_column, osl_column})
+            sums[each] += length(row, each, count).value_or(0.0);
+    }
+    const auto usual = [&](double divisor) {
+        return std::ranges::all_of(std::array{isl_column, osl_column}, [&](TraceColumn each) {
+            const double mean = sums[each] / divisor;
+            return !layout_.columns[each].unsure ||
+                   (mean >= usual_lengths[each].first && mean <= usual_lengths[each].second);
+        });
+    };
+    if (growth.n == 0.0) return {};
+    bool totals = growth.is(1.0, 0.0) && (whole || usual(sums[count_column]));
+    bool means = growth.is(0.0, 1.0);
+    if (!totals && !means) {
+        totals = usual(sums[count_column]);
+        means = usual(growth.n);
+    }
+    const auto mapping = [this](const std::string& suffix) {
+        return options_.name("columns") + " isl" + suffix + "=" + layout_.columns[isl_column].name + ",osl" +
+               suffix + "=" + layout_.columns[osl_column].name;
+    };
+    // Beside a rate, the tokens may be a rate too.
+    const double period = layout_.columns[count_column].per_seconds;
+    if (totals == means || (totals && period > 0.0 && period != info_.row_seconds)) {
+        return tl::unexpected{RowProblem{sample.front().line,
+                                         "column " + quote_cell(layout_.columns[c].name) +
+                                             " is ambiguous; for totals per row, set " + mapping("_total") +
+                                             "; for means per request, set " + mapping("")}};
+    }
+    for (const TraceColumn each : {isl_column, osl_column})
+        layout_.columns[each].derived =
+            layout_.columns[each].derived || (totals && layout_.columns[each].unsure);
+    if (means && usual(sums[count_column]))
+        info_.warnings.push_back(
+            "assuming that token counts are means per request, as they do not grow with the count; if they "
+            "are totals per row, set " +
+            mapping("_total"));
+    info_.assumptions.emplace_back(totals ? "tokens are totals per row" : "tokens are means per request");
+    return {};
+}
+
 // A column named "time" may be a latency, and one named "date" may lack the time that another column has.
 RequestValues::Inferred RequestValues::check_time_column(const Sample& sample) {
     if (layout_.columns[time_column].chosen) return {};
-    std::map<std::string, RivalTimes> rivals;
-    bool only_days = info_.clock == TraceClock::dates && !layout_.has_count();
-    if (info_.clock != TraceClock::relative && !only_days) return {};
-    RivalTimes& named = rivals[layout_.columns[date_column].name];
-    named.named_as_time = true;
-    for (const RawRow& row : sample) {
-        const auto at = seconds(row);
-        if (!at) continue;
-        only_days = only_days && is_midnight(*at);
-        named.add(*at, row.cells[date_column]);
-        for (const auto& [name, cell] : row.unused) rivals[name].add(*at, cell);
-    }
     const std::string set = "; set " + options_.name("columns") + " ";
     const std::string& own = layout_.columns[time_column].name;
-    for (const auto& [name, rival] : rivals) {
+    if (layout_.columns[time_column].unsure && !joined_dates_ && info_.clock == TraceClock::relative)
+        return problem(sample.front(), time_column,
+                       "may be a duration, and no column has dates or Unix times" + set +
+                           "time=NAME to name the arrival time");
+    bool only_days = info_.clock == TraceClock::dates && !layout_.has_count();
+    for (const RawRow& row : sample) only_days = only_days && is_midnight(seconds(row).value_or(0.0));
+    if (info_.clock != TraceClock::relative && !only_days) return {};
+    for (std::size_t i = 0; i < layout_.unused.size(); ++i) {
+        const std::string& name = layout_.names[layout_.unused[i]];
+        RivalTimes rival{.named_as_time = layout_.unused[i] == layout_.index[date_column]};
+        for (const RawRow& row : sample) {
+            if (const auto at = seconds(row)) rival.add(*at, unused_cell(row, i));
+        }
         std::string what;
         bool certain = !layout_.published;
         if (info_.clock == TraceClock::relative && rival.orders_differently()) {
@@ -129,8 +279,7 @@ void RequestValues::check_counters(const Sample& sample) {
     // A load ramp rises too, so a count needs more evidence unless it is named like a Prometheus counter.
     const bool counter_name = fold_name(count.name).find("total") != std::string::npos;
     const bool counts = layout_.has_count() && accumulates(count_column, counter_name ? 10 : 30);
-    if (counts || ((isl.derived || layout_.possible_totals) && accumulates(isl_column, 10) &&
-                   accumulates(osl_column, 10)))
+    if (counts || ((isl.derived || isl.unsure) && accumulates(isl_column, 10) && accumulates(osl_column, 10)))
         info_.warnings.push_back(
             quote_cell(counts ? count.name : isl.name) +
             " keeps growing like a cumulative counter; if it is one, export its increase per row instead");
@@ -141,7 +290,7 @@ void RequestValues::check_single_requests(const Sample& sample, const SampleSpac
     if (!layout_.count_unknown) return;
     const bool minutes = times.whole_minutes && times.distinct >= 3;
     if (!minutes && !(times.regular && times.gap >= 1.0)) return;
-    const std::string unused = unused_numeric_columns(sample);
+    const std::string unused = unused_numeric_columns(sample, layout_);
     // A busy log fills every tick of its clock.
     const bool shared = 10 * times.distinct < 9 * times.count;
     if (shared && (unused.empty() || times.gap < 10.0)) return;

@@ -1,6 +1,7 @@
 #include "wire/trace/request_json.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "wire/base/cell_text.hpp"
@@ -14,20 +15,15 @@ namespace dom = simdjson::dom;
 using KeyPath = std::vector<std::string>;
 using MaybeElement = std::optional<dom::element>;
 
-MaybeElement child_at(MaybeElement parent, std::string_view key) {
+MaybeElement member_at(MaybeElement parent, std::string_view key) {
     dom::element found;
     if (!parent || parent->at_key(key).get(found) != simdjson::SUCCESS) return std::nullopt;
     return found;
 }
 
-MaybeElement descendant_at(MaybeElement element, const KeyPath& path) {
-    for (const std::string& key : path) element = child_at(element, key);
-    return element;
-}
-
 std::string_view string_at(MaybeElement parent, std::string_view key) {
     std::string_view text;
-    const auto child = child_at(parent, key);
+    const auto child = member_at(parent, key);
     return child && child->get(text) == simdjson::SUCCESS ? text : std::string_view{};
 }
 
@@ -39,28 +35,57 @@ std::vector<dom::element> array_items(MaybeElement element) {
     return items;
 }
 
+// Of an object, or of a list of {"key": ..., "value": ...}, which is how OpenTelemetry writes attributes.
+std::vector<std::pair<std::string_view, dom::element>> members_of(dom::element element) {
+    std::vector<std::pair<std::string_view, dom::element>> members;
+    if (dom::object object; element.get(object) == simdjson::SUCCESS) {
+        for (const dom::key_value_pair member : object) members.emplace_back(member.key, member.value);
+    } else if (dom::array array; element.get(array) == simdjson::SUCCESS) {
+        for (const dom::element item : array) {
+            const MaybeElement value = member_at(item, "value");
+            if (!value || string_at(item, "key").empty()) return {};
+            members.emplace_back(string_at(item, "key"), *value);
+        }
+    }
+    return members;
+}
+
+// A field of null is null.
+MaybeElement descendant_at(MaybeElement element, const KeyPath& path) {
+    for (const std::string& key : path) {
+        if (!element || element->is_null()) break;
+        if (element->is_array()) {
+            const auto members = members_of(*element);
+            const auto found =
+                std::ranges::find_if(members, [&key](const auto& m) { return m.first == key; });
+            element = found == members.end() ? MaybeElement{} : found->second;
+        } else {
+            element = member_at(element, key);
+        }
+    }
+    return path.empty() ? std::nullopt : element;
+}
+
 // Dynamo writes events bare or inside an envelope.
 MaybeElement dynamo_event(dom::element root) {
-    for (const MaybeElement& event : {MaybeElement{root}, child_at(root, "event")}) {
-        if (string_at(event, "schema") == request_trace_schema) return event;
+    for (const MaybeElement& event : {MaybeElement{root}, member_at(root, "event")}) {
+        if (string_at(event, "schema") == "dynamo.request.trace.v1") return event;
     }
     return std::nullopt;
 }
 
+constexpr std::size_t json_key_bytes_max = 256;
+
 void collect_leaves(dom::element element, KeyPath& path, std::vector<KeyPath>& leaves) {
     constexpr std::size_t depth_max = 5;
     constexpr std::size_t leaves_max = 4096;
-    constexpr std::size_t key_bytes_max = 256;
-    dom::object object;
-    if (element.get(object) != simdjson::SUCCESS) {
-        if (!path.empty()) leaves.push_back(path);
-        return;
-    }
-    for (const dom::key_value_pair member : object) {
+    const auto members = members_of(element);
+    if (members.empty() && !path.empty()) leaves.push_back(path);
+    for (const auto& [key, value] : members) {
         if (path.size() == depth_max || (leaves.size() >= leaves_max && !path.empty())) return;
-        if (member.key.size() > key_bytes_max || leaves.size() >= 2 * leaves_max) continue;
-        path.emplace_back(member.key);
-        collect_leaves(member.value, path, leaves);
+        if (key.size() > json_key_bytes_max || leaves.size() >= 2 * leaves_max) continue;
+        path.emplace_back(key);
+        collect_leaves(value, path, leaves);
         path.pop_back();
     }
 }
@@ -72,9 +97,12 @@ std::vector<KeyPath> leaves_of(dom::element element) {
     return leaves;
 }
 
+// Without a last key that only wraps the value, such as "value" or "intValue".
 std::string dotted_name(const KeyPath& path) {
+    const bool wrapped = path.size() > 1 && (path.back() == "value" || path.back().ends_with("Value"));
     std::string name;
-    for (const std::string& key : path) name.append(name.empty() ? "" : ".").append(key);
+    for (std::size_t i = 0; i + (wrapped ? 1 : 0) < path.size(); ++i)
+        name.append(i > 0 ? "." : "").append(path[i]);
     return name;
 }
 
@@ -103,46 +131,76 @@ std::string quote_non_finite(std::string_view text) {
     return out;
 }
 
-bool is_benchmark_result(dom::element root) {
-    return child_at(root, "total_input_tokens") && child_at(root, "completed");
-}
-
 bool may_be_count(MaybeElement element) {
     if (!element || element->is_array()) return false;
     const RawCell cell = raw_cell(element);
     return is_missing_value(cell.text) || (cell.text.front() >= '0' && cell.text.front() <= '9');
 }
 
+// Whether a field has an error, or the status of a request that was not served.
+bool reports_failure(dom::element record) {
+    return std::ranges::any_of(leaves_of(record), [record](const KeyPath& path) {
+        const std::string name = fold_name(dotted_name(path));
+        const RawCell cell = raw_cell(descendant_at(record, path));
+        const std::string text = fold_name(cell.text);
+        const double number = cell.number.value_or(parse_cell_number(text, '.').value_or(0.0));
+        if (name.starts_with("error") || name.ends_with("error"))
+            return number != 0.0 || !(is_missing_value(text) || text == "false");
+        if (!name.ends_with("status") && !name.ends_with("code")) return name == "success" && text == "false";
+        return (number >= 400.0 && number < 600.0) || text.starts_with("err") || text.starts_with("fail") ||
+               text.starts_with("cancel") || text.starts_with("time") || text.starts_with("reject");
+    });
+}
+
+// Whether an object lists records by their id or index, as {"a1": {...}, "a2": {...}} does.
+bool is_record_map(dom::element element) {
+    dom::object object;
+    if (element.get(object) != simdjson::SUCCESS || object.size() < 2) return false;
+    auto second = object.begin();
+    const auto a = members_of(object.begin().value());
+    const auto b = members_of((++second).value());
+    const auto same_key = [](const auto& x, const auto& y) { return x.first == y.first; };
+    return a.size() >= 3 && std::ranges::equal(a, b, same_key) &&
+           std::ranges::all_of(members_of(element),
+                               [](const auto& member) { return member.second.is_object(); });
+}
+
 // The "split" and "columns" layouts of DataFrame.to_json.
 bool is_data_frame(dom::element root) {
-    const auto rows = array_items(child_at(root, "data"));
-    if (child_at(root, "columns") && !rows.empty() && rows.front().is_array()) return true;
-    dom::object columns;
-    if (root.get(columns) != simdjson::SUCCESS || columns.size() < 2) return false;
-    for (const dom::key_value_pair column : columns) {
-        dom::object cells;
-        if (column.value.get(cells) != simdjson::SUCCESS || cells.size() == 0 ||
-            !parse_cell_number(cells.begin().key(), '.'))
-            return false;
-    }
-    return true;
+    const auto rows = array_items(member_at(root, "data"));
+    if (member_at(root, "columns") && !rows.empty() && rows.front().is_array()) return true;
+    const auto columns = members_of(root);
+    return columns.size() >= 2 && std::ranges::all_of(columns, [](const auto& column) {
+               const auto cells = members_of(column.second);
+               return !cells.empty() && parse_cell_number(cells.front().first, '.');
+           });
+}
+
+bool is_benchmark_result(dom::element root) {
+    return member_at(root, "total_input_tokens") && member_at(root, "completed") &&
+           (member_at(root, "num_prompts") || member_at(root, "backend"));
 }
 
 // Explains files that are often mistaken for a request trace. Empty for others.
 std::string_view explain_other_json(dom::element root) {
-    if (child_at(child_at(root, "data"), "resultType") || child_at(root, "resultType"))
+    if (member_at(member_at(root, "data"), "resultType") || member_at(root, "resultType"))
         return "this is a Prometheus query result, which does not have request counts and token lengths "
                "together; read from the server instead: dynaplan simulate http://HOST:9090 --period 7d";
-    if (child_at(root, "experiments"))
+    if (member_at(root, "experiments"))
         return "this is a GenAI-Perf export, which has texts but no token counts; use AIPerf's "
                "profile_export.jsonl, or tokenize the texts and write a CSV with the columns time,isl,osl";
-    if (child_at(child_at(root, "input_sequence_length"), "avg"))
+    if (member_at(member_at(root, "input_sequence_length"), "avg"))
         return "this is an AIPerf or GenAI-Perf summary without single requests; use AIPerf's "
                "profile_export.jsonl";
+    if (is_benchmark_result(root) &&
+        (member_at(root, "dataset_name") || string_at(root, "backend").starts_with("sglang")))
+        return "this is a result of SGLang's bench_serving, which has no arrival times; simulate its load "
+               "with "
+               "`dynaplan simulate constant --rate RATE --isl ISL --osl OSL`";
     if (is_benchmark_result(root))
         return "this is a benchmark result without per-request start_times, input_lens and output_lens; run "
                "a current `vllm bench serve` with --save-result --save-detailed";
-    if (string_at(child_at(root, "event"), "schema").starts_with("dynamo.fpm."))
+    if (string_at(member_at(root, "event"), "schema").starts_with("dynamo.fpm."))
         return "this is an FPM trace, which has forward passes but no requests; use `dynaplan replay` or "
                "`dynaplan simulate --engine-trace`";
     if (is_data_frame(root))
@@ -150,162 +208,234 @@ std::string_view explain_other_json(dom::element root) {
     return {};
 }
 
+// Where a value is in its document.
+struct JsonPlace {
+    std::string name{};     // the keys that lead to it, joined by dots
+    MaybeElement holder{};  // the object that has the last of these keys
+    bool listed = false;    // it is an item of a list
+    int depth = 0;
+};
+
+// Offers the items of all lists within `element` to `take`, outer ones first. `take` returns true for an item
+// that it has dealt with, which is then not searched. An empty array is offered as no item.
+template <class Take>
+void for_each_listed(dom::element element, const JsonPlace& place, const Take& take) {
+    constexpr int depth_max = 16;
+    if (place.depth > depth_max) return;
+    const auto offer = [&](dom::element item) {
+        const JsonPlace inner{place.name, place.holder, true, place.depth + 1};
+        if (item.is_array() || !take(item, inner)) for_each_listed(item, inner, take);
+    };
+    if (dom::array array; element.get(array) == simdjson::SUCCESS) {
+        if (array.size() == 0) take(std::nullopt, place);
+        for (const dom::element item : array) offer(item);
+        return;
+    }
+    const bool by_id = is_record_map(element);
+    for (const auto& [key, value] : members_of(element)) {
+        if (by_id) {
+            offer(value);
+        } else if ((value.is_array() || value.is_object()) && key.size() <= json_key_bytes_max) {
+            const std::string name = place.name + (place.name.empty() ? "" : ".") + std::string{key};
+            for_each_listed(value, {name, element, false, place.depth + 1}, take);
+        }
+    }
+}
+
+}  // namespace
+
+// Where the records of a file are, and where their columns are.
+struct RecordShape {
+    RequestLayout layout{};
+    std::optional<std::string> list{};  // the name of the list; none if the document is the record
+    std::vector<KeyPath> paths{};       // one for each of layout.names
+    std::size_t inherited = 0;          // this many of the first paths start at the holder of the list
+    bool parallel_arrays = false;
+    bool may_be_summary = false;  // of records that it contains
+    std::string span_name{};      // of the first record, if it is an OpenTelemetry span
+
+    [[nodiscard]] MaybeElement field(std::optional<std::size_t> index, MaybeElement record,
+                                     MaybeElement holder) const {
+        return index ? descendant_at(*index < inherited ? holder : record, paths[*index]) : std::nullopt;
+    }
+};
+
+namespace {
+
+using ShapeMatch = tl::expected<RecordShape, LayoutMismatch>;
+
+// The first record of these formats may lack the fields: a tool event, or a failed request.
+std::optional<RequestFormat> fixed_format(dom::element record, std::vector<KeyPath>& paths) {
+    if (dynamo_event(record)) {
+        paths = {{"request", "request_received_ms"},
+                 {"request", "replay", "input_length"},
+                 {"request", "output_tokens"}};
+        return RequestFormat::dynamo;
+    }
+    if (!member_at(member_at(record, "metadata"), "request_start_ns") || !member_at(record, "metrics"))
+        return std::nullopt;
+    paths = {{"metadata", "request_start_ns"},
+             {"metrics", "input_sequence_length", "value"},
+             {"metrics", "output_sequence_length", "value"}};
+    return RequestFormat::aiperf;
+}
+
+// With `holder`, its times count as fields of the record. Usage APIs list results inside a period.
+ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestTraceOptions& options) {
+    RecordShape shape;
+    std::vector<KeyPath>& paths = shape.paths;
+    const auto fixed = fixed_format(record, paths);
+    record = dynamo_event(record).value_or(record);
+    if (holder && !fixed) {
+        for (const auto& [key, value] : members_of(*holder)) {
+            if (is_time_name(key) && !member_at(record, key)) paths.push_back({std::string{key}});
+        }
+        shape.inherited = paths.size();
+    }
+    if (!fixed || options.columns) {
+        for (KeyPath& leaf : leaves_of(record)) {
+            if (!fixed || std::ranges::count(paths, leaf) == 0) paths.push_back(std::move(leaf));
+        }
+    }
+    std::vector<std::string> names(paths.size());
+    std::ranges::transform(paths, names.begin(), dotted_name);
+    LayoutMatch match = match_columns(names, true, options);
+    if (!match) return tl::unexpected{match.error()};
+    RequestLayout& layout = shape.layout = std::move(*match);
+    const MaybeElement time = shape.field(layout.index[time_column], record, holder);
+    shape.parallel_arrays = time && time->is_array();
+    shape.may_be_summary =
+        !shape.parallel_arrays && (layout.has_count() || layout.columns[isl_column].derived);
+    // An optional field of the wrong shape is unrelated.
+    for (const TraceColumn c : {count_column, date_column}) {
+        if (!layout.index[c] || layout.columns[c].chosen) continue;
+        const MaybeElement field = shape.field(layout.index[c], record, holder);
+        if (shape.parallel_arrays ? array_items(field).size() == array_items(time).size()
+                                  : c == date_column || may_be_count(field))
+            continue;
+        layout.index[c].reset();
+        layout.columns[c] = {};
+    }
+    // The layout adds the names of cached tokens that this record lacks. They would be beside the ISL.
+    const KeyPath isl = paths[layout.index[isl_column].value_or(0)];
+    const std::size_t prefix = dotted_name(isl).rfind(isl.back());
+    for (std::size_t i = paths.size(); i < layout.names.size(); ++i)
+        paths.emplace_back(isl).back() = layout.names[i].substr(std::min(prefix, layout.names[i].size()));
+    if (fixed) layout.count_unknown = false;
+    if (layout.format == RequestFormat::mooncake && time && time->is_string())
+        layout.format =
+            parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
+    layout.format = fixed.value_or(layout.format);
+    if (member_at(record, "startTimeUnixNano")) {
+        layout.format = RequestFormat::otlp;
+        shape.span_name = string_at(record, "name");
+    }
+    return shape;
+}
+
+// Unless `best` is a record already, replaces it by the first listed one, or by a closer miss. A summary
+// gives way to the rows inside it, and to single requests anywhere.
+void search_lists(dom::element root, bool inherit, const RequestTraceOptions& options, ShapeMatch& best) {
+    constexpr std::size_t shapes_max = 1000;
+    std::set<std::size_t> tried;  // hashes of places and field names
+    for_each_listed(root, {}, [&](MaybeElement item, const JsonPlace& place) {
+        if ((best && !best->may_be_summary) || tried.size() == shapes_max) return true;
+        if (!item || !item->is_object()) return true;
+        std::string fields = place.name;
+        for (const KeyPath& path : leaves_of(*item)) fields.append(",").append(dotted_name(path));
+        if (!tried.insert(std::hash<std::string>{}(fields)).second) return false;
+        ShapeMatch match = match_record(*item, inherit ? place.holder : std::nullopt, options);
+        const auto improves = [&] {
+            const bool inside = place.name.starts_with(best->list.value_or(""));
+            return place.name != best->list && (inside || !match->may_be_summary);
+        };
+        if (match && (!best || improves())) {
+            match->list = place.name;
+            best = std::move(match);
+        } else if (!match && !best && match.error().score > best.error().score) {
+            if (!place.name.empty())
+                match.error().message.insert(0, "in the array " + quote_cell(place.name) + ", ");
+            best = std::move(match);
+        }
+        return false;
+    });
+}
+
 }  // namespace
 
 struct RequestJson::State {
-    LayoutMatch match_record(dom::element record, const RequestTraceOptions& options);
-    LayoutMatch match_array(const KeyPath& path, const RequestTraceOptions& options);
-    void emit_record(dom::element record, std::uint64_t line);
-    void emit_parallel_arrays();
+    bool emit_if_record(MaybeElement item, const JsonPlace& place);
+    void emit_record(MaybeElement record, MaybeElement holder, std::uint64_t line);
+    void emit_parallel_arrays(MaybeElement record);
 
     TakeRawRow take;
     DomParser parser;
     dom::element root;
-    RequestFormat format{};
-    PerColumn<KeyPath> paths;
-    PerCachedColumn<KeyPath> cached_paths;
-    std::vector<KeyPath> unused_paths;
-    std::size_t emitted = 0;
-    std::optional<KeyPath> array_path;  // of the array of records
-    bool parallel_arrays = false;
+    RecordShape shape;
     std::uint64_t records = 0;
+    std::vector<std::string> arrays_read;
 };
 
-LayoutMatch RequestJson::State::match_record(dom::element record, const RequestTraceOptions& options) {
-    // The first record of these formats may lack the fields: a tool event, or a failed request.
-    std::optional<RequestFormat> fixed;
-    std::vector<KeyPath> leaves;
-    if (const auto event = dynamo_event(record)) {
-        record = *event;
-        fixed = RequestFormat::dynamo;
-        leaves = {{"request", "request_received_ms"},
-                  {"request", "replay", "input_length"},
-                  {"request", "output_tokens"}};
-    } else if (child_at(child_at(record, "metadata"), "request_start_ns") && child_at(record, "metrics")) {
-        fixed = RequestFormat::aiperf;
-        leaves = {{"metadata", "request_start_ns"},
-                  {"metrics", "input_sequence_length", "value"},
-                  {"metrics", "output_sequence_length", "value"}};
+// Besides the list that was found, others may have records with the same fields, such as failed requests.
+bool RequestJson::State::emit_if_record(MaybeElement item, const JsonPlace& place) {
+    const auto field = [&](TraceColumn c) { return shape.field(shape.layout.index[c], item, place.holder); };
+    if (place.name != shape.list) {
+        const bool encloses = place.name.empty() || shape.list.value_or("").starts_with(place.name + '.');
+        const MaybeElement time = field(time_column);
+        if (encloses || !field(isl_column) || !time || time->is_null()) return false;
+    } else if (!item) {
+        if (shape.inherited == 0 || !shape.layout.has_count()) return false;  // else a period without traffic
+    } else if (shape.layout.format == RequestFormat::otlp && !field(isl_column)) {
+        // Most spans are not requests.
+        if (shape.span_name.empty() || string_at(item, "name") != shape.span_name) return true;
     }
-    if (!fixed || options.columns) {
-        for (KeyPath& leaf : leaves_of(record)) {
-            if (!fixed || std::ranges::count(leaves, leaf) == 0) leaves.push_back(std::move(leaf));
-        }
-    }
-    std::vector<std::string> names(leaves.size());
-    std::ranges::transform(leaves, names.begin(), [](KeyPath path) {
-        if (path.size() > 1 && path.back() == "value") path.pop_back();
-        return dotted_name(path);
-    });
-    LayoutMatch layout = match_columns(names, true, options);
-    if (!layout) return layout;
-    for (const TraceColumn c : trace_columns) {
-        if (const auto index = layout->index[c]) paths[c] = leaves[*index];
-    }
-    const MaybeElement time = descendant_at(record, paths[time_column]);
-    parallel_arrays = time && time->is_array();
-    // An optional field of the wrong shape is unrelated.
-    for (const TraceColumn c : {count_column, date_column}) {
-        if (!layout->index[c] || layout->columns[c].chosen) continue;
-        const MaybeElement field = descendant_at(record, paths[c]);
-        if (parallel_arrays ? array_items(field).size() == array_items(time).size()
-                            : c == date_column || may_be_count(field))
-            continue;
-        layout->index[c].reset();
-        layout->columns[c] = {};
-        paths[c].clear();
-    }
-    unused_paths.clear();
-    for (const std::size_t i : layout->unused) unused_paths.push_back(leaves[i]);
-    // The first record may lack these fields.
-    for (std::size_t i = 0; i < cached_paths.size() && !layout->cached[i].empty(); ++i) {
-        const std::string& key = paths[isl_column].back();
-        if (!layout->columns[isl_column].name.ends_with(key)) break;
-        cached_paths[i] = paths[isl_column];
-        cached_paths[i].back() =
-            layout->cached[i].substr(layout->columns[isl_column].name.size() - key.size());
-    }
-    if (fixed) layout->count_unknown = false;
-    if (layout->format == RequestFormat::mooncake && time && time->is_string())
-        layout->format =
-            parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
-    format = layout->format = fixed.value_or(layout->format);
-    return layout;
+    constexpr std::size_t named_max = 8;
+    if (!place.name.empty() && arrays_read.size() < named_max &&
+        std::ranges::count(arrays_read, place.name) == 0)
+        arrays_read.push_back(place.name);
+    emit_record(item, place.holder, shape.parallel_arrays ? 0 : ++records);
+    return true;
 }
 
-LayoutMatch RequestJson::State::match_array(const KeyPath& path, const RequestTraceOptions& options) {
-    constexpr std::size_t records_tried = 100;
-    const auto items = array_items(descendant_at(root, path));
-    LayoutMatch layout = tl::unexpected{LayoutMismatch{
-        1,
-        "this JSON array has no objects; expected records such as {\"time\": 0, \"isl\": 900, \"osl\": 90}"}};
-    for (std::size_t i = 0; i < std::min(items.size(), records_tried) && !layout; ++i) {
-        if (items[i].is_object()) layout = match_record(items[i], options);
-    }
-    if (layout) array_path = path;
-    return layout;
-}
-
-void RequestJson::State::emit_record(dom::element record, std::uint64_t line) {
-    const MaybeElement fields = format == RequestFormat::dynamo ? dynamo_event(record) : record;
-    RawRow row{.line = line, .lengths_optional = !paths[count_column].empty()};
-    for (const TraceColumn c : trace_columns) {
-        if (!paths[c].empty()) row.cells[c] = raw_cell(descendant_at(fields, paths[c]));
-    }
-    for (std::size_t i = 0; i < cached_paths.size(); ++i) {
-        if (!cached_paths[i].empty()) row.cached[i] = raw_cell(descendant_at(fields, cached_paths[i]));
-    }
-    if (++emitted <= rows_with_unused_cells) {
-        for (const KeyPath& path : unused_paths)
-            row.unused.emplace_back(dotted_name(path), raw_cell(descendant_at(fields, path)));
-    }
-    RawCell& isl = row.cells[isl_column];
-    if (format == RequestFormat::dynamo) {
-        const std::string_view type = string_at(fields, "event_type");
+void RequestJson::State::emit_record(MaybeElement record, MaybeElement holder, std::uint64_t line) {
+    if (shape.parallel_arrays) return emit_parallel_arrays(record);
+    const RequestLayout& layout = shape.layout;
+    RawRow row{.line = line};
+    MaybeElement other_isl;
+    if (layout.format == RequestFormat::dynamo) {
+        record = record ? dynamo_event(*record) : record;
+        const std::string_view type = string_at(record, "event_type");
         if (!type.empty() && type != "request_end") return;
-        row.lengths_optional = true;  // a cancelled request has no output length
         if (type.empty()) row.error = "not a Dynamo request event";
-        if (!isl.number) isl = raw_cell(child_at(child_at(fields, "request"), "input_tokens"));
-    } else if (format == RequestFormat::aiperf) {
-        const MaybeElement error = child_at(record, "error");
-        row.lengths_optional = error && !error->is_null();
-        if (!isl.number) isl = raw_cell(descendant_at(record, {"metrics", "error_isl", "value"}));
+        other_isl = member_at(member_at(record, "request"), "input_tokens");
+    } else if (layout.format == RequestFormat::aiperf) {
+        other_isl = descendant_at(record, {"metrics", "error_isl", "value"});
     }
-    take(row);
+    // Logs also have lines that are not requests. These have neither length, and no sign of a failure.
+    row.lengths_optional =
+        layout.has_count() || layout.format == RequestFormat::dynamo ||
+        layout.format == RequestFormat::otlp || shape.field(layout.index[isl_column], record, holder) ||
+        shape.field(layout.index[osl_column], record, holder) || (record && reports_failure(*record));
+    take(std::move(row), [&](std::size_t i) {
+        RawCell cell = raw_cell(shape.field(i, record, holder));
+        return other_isl && !cell.number && i == layout.index[isl_column] ? raw_cell(other_isl) : cell;
+    });
 }
 
-void RequestJson::State::emit_parallel_arrays() {
-    PerColumn<std::vector<dom::element>> columns;
+void RequestJson::State::emit_parallel_arrays(MaybeElement record) {
+    std::vector<std::vector<dom::element>> columns(shape.paths.size());
+    for (std::size_t i = 0; i < columns.size(); ++i) columns[i] = array_items(shape.field(i, record, {}));
     std::size_t size = 1;
-    for (const TraceColumn c : trace_columns) {
-        columns[c] = array_items(descendant_at(root, paths[c]));
-        size = std::max(size, columns[c].size());
+    for (const auto& i : shape.layout.index) size = std::max(size, i ? columns[*i].size() : 0);
+    std::string error;
+    for (const auto& i : shape.layout.index) {
+        if (i && columns[*i].size() != size)
+            error = quote_cell(shape.layout.names[*i]) + " is not an array of length " + std::to_string(size);
     }
-    PerCachedColumn<std::vector<dom::element>> cached;
-    std::ranges::transform(cached_paths, cached.begin(),
-                           [this](const KeyPath& path) { return array_items(descendant_at(root, path)); });
-    std::vector<std::pair<std::string, std::vector<dom::element>>> unused;
-    for (const KeyPath& path : unused_paths) {
-        auto items = array_items(descendant_at(root, path));
-        if (items.size() == size) unused.emplace_back(dotted_name(path), std::move(items));
-    }
-    for (std::size_t i = 0; i < size; ++i) {
-        RawRow row{.line = ++records, .lengths_optional = !paths[count_column].empty()};
-        for (std::size_t c = 0; c < cached.size(); ++c) {
-            if (cached[c].size() == size) row.cached[c] = raw_cell(cached[c][i]);
-        }
-        if (++emitted <= rows_with_unused_cells) {
-            for (const auto& [name, items] : unused) row.unused.emplace_back(name, raw_cell(items[i]));
-        }
-        for (const TraceColumn c : trace_columns) {
-            if (columns[c].size() == size) {
-                row.cells[c] = raw_cell(columns[c][i]);
-            } else if (!paths[c].empty()) {
-                row.error =
-                    quote_cell(dotted_name(paths[c])) + " is not an array of length " + std::to_string(size);
-            }
-        }
-        take(row);
+    for (std::size_t row = 0; row < size; ++row) {
+        take({.line = ++records, .error = error, .lengths_optional = true}, [&](std::size_t i) {
+            return columns[i].size() == size ? raw_cell(columns[i][row]) : RawCell{};
+        });
     }
 }
 
@@ -322,32 +452,30 @@ bool RequestJson::parse(std::string_view text) {
 }
 
 LayoutMatch RequestJson::open(const RequestTraceOptions& options) {
-    State& s = *state_;
-    if (s.root.is_array()) return s.match_array({}, options);
-    LayoutMatch layout = s.match_record(s.root, options);
+    const dom::element root = state_->root;
+    ShapeMatch best = tl::unexpected{LayoutMismatch{
+        0, R"(this JSON array has no objects; expected records such as {"time": 0, "isl": 900, "osl": 90})"}};
+    if (root.is_object() && !is_record_map(root)) best = match_record(root, {}, options);
     // The date, rate and token totals of a whole benchmark look like one row.
-    const bool summary = is_benchmark_result(s.root) && child_at(s.root, "num_prompts") &&
-                         !s.parallel_arrays && !options.columns;
-    if (layout && !summary) return layout;
-    constexpr int certain = 100;
-    if (const std::string_view other = explain_other_json(s.root); !other.empty())
-        return tl::unexpected{LayoutMismatch{certain, std::string{other}}};
-    for (const KeyPath& path : leaves_of(s.root)) {
-        LayoutMatch inner = s.match_array(path, options);
-        if (inner) return inner;
-        if (inner.error().score > std::max(layout.error().score, 1)) layout = inner;
-    }
-    return layout;
+    if (best && !best->parallel_arrays && is_benchmark_result(root) && !options.columns)
+        best = tl::unexpected{LayoutMismatch{}};
+    search_lists(root, false, options, best);
+    if (!best) search_lists(root, true, options, best);
+    if (best) return (state_->shape = std::move(*best)).layout;
+    const std::string_view other = explain_other_json(root);
+    return tl::unexpected{other.empty() ? best.error()
+                                        : LayoutMismatch{LayoutMismatch::certain, std::string{other}}};
 }
 
 void RequestJson::emit(std::uint64_t line) {
     State& s = *state_;
-    if (!s.array_path) return s.parallel_arrays ? s.emit_parallel_arrays() : s.emit_record(s.root, line);
-    const MaybeElement array = descendant_at(s.root, *s.array_path);
-    if (!array || !array->is_array()) s.take({.line = ++s.records, .error = "expected an array of records"});
-    for (const dom::element record : array_items(array)) s.emit_record(record, ++s.records);
+    if (!s.shape.list) return s.emit_record(s.root, {}, line);
+    for_each_listed(s.root, {}, [&s](MaybeElement item, const JsonPlace& place) {
+        return s.emit_if_record(item, place);
+    });
 }
 
-bool RequestJson::has_arrays() const { return state_->array_path || state_->parallel_arrays; }
+bool RequestJson::has_arrays() const { return state_->shape.list || state_->shape.parallel_arrays; }
+const std::vector<std::string>& RequestJson::arrays_read() const { return state_->arrays_read; }
 
 }  // namespace dynaplan::wire

@@ -1,16 +1,18 @@
-// Extracts rows from JSON: a record, an array of records, or an object of parallel arrays. Internal to
-// RequestTraceReader.
+// Extracts rows from JSON. Internal to RequestTraceReader.
+//
+// A record is the document itself, or each item of an array at any depth. Its nested fields are columns named
+// "outer.inner". If the fields are parallel arrays, a record has many rows.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "wire/trace/request_columns.hpp"
 
 namespace dynaplan::wire {
-
-inline constexpr std::string_view request_trace_schema = "dynamo.request.trace.v1";
 
 class RequestJson {
 public:
@@ -19,12 +21,14 @@ public:
     RequestJson(const RequestJson&) = delete;
     RequestJson& operator=(const RequestJson&) = delete;
 
-    // False for invalid JSON. The other functions work on the value that was parsed last.
+    // False for invalid JSON. `open` and `emit` work on the document that was parsed last.
     bool parse(std::string_view text);
     LayoutMatch open(const RequestTraceOptions& options);
     void emit(std::uint64_t line);
     // Rows are numbered by their position in an array, not by line.
     [[nodiscard]] bool has_arrays() const;
+    // The first few nested arrays that had records.
+    [[nodiscard]] const std::vector<std::string>& arrays_read() const;
 
 private:
     struct State;

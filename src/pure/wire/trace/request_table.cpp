@@ -1,6 +1,7 @@
 #include "wire/trace/request_table.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "wire/base/cell_text.hpp"
 
@@ -54,11 +55,6 @@ LayoutMatch RequestTable::open(std::string_view line, const RequestTraceOptions&
             match->separator = separator;
             layout_ = *match;
             header_ = cells_;
-            for (std::size_t i = 0; i < cached_index_.size(); ++i) {
-                const std::string& name = layout_.cached[i];
-                const auto found = name.empty() ? header_.end() : std::ranges::find(header_, name);
-                cached_index_[i] = static_cast<std::size_t>(found - header_.begin());
-            }
             return match;
         }
         if (match.error().score > closest.score) closest = match.error();
@@ -92,6 +88,10 @@ void RequestTable::flush() {
     open_lines_.clear();
 }
 
+std::string_view RequestTable::cell(std::size_t index) const {
+    return index < std::min(cells_.size(), header_.size()) ? trim_cell(cells_[index]) : "";
+}
+
 // Empty rows, comments, repeated headers and totals.
 bool RequestTable::is_decoration() const {
     const std::string& first = cells_.front();
@@ -99,7 +99,7 @@ bool RequestTable::is_decoration() const {
         const bool spreadsheet_error = first.size() > 1 && first[1] != ' ' && cells_.size() == header_.size();
         if (!spreadsheet_error) return true;
     }
-    const std::string& time = row_.cells[time_column].text;
+    const std::string_view time = cell(layout_.index[time_column].value_or(0));
     if (!time.empty() && time.front() >= '0' && time.front() <= '9') return false;
     if (parse_cell_date(time, true) || parse_cell_number(time, '.')) return false;
     if (first.starts_with("```") || std::ranges::all_of(cells_, &std::string::empty)) return true;
@@ -111,34 +111,20 @@ bool RequestTable::is_decoration() const {
 }
 
 void RequestTable::emit(std::uint64_t number) {
-    row_.line = number;
-    row_.error.clear();
-    row_.lengths_optional = layout_.has_count() && cells_.size() >= header_.size();
-    for (const TraceColumn c : trace_columns) {
-        const std::size_t i = layout_.index[c].value_or(cells_.size());
-        row_.cells[c].text = i < cells_.size() ? trim_cell(cells_[i]) : "";
-    }
     if (is_decoration()) return;
-    const auto cell_at = [this](std::size_t i) {
-        return RawCell{i < cells_.size() ? std::string{trim_cell(cells_[i])} : "", {}};
-    };
-    std::ranges::transform(cached_index_, row_.cached.begin(), cell_at);
-    row_.unused.clear();
-    if (++rows_ <= rows_with_unused_cells) {
-        for (const std::size_t i : layout_.unused) row_.unused.emplace_back(header_[i], cell_at(i));
-    }
+    RawRow row{.line = number, .lengths_optional = cells_.size() >= header_.size()};
     if (first_row_cells_ == 0) first_row_cells_ = cells_.size();
     // Some writers end every row, but not the header, with a separator.
     std::size_t used = cells_.size();
     while (cells_.size() == first_row_cells_ && used > header_.size() && cells_[used - 1].empty()) --used;
     if (in_quotes_) {
-        row_.error = "unclosed quote before " + quote_cell(cells_.back());
+        row.error = "unclosed quote before " + quote_cell(cells_.back());
     } else if (used > header_.size()) {
-        row_.error = std::to_string(cells_.size()) + " fields, header has " + std::to_string(header_.size()) +
-                     " (extra: " + quote_cell(cells_[header_.size()]) +
-                     "); quote values that contain the separator";
+        row.error = std::to_string(cells_.size()) + " fields, header has " + std::to_string(header_.size()) +
+                    " (extra: " + quote_cell(cells_[header_.size()]) +
+                    "); quote values that contain the separator";
     }
-    take_(row_);
+    take_(std::move(row), [this](std::size_t i) { return RawCell{std::string{cell(i)}}; });
 }
 
 }  // namespace dynaplan::wire

@@ -25,6 +25,7 @@ public:
 private:
     void split(std::string_view line);
     void continue_split(std::string_view line);
+    [[nodiscard]] std::string_view cell(std::size_t index) const;
     [[nodiscard]] bool is_decoration() const;
     void emit(std::uint64_t number);
 
@@ -33,8 +34,6 @@ private:
     std::string separators_ = ",;\t|";
     RequestLayout layout_;
     std::vector<std::string> header_;
-    PerCachedColumn<std::size_t> cached_index_{};  // beyond the header if there is no such column
-    std::size_t rows_ = 0;
     std::size_t first_row_cells_ = 0;
 
     std::vector<std::string> cells_;
@@ -42,7 +41,6 @@ private:
     bool text_after_quote_ = false;
     std::vector<std::pair<std::uint64_t, std::string>> open_lines_;  // of a row with a line break in a cell
     std::size_t open_bytes_ = 0;
-    RawRow row_;
 };
 
 }  // namespace dynaplan::wire

@@ -16,6 +16,7 @@ std::string_view to_string(RequestFormat format) {
         case RequestFormat::aiperf: return "AIPerf JSONL";
         case RequestFormat::vllm_bench: return "vLLM benchmark JSON";
         case RequestFormat::json: return "plain JSON";
+        case RequestFormat::otlp: return "OTLP JSON";
     }
     return "unknown";
 }

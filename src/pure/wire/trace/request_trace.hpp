@@ -30,6 +30,7 @@ enum class RequestFormat : std::uint8_t {
     aiperf,         // profile_export.jsonl
     vllm_bench,     // parallel arrays: start_times, input_lens, output_lens
     json,           // other JSON with usual names
+    otlp,           // OpenTelemetry spans with token counts as attributes
 };
 std::string_view to_string(RequestFormat format);  // as it is shown: "Mooncake JSONL"
 
@@ -83,6 +84,7 @@ struct RequestTraceInfo {
     RowProblems invalid;
     RowProblems outliers;
     RowProblems carried;              // used, with the lengths of an earlier row
+    RowProblems empty;                // periods without any value, which have no traffic
     std::vector<TraceDamage> damage;  // the first few
     std::uint64_t damages = 0;
     bool operator==(const RequestTraceInfo&) const = default;

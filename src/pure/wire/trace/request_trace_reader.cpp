@@ -1,8 +1,10 @@
 #include "wire/trace/request_trace_reader.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "wire/base/cell_text.hpp"
+#include "wire/trace/json_splitter.hpp"
 #include "wire/trace/request_json.hpp"
 #include "wire/trace/request_table.hpp"
 #include "wire/trace/request_values.hpp"
@@ -13,12 +15,15 @@ namespace dynaplan::wire {
 namespace {
 
 constexpr std::size_t preamble_lines_max = 100;
+constexpr std::size_t preamble_line_bytes = std::size_t{64} << 10U;
 constexpr std::size_t sample_rows = 1000;
 constexpr std::size_t sample_cell_bytes = 256;
 
 void shorten_for_sample(std::string& text) {
     if (text.size() > sample_cell_bytes) text = text.substr(0, sample_cell_bytes) + "...";
 }
+
+bool starts_json(std::string_view text) { return text.starts_with('{') || text.starts_with('['); }
 
 bool is_comment_line(std::string_view line) {
     return line.starts_with('#') || line.starts_with("//") || line.starts_with("```");
@@ -31,6 +36,22 @@ std::string_view binary_kind(std::string_view start) {
     return start.find('\0') != std::string_view::npos ? "binary or UTF-32" : "";
 }
 
+// Explains text that is often mistaken for a request trace. Empty for other lines.
+std::string_view explain_other_text(std::string_view line) {
+    const auto has = [line](std::string_view text) { return line.find(text) != std::string_view::npos; };
+    if (has(" HTTP/1.") || has(" HTTP/2"))
+        return "this is an HTTP access log, which has no token counts; log each request as JSON with its "
+               "time, "
+               "prompt_tokens and completion_tokens, or read the engines' metrics from Prometheus: dynaplan "
+               "simulate "
+               "http://HOST:9090 --period 7d";
+    if (line.starts_with("# TYPE "))
+        return "this is a page of metrics, which has no history; read that from Prometheus: dynaplan "
+               "simulate "
+               "http://HOST:9090 --period 7d";
+    return {};
+}
+
 }  // namespace
 
 class RequestTraceReader::State {
@@ -39,9 +60,10 @@ public:
         : options_{std::move(options)},
           take_{std::move(take)},
           bytes_max_{limits.line_bytes_max},
-          lines_{limits, TextNormalizer{}},
-          table_{[this](const RawRow& row) { add_row(row); }, limits.line_bytes_max},
-          json_{[this](const RawRow& row) { add_row(row); }} {}
+          lines_{limits},
+          table_{row_taker(), limits.line_bytes_max},
+          json_{row_taker()},
+          splitter_{[this](std::string_view text) { add_document(text); }, limits.line_bytes_max / 8} {}
 
     bool feed(std::string_view bytes) {
         if (!info_.failure) lines_.feed(bytes);
@@ -53,9 +75,12 @@ public:
         lines_.finish();
         read_lines();
         table_.flush();
-        if (!info_.failure && !document_.empty()) read_document();
+        if (!info_.failure && splitter_.held_bytes() > 0)
+            reject(lines_.number(), "the JSON document is truncated, or has an unclosed quote or bracket");
         if (!info_.failure && !values_ && closest_line_ > 0) reject();
-        if (!sample_.empty()) settle();
+        if (!info_.failure && !sample_.empty()) settle();
+        if (!json_.arrays_read().empty())
+            info_.assumptions.push_back("records in " + list_names(json_.arrays_read()));
         info_.damage = lines_.damage();
         info_.damages = lines_.damages();
         if (cut_line_) {
@@ -66,43 +91,84 @@ public:
     }
 
 private:
+    TakeRawRow row_taker() {
+        return [this](RawRow row, const CellAt& cell_at) {
+            values_->fill(row, cell_at);
+            add_row(std::move(row));
+        };
+    }
+
     void read_lines() {
+        using Got = TraceLines::Got;
         while (!info_.failure) {
-            const TraceLines::Got got = lines_.next();
-            if (got == TraceLines::Got::need_more || got == TraceLines::Got::end) return;
-            if (got == TraceLines::Got::line) {
+            const Got got = lines_.next();
+            if (got == Got::need_more || got == Got::end) return;
+            const std::string_view text = trim_cell(lines_.text());
+            if (got == Got::too_long && (values_ ? json_.has_arrays() : starts_json(text)))
+                in_documents_ = true;
+            if (in_documents_) {
+                if (got != Got::line || !is_comment_line(text)) split(lines_.text());
+            } else if (got == Got::line) {
                 add_line(lines_.text());
-            } else if (values_) {
+            } else if (got == Got::too_long && values_) {
                 add_row({.line = lines_.number(), .error = "the line is too long"});
-            } else {
+            } else if (got == Got::too_long) {
                 reject_size();
             }
         }
     }
 
     void add_line(std::string_view line) {
-        if (line.starts_with("\xef\xbb\xbf")) line.remove_prefix(3);
         if (!lines_.has_end()) {
             unterminated_line_ = lines_.number();
             unterminated_offset_ = lines_.offset();
         }
-        const std::string_view text = trim_cell(line);
-        if (text.empty()) return;
         if (is_table_) return table_.add_line(line, lines_.number());
-        if (!values_ && document_.empty()) return search(line);
-        if (is_comment_line(text)) return;
-        if (!values_) {
-            document_.append(text).push_back('\n');
-            if (document_.size() > bytes_max_) reject_size();
-        } else if (json_.parse(text)) {
-            json_.emit(lines_.number());
-        } else {
-            add_row(invalid_json(text));
-        }
+        if (!values_) return search(line);
+        add_json_line(trim_cell(line), lines_.number());
     }
 
-    [[nodiscard]] RawRow invalid_json(std::string_view text) const {
-        return {.line = lines_.number(), .error = "invalid JSON: " + quote_cell(text)};
+    void add_json_line(std::string_view text, std::uint64_t number) {
+        if (is_comment_line(text)) return;
+        if (json_.parse(text)) return json_.emit(number);
+        add_row({.line = number, .error = "invalid JSON: " + quote_cell(text)});
+    }
+
+    void split(std::string_view text) {
+        if (splitter_.held_bytes() == 0) document_line_ = lines_.number();
+        const bool fits = splitter_.add(text) && (!lines_.has_end() || splitter_.add("\n"));
+        if (info_.failure) return;
+        if (!fits) return reject(lines_.number(), "invalid JSON: " + quote_cell(trim_cell(text)));
+        if (splitter_.held_bytes() > bytes_max_) reject_size();
+    }
+
+    void add_document(std::string_view text) {
+        if (info_.failure) return;
+        const std::uint64_t first = std::exchange(document_line_, lines_.number());
+        if (!json_.parse(text))
+            return reject(first, "invalid JSON between this line and line " +
+                                     std::to_string(lines_.number()) +
+                                     "; `python3 -m json.tool FILE` shows the place");
+        if (values_) return json_.emit(first);
+        if (!open_json(text, first)) skip_preamble(text, first);
+    }
+
+    // Takes `text`, which was just parsed, for the first document with records, if it has any.
+    bool open_json(std::string_view text, std::uint64_t number) {
+        if (!accept(json_.open(options_), number)) return false;
+        if (json_.has_arrays() || preamble_.empty()) {
+            json_.emit(number);
+            return true;
+        }
+        // The first requests may have failed, and so lack the fields.
+        for (const auto& [line, earlier] : preamble_) add_json_line(earlier, line);
+        add_json_line(text, number);
+        return true;
+    }
+
+    void skip_preamble(std::string_view text, std::uint64_t number) {
+        preamble_.emplace_back(number, text.substr(0, preamble_line_bytes));
+        if (preamble_.size() == preamble_lines_max || options_.header_line) reject();
     }
 
     // Titles, comments and export details may precede the header or the first record.
@@ -111,36 +177,26 @@ private:
         if (std::cmp_less(number, options_.header_line.value_or(0))) return;
         const std::string_view text = trim_cell(line);
         if (options_.header_line == 0 && is_comment_line(text)) return;
-        const bool bracket = text.starts_with('{') || text.starts_with('[');
+        const bool bracket = starts_json(text);
         if (bracket && json_.parse(text)) {
-            if (accept(json_.open(options_), number)) return json_.emit(number);
-            preamble_.push_back({.line = number, .error = "no time or token counts in " + quote_cell(text)});
+            if (open_json(text, number)) return;
         } else if (bracket && (text.ends_with(',') || text.ends_with('{') || text.ends_with('['))) {
-            document_ = text;
-            document_line_ = number;
+            in_documents_ = true;
+            return split(text);
+        } else if (LayoutMatch header = table_.open(line, options_); header) {
+            accept(std::move(header), number);
+            if (options_.header_line == 0) table_.add_line(line, number);
             return;
-        } else if (LayoutMatch header = table_.open(line, options_); header || !bracket) {
-            if (const auto kind = binary_kind(line); !header && number == 1 && !kind.empty())
-                return reject(number,
-                              "the file is " + std::string{kind} + "; convert it to CSV or JSONL in UTF-8");
-            if (accept(std::move(header), number)) {
-                if (options_.header_line == 0) table_.add_line(line, number);
-                return;
-            }
-            if (!is_comment_line(text)) preamble_.push_back(invalid_json(text));
+        } else if (const auto kind = binary_kind(line); number == 1 && !kind.empty()) {
+            return reject(number,
+                          "the file is " + std::string{kind} + "; convert it to CSV or JSONL in UTF-8");
+        } else if (const auto other = explain_other_text(text); !other.empty()) {
+            accept(tl::unexpected{LayoutMismatch{2, std::string{other}}}, number);
         } else {
-            preamble_.push_back(invalid_json(text));
-            accept(tl::unexpected{LayoutMismatch{1, preamble_.back().error}}, number);
+            accept(bracket ? tl::unexpected{LayoutMismatch{1, "invalid JSON: " + quote_cell(text)}} : header,
+                   number);
         }
-        if (++searched_ == preamble_lines_max || options_.header_line) reject();
-    }
-
-    void read_document() {
-        if (!json_.parse(document_))
-            return reject(
-                document_line_,
-                "invalid JSON; expected one document, or one object per line without trailing commas");
-        if (accept(json_.open(options_), document_line_)) json_.emit(document_line_);
+        skip_preamble(text, number);
     }
 
     bool accept(LayoutMatch layout, std::uint64_t line) {
@@ -154,16 +210,13 @@ private:
         is_table_ = layout->separator != '\0';
         info_.format = layout->format;
         info_.numbered_by_record = json_.has_arrays();
-        info_.assumptions.push_back("columns " + layout->mapping());
         if (is_table_) {
             info_.assumptions.push_back(
                 "separator " + (layout->separator == '\t' ? "tab" : quote_cell({&layout->separator, 1})));
             if (line > 1 && options_.header_line != 0)
                 info_.assumptions.push_back("header on line " + std::to_string(line));
-        } else {
-            if (options_.separator)
-                info_.warnings.push_back(options_.name("separator") + " has no effect on JSON");
-            if (!json_.has_arrays()) sample_ = std::exchange(preamble_, {});
+        } else if (options_.separator) {
+            info_.warnings.push_back(options_.name("separator") + " has no effect on JSON");
         }
         if (!layout->duplicate.empty())
             info_.failure = {line,
@@ -178,27 +231,22 @@ private:
     void reject() { reject(closest_line_, closest_.message); }
     void reject_size() {
         reject(lines_.number(), "the line or JSON document exceeds " + std::to_string(bytes_max_ >> 20U) +
-                                    " MiB; write one request per line, or remove unused fields");
+                                    " MiB, and has no long array of records; write one request per line");
     }
 
-    void add_row(const RawRow& row) {
+    void add_row(RawRow row) {
         if (info_.failure) return;
-        row_ = row;
-        values_->normalize(row_);
-        if (settled_) return convert(row_);
-        RawRow& kept = sample_.emplace_back(row_);
+        if (settled_) return convert(row);
+        RawRow& kept = sample_.emplace_back(std::move(row));
         for (RawCell& cell : kept.cells) shorten_for_sample(cell.text);
         for (RawCell& cell : kept.cached) shorten_for_sample(cell.text);
-        for (auto& [name, cell] : kept.unused) {
-            shorten_for_sample(name);
-            shorten_for_sample(cell.text);
-        }
+        for (RawCell& cell : kept.unused) shorten_for_sample(cell.text);
         if (sample_.size() >= sample_rows) settle();
     }
 
     void settle() {
         settled_ = true;
-        const RequestValues::Sample sample = std::exchange(sample_, {});
+        RequestValues::Sample sample = std::exchange(sample_, {});
         if (const auto inferred = values_->infer(sample); !inferred) info_.failure = inferred.error();
         if (info_.failure) return;
         for (const RawRow& row : sample) convert(row);
@@ -222,19 +270,19 @@ private:
     TraceLines lines_;
     RequestTable table_;
     RequestJson json_;
+    JsonSplitter splitter_;
     RequestTraceInfo info_;
 
-    std::size_t searched_ = 0;
-    std::vector<RawRow> preamble_;  // invalid rows, if the file turns out to be JSON lines
+    std::vector<std::pair<std::uint64_t, std::string>>
+        preamble_;  // rows, if the file turns out to be JSON lines
     LayoutMismatch closest_{-1, {}};
     std::uint64_t closest_line_ = 0;
-    std::string document_;  // JSON that spans lines
+    bool in_documents_ = false;  // the rest of the file goes through the splitter
     std::uint64_t document_line_ = 0;
 
     std::unique_ptr<RequestValues> values_;  // set once the layout is known
     bool is_table_ = false;
     RequestValues::Sample sample_;
-    RawRow row_;
     bool settled_ = false;
 
     std::uint64_t unterminated_line_ = 0;

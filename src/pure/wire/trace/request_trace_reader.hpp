@@ -1,7 +1,8 @@
 // Reads one request trace file (docs/reference/traces.md), plain or gzip, from pieces of any size.
 //
 // The reader finds the header or first record, infers units and formats from the first rows, and then
-// streams. It holds that sample and one line, or one JSON document of at most the line limit.
+// streams. It holds that sample and one line. A JSON document that spans lines, or exceeds the line limit,
+// is read in parts.
 #pragma once
 
 #include <cstdint>

@@ -39,6 +39,16 @@ struct ReadingVotes {
 
 }  // namespace
 
+void RequestValues::fill(RawRow& row, const CellAt& cell_at) {
+    const auto cell = [&cell_at](std::optional<std::size_t> index) {
+        return index ? cell_at(*index) : RawCell{};
+    };
+    std::ranges::transform(layout_.index, row.cells.begin(), cell);
+    std::ranges::transform(layout_.cached, row.cached.begin(), cell);
+    for (const std::size_t index : layout_.unused) row.unused.push_back(cell_at(index));
+    normalize(row);
+}
+
 void RequestValues::normalize(RawRow& row) {
     RawCell& time = row.cells[time_column];
     const RawCell& date = row.cells[date_column];
@@ -68,7 +78,15 @@ void RequestValues::normalize(RawRow& row) {
     if (period == column.per_seconds) count.text.resize(text.size());
 }
 
-RequestValues::Inferred RequestValues::infer(const Sample& sample) {
+RequestValues::Inferred RequestValues::infer(Sample& sample) {
+    choose_time_column(sample);
+    Inferred done = infer_layout(sample);
+    info_.assumptions.insert(info_.assumptions.begin(), "columns " + layout_.mapping());
+    layout_.unused.clear();  // later rows need no other cells
+    return done;
+}
+
+RequestValues::Inferred RequestValues::infer_layout(const Sample& sample) {
     if (auto done = infer_decimal(sample); !done) return done;
     int dates = 0;
     int numbers = 0;
@@ -277,13 +295,17 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     }
     check_counters(sample);
     check_single_requests(sample, times);
-    bool aggregated = false;
+    const auto count_of = [this](const RawRow& row) {
+        return row.error.empty() ? requests(row).value_or(0.0) : 0.0;
+    };
+    const bool aggregated = std::ranges::any_of(
+        sample, [&](const RawRow& row) { return count_of(row) != 0.0 && count_of(row) != 1.0; });
+    if (auto done = aggregated ? choose_totals(sample) : Inferred{}; !done) return done;
+    // The first rows may lack their lengths.
     for (const RawRow& row : sample) {
-        const double count = row.error.empty() ? requests(row).value_or(0.0) : 0.0;
-        if (count == 0.0) continue;
-        aggregated = aggregated || count != 1.0;
         for (const TraceColumn c : {isl_column, osl_column}) {
-            if (const auto value = length(row, c, count); value && !last_length_[c]) last_length_[c] = *value;
+            if (last_length_[c] || count_of(row) == 0.0) continue;
+            if (const auto value = length(row, c, count_of(row))) last_length_[c] = *value;
         }
     }
     info_.assumptions.push_back(aggregated ? significant_digits(info_.row_seconds) + " s per row"
@@ -291,10 +313,6 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     if (aggregated && info_.row_seconds == 0.0)
         info_.warnings.push_back("the rows have no duration, so their requests arrive at once; set " +
                                  options_.name("row-seconds"));
-    if (aggregated && layout_.possible_totals)
-        info_.warnings.push_back(
-            "assuming that token counts are means per request; if they are totals per row, set " +
-            options_.name("columns") + " isl_total=NAME,osl_total=NAME");
     return {};
 }
 
@@ -374,7 +392,16 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     if (!row.error.empty()) return tl::unexpected{RowProblem{row.line, row.error}};
     const auto at = seconds(row);
     if (!at) return tl::unexpected{at.error()};
-    const auto count = requests(row);
+    const auto missing = [&row](TraceColumn c) {
+        return !row.cells[c].number && is_missing_value(row.cells[c].text);
+    };
+    const auto no_tokens = [&](TraceColumn c) { return missing(c) || number(row, c) == 0.0; };
+    auto count = requests(row);
+    if (!count && row.lengths_optional && missing(count_column) && no_tokens(isl_column) &&
+        no_tokens(osl_column)) {
+        info_.empty.add(count.error());
+        count = 0.0;
+    }
     if (!count) return tl::unexpected{count.error()};
     const bool single = *count == 1.0 && !layout_.columns[count_column].derived;
     Arrivals out{at_seconds(*at), Seconds{single ? 0.0 : info_.row_seconds}, *count, 0.0, 0.0};
@@ -383,8 +410,8 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     for (const TraceColumn c : {isl_column, osl_column}) {
         const auto value = length(row, c, *count);
         if (!value) {
-            const bool missing = !row.cells[c].number && is_missing_value(row.cells[c].text);
-            if (!missing || !row.lengths_optional || !last_length_[c]) return tl::unexpected{value.error()};
+            if (!missing(c) || !row.lengths_optional || !last_length_[c])
+                return tl::unexpected{value.error()};
             carried = value.error();
         }
         (c == isl_column ? out.isl : out.osl) = value.value_or(last_length_[c].value_or(0.0));

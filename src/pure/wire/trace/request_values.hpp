@@ -22,13 +22,16 @@ public:
     RequestValues(RequestLayout layout, const RequestTraceOptions& options, RequestTraceInfo& info)
         : layout_{std::move(layout)}, options_{options}, info_{info} {}
 
-    // Joins a date and a time of day, and removes the unit of a rate. Call it first, on every row.
-    void normalize(RawRow& row);
-    // Fails if the sample is ambiguous.
-    Inferred infer(const Sample& sample);
+    // Puts the cells into a row. Call it first, on every row.
+    void fill(RawRow& row, const CellAt& cell_at);
+    // Fails if the sample is ambiguous. Updates its rows if it chooses another time column.
+    Inferred infer(Sample& sample);
     tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
 
 private:
+    // Joins a date and a time of day, and removes the unit of a rate.
+    void normalize(RawRow& row);
+    Inferred infer_layout(const Sample& sample);
     Inferred infer_decimal(const Sample& sample);
     Inferred infer_date_order(const Sample& sample);
     bool infer_year_first(const Sample& sample);
@@ -38,6 +41,8 @@ private:
     [[nodiscard]] bool has_compact_dates(const Sample& sample) const;
 
     // In request_doubts.cpp.
+    void choose_time_column(Sample& sample);
+    Inferred choose_totals(const Sample& sample);
     Inferred check_time_column(const Sample& sample);
     void check_counters(const Sample& sample);
     void check_single_requests(const Sample& sample, const SampleSpacing& times);

@@ -13,7 +13,7 @@ constexpr std::size_t kept_bytes = std::size_t{4} << 20U;
 // Going back must not make a hostile file cost more than a few passes over it.
 constexpr std::uint64_t searched_again_free = std::uint64_t{16} << 20U;
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+constexpr std::string_view gzip_member_start = "\x1f\x8b";
 constexpr std::size_t member_header_bytes = 10;
 
 unsigned char byte_at(std::string_view bytes, std::size_t i) { return static_cast<unsigned char>(bytes[i]); }
@@ -60,14 +60,8 @@ TraceTextSource::Got TraceTextSource::read(std::string& text) {
 }
 
 bool TraceTextSource::find_form() {
-    if (available() < byte_order_mark.size() && !finished_) return false;
-    const std::string_view start = bytes_;
-    if (start.size() >= 2 && byte_at(start, 0) == 0x1f && byte_at(start, 1) == 0x8b) {
-        form_ = Form::gzip;
-        return true;
-    }
-    form_ = Form::plain;
-    if (start.starts_with(byte_order_mark)) at_ = byte_order_mark.size();
+    if (available() < gzip_member_start.size() && !finished_) return false;
+    form_ = bytes_.starts_with(gzip_member_start) ? Form::gzip : Form::plain;
     return true;
 }
 

@@ -31,7 +31,6 @@ public:
     void finish() { finished_ = true; }
     Got read(std::string& text);
 
-    [[nodiscard]] bool compressed() const { return form_ == Form::gzip; }
     // Damage found by the last call of read(), once.
     std::optional<TraceDamage> take_damage();
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "fpm_bytes.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "../proto_page.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "support/wire_tools.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"
@@ -14,7 +15,6 @@
 #include "wire/fpm/fpm_json.hpp"
 #include "wire/trace/fpm_trace_path.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
-#include "wire/trace/fpm_trace_writer.hpp"
 
 namespace dynaplan::wire {
 namespace {
@@ -109,7 +109,7 @@ TEST_CASE("proto/fpm_trace.md: the sample line is read and written again") {
 TEST_CASE("proto/fpm_trace.md: causes, kinds of damage, limits and names are those of the code") {
     const auto tables = tables_of("fpm_trace.md");
     const auto& causes = tables.at("cause").at(0);
-    REQUIRE(causes.size() == trace_line_cause_count);
+    REQUIRE(causes.size() == static_cast<std::size_t>(TraceLineCause::too_long) + 1);
     for (std::size_t i = 0; i < causes.size(); ++i) {
         CHECK(causes[i][0] == to_string(static_cast<TraceLineCause>(i)));
     }
@@ -119,8 +119,7 @@ TEST_CASE("proto/fpm_trace.md: causes, kinds of damage, limits and names are tho
         CHECK(kinds[i][0] == to_string(static_cast<TraceDamageKind>(i)));
     }
     const TraceReaderLimits limits;
-    const std::uint64_t ours[] = {limits.line_bytes_max, limits.expansion_max, limits.expansion_free_bytes,
-                                  trace_flush_bytes, trace_roll_bytes_default};
+    const std::uint64_t ours[] = {limits.line_bytes_max, limits.expansion_max, limits.expansion_free_bytes};
     const auto& stated = tables.at("limit").at(0);
     REQUIRE(stated.size() == std::size(ours));
     for (std::size_t i = 0; i < stated.size(); ++i) CHECK(std::stoull(stated[i][1]) == ours[i]);

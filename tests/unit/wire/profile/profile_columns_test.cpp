@@ -57,7 +57,9 @@ TEST_CASE("profile columns: text that is no JSON object is refused") {
 
 TEST_CASE("profile columns: a syntax error names its line, and mentions NaN only if that is the cause") {
     const auto error = [](std::string_view text) { return read_profile_json(text).error().message; };
-    CHECK(error("{\n\"NaN\": [1],\n}\n") == "has invalid JSON at line 3");
+    CHECK(error("{\n\"NaN\": [1],\n}\n") ==
+          "has invalid JSON at line 3: remove the comma after the last value");
+    CHECK(error("// ms\n{}") == "has invalid JSON at line 1: JSON has no comments");
     CHECK(error("{\n\"a\n\": 1}") == "has invalid JSON at line 2");
     CHECK(error("{\n\"a\": [1e999]\n}") == "has invalid JSON at line 2");
     CHECK(error("{\n\"a\": [1") == "has invalid JSON at line 2");

@@ -1,12 +1,13 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "../fpm/fpm_bytes.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "wire/base/gzip.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
-#include "wire/trace/fpm_trace_writer.hpp"
 
 namespace dynaplan::wire {
 namespace {
@@ -31,14 +32,12 @@ std::string lines(std::int64_t first, std::int64_t last) {
 // Everything that a reader says, in words.
 struct Story {
     std::vector<std::int64_t> counters;
-    std::vector<std::string> rest;  // "other 3@120: text", "refused 2@60: bad_json"
+    std::vector<std::string> rest;  // "other 3: text", "refused 2: bad_json"
     std::vector<std::string> damage;
     TraceCounts counts;
 };
 
-std::string place(const TraceReader& reader) {
-    return std::to_string(reader.line_number()) + "@" + std::to_string(reader.line_offset()) + ": ";
-}
+std::string place(const TraceReader& reader) { return std::to_string(reader.line_number()) + ": "; }
 
 Story read(std::string_view bytes, std::size_t piece = 1 << 16, TraceReaderLimits limits = {}) {
     Story story;
@@ -74,7 +73,7 @@ TEST_CASE("trace reader: plain text, fed in any pieces") {
         const Story story = read(text, piece);
         CHECK(story.counters == Counters{1, 2, 3, 4, 5});
         CHECK(story.damage.empty());
-        CHECK(story.counts.lines == 5);
+        CHECK(story.counts.records == 5);
     }
 }
 
@@ -95,13 +94,21 @@ TEST_CASE("trace reader: a byte order mark, empty lines and carriage returns are
     text.insert(text.size() - 1, "\r");
     const Story story = read("\xef\xbb\xbf" + text + "\n  \t\r\n" + lines(2, 2));
     CHECK(story.counters == Counters{1, 2});
-    CHECK(story.counts.empty_lines == 2);
-    CHECK(story.counts.lines == 2);
+    CHECK(story.rest.empty());
+}
+
+TEST_CASE("trace reader: CR line ends and UTF-16 are read") {
+    std::string text = lines(1, 3);
+    std::string wide = "\xff\xfe";
+    for (const char c : text) wide += {c, '\0'};
+    std::ranges::replace(text, '\n', '\r');
+    CHECK(read(text).counters == Counters{1, 2, 3});
+    CHECK(read(wide, 7).counters == Counters{1, 2, 3});
 }
 
 TEST_CASE("trace reader: an empty file is the end, at once") {
     const Story story = read("");
-    CHECK(story.counts.lines == 0);
+    CHECK(story.rest.empty());
     CHECK(story.damage.empty());
 }
 
@@ -109,23 +116,17 @@ TEST_CASE("trace reader: other lines are handed over, bad ones named with their 
     const std::string first = lines(1, 1);
     const Story story = read(first + "{\"t\":5,\"event\":\"tick\"}\nnonsense\n\n" + lines(2, 2));
     CHECK(story.counters == Counters{1, 2});
-    const std::string offset = std::to_string(first.size());
-    CHECK(story.rest == Texts{"other 2@" + offset + ": {\"t\":5,\"event\":\"tick\"}",
-                              "refused 3@" + std::to_string(first.size() + 23) + ": bad_json"});
+    CHECK(story.rest == Texts{"other 2: {\"t\":5,\"event\":\"tick\"}", "refused 3: bad_json"});
     CHECK(story.counts.records == 2);
-    CHECK(story.counts.other_lines == 1);
-    CHECK(story.counts.refused[static_cast<std::size_t>(TraceLineCause::bad_json)] == 1);
-    CHECK(story.counts.lines == 4);
 }
 
-TEST_CASE("trace reader: a refused report is counted by its own cause too") {
+TEST_CASE("trace reader: a refused report names its own cause") {
     TraceRecord record = record_of(1);
     record.fpm.dp_rank = -1;
     std::string text;
     append_trace_line(text, record);
     const Story story = read(text);
-    CHECK(story.rest == Texts{"refused 1@0: bad_fpm: negative"});
-    CHECK(story.counts.refused_fpm[static_cast<std::size_t>(FpmError::negative)] == 1);
+    CHECK(story.rest == Texts{"refused 1: bad_fpm: negative"});
 }
 
 TEST_CASE("trace reader: the last line needs no line end, but what is no JSON was cut") {
@@ -137,8 +138,7 @@ TEST_CASE("trace reader: the last line needs no line end, but what is no JSON wa
     const Story cut = read(one + lines(2, 2).substr(0, 100));
     CHECK(cut.counters == Counters{1});
     CHECK(cut.damage == Texts{"cut_line@" + std::to_string(one.size())});
-    CHECK(cut.counts.cut_text_bytes == 100);
-    CHECK(cut.counts.lines == 1);
+    CHECK(cut.rest.empty());
 }
 
 TEST_CASE("trace reader: of a cut last member the complete lines before the cut are kept") {
@@ -150,7 +150,7 @@ TEST_CASE("trace reader: of a cut last member the complete lines before the cut 
         CHECK(story.damage == Texts{"cut_member@" + std::to_string(first.size())});
         for (std::size_t i = 0; i < story.counters.size(); ++i)
             CHECK(story.counters[i] == static_cast<int>(i) + 1);
-        CHECK(story.counts.lines == story.counters.size());
+        CHECK(story.rest.empty());
     }
     CHECK(read(first + second.substr(0, second.size() / 2)).counters.size() > 100);
 }
@@ -200,10 +200,7 @@ TEST_CASE("trace reader: a line longer than the limit is skipped and counted, it
         for (const std::size_t piece : {std::size_t{100}, std::size_t{1} << 16U}) {
             const Story story = read(zipped ? gzip_member(text) : text, piece, limits);
             CHECK(story.counters == Counters{1, 2});
-            CHECK(story.rest.size() == 2);
-            CHECK(story.rest[0] == "refused 2@" + std::to_string(lines(1, 1).size()) + ": too_long");
-            CHECK(story.counts.refused[static_cast<std::size_t>(TraceLineCause::too_long)] == 2);
-            CHECK(story.counts.lines == 4);
+            CHECK(story.rest == Texts{"refused 2: too_long", "refused 4: too_long"});
         }
     }
 }
@@ -218,39 +215,9 @@ TEST_CASE("trace reader: a gzip bomb is stopped at the expansion limit") {
         const Story story = read(good + bomb + gzip_member(lines(3, 3)), 4096, limits);
         CHECK(story.counters == Counters{1, 2});
         CHECK(story.damage == Texts{"expansion_limit@" + std::to_string(good.size())});
-        CHECK(story.counts.empty_lines < 10'000'000);
     }
     CHECK(read(good + gzip_member(std::string(50'000, '\n')) + gzip_member(lines(3, 3)), 4096, limits)
               .counters == Counters{1, 2, 3});
-}
-
-TEST_CASE("trace writer: members of complete lines, refusing what no reader takes") {
-    TraceWriter writer;
-    CHECK(writer.take_member().empty());
-    REQUIRE(writer.append(record_of(1)).has_value());
-    REQUIRE(writer.append(record_of(2)).has_value());
-    TraceRecord bad = record_of(3);
-    bad.fpm.pass.counter_id = -1;
-    CHECK(writer.append(bad).error() == FpmError::negative);
-    bad = record_of(3);
-    bad.fpm.version = 2;
-    CHECK(writer.append(bad).error() == FpmError::unsupported_version);
-    CHECK_FALSE(writer.flush_due());
-    const std::string bytes = writer.take_member();
-    CHECK(writer.empty());
-    CHECK(gunzip(bytes, 1 << 20) == lines(1, 2));
-    for (int i = 0; !writer.flush_due(); ++i) REQUIRE(writer.append(record_of(i)).has_value());
-    CHECK(writer.text_bytes() >= trace_flush_bytes);
-    CHECK(read(bytes + writer.take_member()).counters.size() > 1000);
-}
-
-TEST_CASE(
-    "trace writer: a segment is full before the line that would pass the roll size, unless it is empty") {
-    CHECK_FALSE(trace_segment_full(0, 10, 5));
-    CHECK_FALSE(trace_segment_full(90, 10, 100));
-    CHECK(trace_segment_full(91, 10, 100));
-    CHECK(trace_segment_full(1, 101, 100));
-    CHECK(trace_segment_full(~0ULL, ~0ULL, 100));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "../fpm/fpm_bytes.hpp"
+#include "support/fpm_trace_writer.hpp"
 #include "wire/trace/fpm_trace.hpp"
 
 namespace dynaplan::wire {
@@ -104,6 +105,7 @@ TEST_CASE("trace line: each refusal has its cause") {
 
 TEST_CASE("trace line: every cause has a name of its own") {
     std::set<std::string> names;
+    constexpr int trace_line_cause_count = static_cast<int>(TraceLineCause::too_long) + 1;
     for (int i = 0; i < trace_line_cause_count; ++i) names.emplace(to_string(static_cast<TraceLineCause>(i)));
     CHECK(names.size() == trace_line_cause_count);
     CHECK(names.count("unknown") == 0);
