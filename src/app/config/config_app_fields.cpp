@@ -288,7 +288,8 @@ std::vector<AppField> decision_rows() {
         row<&C::etcd, &E::ca>("etcd", "ca", {.environment = "ETCD_AUTH_CA"}, "CA bundle for verifying etcd."),
         row<&C::etcd, &E::client_cert>("etcd", "client_cert", {.environment = "ETCD_AUTH_CLIENT_CERT"},
                                        "Client certificate file."),
-        row<&C::etcd, &E::client_key>("etcd", "client_key", {.environment = "ETCD_AUTH_CLIENT_KEY"},
+        row<&C::etcd, &E::client_key>("etcd", "client_key",
+                                      {.secret = true, .environment = "ETCD_AUTH_CLIENT_KEY"},
                                       "Private key file for etcd.client_cert."),
     };
 }

@@ -191,6 +191,15 @@ TEST_CASE("show: each value says where it comes from, and secrets stay hidden") 
     CHECK(Json::parse(json.out)["origins"]["ttft"] == Json{{"from", "flag"}, {"place", "--ttft"}});
 }
 
+TEST_CASE("show: a private key given as PEM text stays out of the output and the journal") {
+    const auto loaded = load(R"({"etcd": {"client_cert": "-----BEGIN CERTIFICATE-----",
+                                          "client_key": "-----BEGIN PRIVATE KEY-----hunter2"}})");
+    REQUIRE(loaded.ok());
+    for (const std::string& text : {show_config(loaded), show_config_json(loaded), header_config(loaded)})
+        CHECK(text.find("hunter2") == std::string::npos);
+    CHECK(load(header_config(loaded)).ok());
+}
+
 TEST_CASE("check: exit code 0 for a valid configuration, 2 with every problem on stderr") {
     const TestFolder folder;
     ConfigRequest request;
