@@ -94,7 +94,7 @@ function inputsCard({inputs}) {
 
 function decisionCards({data, time, panels: shown}) {
   const roles = ROLES.filter((role) => shown.some((panel) => panel.id === role));
-  const columns = ['Time', ...roles.map((role) => ({name: capitalized(roleLabel(data.mode, role)), kind: 'number'})), {name: 'Reason', kind: 'prose'}];
+  const columns = ['Time', ...roles.map((role) => ({name: roles.length > 1 ? capitalized(role) : 'Replicas', kind: 'number'})), {name: 'Reason', kind: 'prose'}];
   return data.courses.filter((course) => course.decisions.length).map((course) => {
     const desired = {prefill: course.prefill[0], decode: course.decode[0]};
     const rows = course.decisions.map((decision) => {
