@@ -1,5 +1,4 @@
-# The decoders on any bytes. The corpus and seeded inputs run as plain tests; with -Dfuzzers=true (clang) each target
-# becomes a libFuzzer program: build/tests/fuzz/fuzz_fpm tests/fuzz/corpus/fpm
+# The decoders on any bytes. The corpus and seeded inputs run as plain tests. tools/fuzz runs the same targets under libFuzzer.
 fuzz_inc = include_directories('..')
 # By the name of the target and of its folder in the corpus.
 fuzz_targets = {
@@ -31,26 +30,16 @@ foreach target, sources : fuzz_targets
   fuzz_src += sources
 endforeach
 # The parsers of the edge are compiled in, so that the sanitized build of src/pure needs no network code.
-fuzz_test_units = custom_target(command: unify, output: units.format('fuzz_test').split(),
-  input: [fuzz_src, connector_lease_src, net_credential_src, files('corpus_test.cpp', 'generator.cpp')])
-fuzz_test = executable('fuzz_test', fuzz_test_units, include_directories: fuzz_inc,
-  cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')],
-  dependencies: [core_dep, wire_tools_dep, wire_dep, plan_dep, profile_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, test_dep])
+fuzz_target_units = custom_target(command: unify, output: units.format('fuzz_targets').split(),
+  input: [fuzz_src, connector_lease_src, net_credential_src])
+fuzz_uses = [core_dep, wire_tools_dep, wire_dep, plan_dep, profile_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep]
+fuzz_lib = static_library('fuzz_targets', fuzz_target_units, include_directories: fuzz_inc, dependencies: fuzz_uses)
+fuzz_test = executable('fuzz_test', 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc, link_with: fuzz_lib,
+  cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')], dependencies: [fuzz_uses, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)
 test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long'],
   timeout: 1200)
 if get_option('fuzzers')
-  fuzz_args = ['-fsanitize=fuzzer,address,undefined']
-  # What is tried is compiled again, so that libFuzzer sees which of its branches an input takes.
-  fuzz_traced = static_library('fuzz_traced', wire_fpm_src, wire_request_src, wire_step_src, wire_event_plane_src, wire_profile_src,
-    wire_metrics_src, wire_planner_src, plan_sources, app_config_src, schedule_src, connector_lease_src, net_credential_src,
-    include_directories: [pure, include_directories('../../src')], implicit_include_directories: false,
-    cpp_args: ['-fsanitize=fuzzer-no-link,address,undefined'],
-    dependencies: [core_dep, model_dep, forecast_dep, profile_dep, simdjson_dep, msgpack_dep, zlib_dep, zip_dep, json_dep, yaml_dep, cli_dep, connector_dep])
-  foreach target, sources : fuzz_targets
-    executable('fuzz_' + target, sources, 'libfuzzer.cpp', link_with: fuzz_traced,
-      include_directories: [fuzz_inc, pure, include_directories('../../src')],
-      cpp_args: fuzz_args + ['-DFUZZ_TARGET=try_' + target], link_args: fuzz_args,
-      dependencies: [core_dep, wire_tools_dep, connector_dep, schedule_dep, profile_dep, msgpack_dep, simdjson_dep, json_dep, zlib_dep])
-  endforeach
+  executable('fuzzer', 'libfuzzer.cpp', include_directories: fuzz_inc, link_with: fuzz_lib, link_args: '-fsanitize=fuzzer',
+    dependencies: fuzz_uses)
 endif
