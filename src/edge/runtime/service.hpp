@@ -61,10 +61,12 @@ public:
     struct Parts {
         port::Clock& clock;
         decision::DecisionStore& store;
-        const port::BusCounts& bus;  // whether reports can arrive
+        port::BusCounts& bus;  // whether reports can arrive, and how many were refused
     };
     // Engines that have said nothing for so long are missing again (DESIGN 6).
     static constexpr Seconds engines_missing_after{60.0};
+    // Each engine has a model of its own, so FPMs of further engines are refused.
+    static constexpr std::size_t max_engines = 16'384;
     // A store that could not be read is asked again after this.
     static constexpr Seconds store_retry_after{1.0};
 
@@ -154,6 +156,7 @@ public:
     std::function<void()> on_change;
 
 private:
+    [[nodiscard]] bool exceeds_engine_limit(const Event&) const;
     void feed(Event&);
     // True if the event had effects. `begun` is the current time.
     bool step(Event&, TimePoint begun);
@@ -177,7 +180,7 @@ private:
     [[nodiscard]] TimePoint earliest_due() const;
 
     port::Clock& clock_;
-    const port::BusCounts& bus_;
+    port::BusCounts& bus_;
     port::NullJournal none_;
     port::Journal* journal_ = &none_;
     port::TrafficSource* traffic_source_ = nullptr;

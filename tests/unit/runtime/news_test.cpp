@@ -37,6 +37,17 @@ void slow_passes(Rig& rig, int passes, double factor) {
 
 }  // namespace
 
+TEST_CASE("news: engines above the limit are refused, and known ones are still heard") {
+    Rig rig;
+    News news{rig.service, rig.bus};
+    for (std::size_t i = 0; i < Service::max_engines + 2; ++i) rig.pass(std::to_string(i), 1, calm);
+    rig.pass("0", 2, calm);
+    CHECK(rig.service.planner().engines().known(Role::decode) == Service::max_engines);
+    CHECK(rig.bus.refused.at("too_many_engines") == 2);
+    CHECK(rig.journal.events.size() == Service::max_engines + 1);
+    CHECK(said(news.look(), "at most 16384 engines", true));
+}
+
 TEST_CASE("news: each rejected publisher is named once") {
     Rig rig;
     News news{rig.service, rig.bus};
