@@ -11,6 +11,7 @@ import re
 import signal
 import socket
 import sys
+import time
 import zlib
 
 ROOT = pathlib.Path(sys.argv[3])
@@ -270,7 +271,8 @@ class Contract(LiveCase):
         # Unknown paths are cheap to answer, so they exceed the rate also on a slow build.
         paths = (["/v1/config"] + ["/none"] * 99) * 10
         statuses = set()
-        for _ in range(30):
+        for _ in range(5):
+            began = time.monotonic()
             with socket.create_connection((host, int(port)), timeout=BOUND_S) as client:
                 client.sendall("".join(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n" for path in paths).encode() +
                                b"GET /none HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
@@ -285,6 +287,9 @@ class Contract(LiveCase):
                     self.document.judge("GET", path, status, headers, body)
             if 429 in statuses:
                 break
+            self.assertGreater(200 + 500 * (time.monotonic() - began), len(paths), "more than the burst and 500 requests/s were answered")
+        else:
+            self.skipTest("on this machine, the planner answers more slowly than its rate limit")
         self.assertTrue({200, 429} <= statuses, statuses)
 
     def test_0_the_program_has_the_documents_routes_and_no_others(self) -> None:

@@ -172,7 +172,8 @@ class Watch(LiveCase):
         self.assertEqual(json.loads(first.out.text)["decision_id"], 1)
         planner.call("POST", "/v1/decisions/1/complete")
         second = self.decisions("watch", "--url", planner.url, "--timeout", "0")
-        self.assertEqual((second.wait(), second.out.text), (4, ""))
+        self.assertEqual(second.wait(), 4)
+        self.assertIn([json.loads(line)["decision_id"] for line in second.out.lines], ([], [2]))  # the fleet still grows
         third = self.decisions("watch", "--url", planner.url, "--after", "-1", "--count", "2")
         self.assertEqual(third.wait(), 0)
         self.assertEqual([json.loads(line)["decision_id"] for line in third.out.lines], [0, 1])
