@@ -27,6 +27,7 @@ START_S = 0.12  # what a planner takes to start, about; with a lease, also until
 SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02", "policy.guard_deadline_s=0.05",
             f"decisions.timeout_s={TIMEOUT_S}",
             "policy.engine_silent_s=0.15")  # ends the wait for all engines after a restart within one short life
+MORE_LIVES = 50
 
 
 class Run:
@@ -101,6 +102,10 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
             engines.started()
         for _ in range(arguments.kills):
             this.life(engines, buses)
+        # A slow planner can be killed before it has decided anything.
+        for _ in range(MORE_LIVES):
+            if len(this.record.state) < arguments.kills:
+                this.life(engines, buses)
         for scheduler in schedulers:
             scheduler.stop()
         # Without reports there are no new decisions, which would not have the time to end.
@@ -111,7 +116,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
     did = {what: sum(s.did[what] for s in schedulers) for what in schedulers[0].did}
     print(f"kills: {this.kills}, seed {arguments.seed}; schedulers: {did}")
     print("| store | kills | decisions | acknowledged | failed | timed out | superseded | segments replayed | restart to lead, longest s |")
-    print(f"| {arguments.store} | {arguments.kills} | {len(this.record.state)} | {counts['acknowledged']} | {counts['failed']} | {counts['timed_out']} "
+    print(f"| {arguments.store} | {sum(this.kills.values())} | {len(this.record.state)} | {counts['acknowledged']} | {counts['failed']} | {counts['timed_out']} "
           f"| {counts['superseded']} | {segments} | {max(this.restart_s, default=0.0):.2f} |")
     if len(this.record.state) < arguments.kills:
         raise Fault(f"only {len(this.record.state)} decisions: the traffic does not reach the planner")

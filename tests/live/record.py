@@ -100,12 +100,12 @@ class Record:
             states[number] = decision["state"]
             self.stored.add(number)
 
-    def check_end(self) -> dict[str, int]:
+    def check_end(self, ended_before: float = float("inf")) -> dict[str, int]:
         """When no planner runs any more and the last file has been read."""
         missing = sorted(self.seen - self.stored)
         if missing:
             raise Fault(f"clients were given decisions {missing} that are in no record")
-        open_still = sorted(number for number, state in self.state.items() if state not in TERMINAL)
+        open_still = sorted(number for number, state in self.state.items() if state not in TERMINAL and number < ended_before)
         if open_still:
             raise Fault(f"decisions {open_still} never ended")
         numbers = sorted(self.state)

@@ -268,9 +268,10 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
                 this.check_growth()
             for thread in (*schedulers, watch):
                 thread.stop()
-            # Without reports there are no new decisions, which would not have the time to end.
+            # The last reports can still cause a decision, which does not have the time to end.
             engines.summary(quit_now=True)
             leader = this.planners[this.leader()]
+            ended_before = max(d["decision_id"] for d in leader.decisions()) + 1
             until("all decisions have ended", lambda: all(d["state"] in TERMINAL for d in leader.decisions()),
                   TIMEOUT_S + BOUND_S)
             this.read()
@@ -281,7 +282,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
             for name in list(this.planners):
                 this.end(name)
     leaders = store.read_end(this.record)
-    counts = this.record.check_end()
+    counts = this.record.check_end(ended_before)
     this.check_writers(leaders)
     segments = sum(replay_each(arguments.program, folder / f"journal-{name}") for name in ("a", "b"))
     print(f"seed {arguments.seed}, {watch.looks} looks at who leads; decisions: {counts}")
