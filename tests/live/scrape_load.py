@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """Measures the planner's CPU share and API latency while it scrapes many engines, first all healthy, then with some hanging.
 
-Usage: scrape_load.py DYNAPLAN [--engines 200] [--page-kb 50] [--hanging 20] [--seconds 30]"""
+Several programs scrape the same engines at the same time, so that their costs can be compared.
+
+Usage: scrape_load.py DYNAPLAN... [--engines 200] [--page-kb 50] [--hanging 20] [--seconds 30]"""
 
 import argparse
 import concurrent.futures
+import contextlib
 import json
 import multiprocessing
 import pathlib
@@ -47,12 +50,20 @@ def measure(planner: Planner, seconds: float) -> str:
         samples = pool.submit(api_latencies_ms, planner.url, seconds).result()
         elapsed, cpu, pages = (after - first for after, first in zip(totals(), before))
     latencies = " | ".join(f"{quantile(samples, q):.1f}" for q in (0.5, 0.99, 1))
-    return f"{pages / elapsed:.0f} | {cpu / elapsed:.1%} | {planner.resident_kb() / 1024:.0f} | {latencies}"
+    return f"{pages / elapsed:.0f} | {cpu / elapsed:.1%} | {cpu / pages * 1e6:.0f} | {planner.resident_kb() / 1024:.0f} | {latencies}"
+
+
+def start(program: str, folder: str, engines: list[FakeVllm]) -> Planner:
+    config = pathlib.Path(folder) / "planner.json"
+    config.write_text(json.dumps({
+        "mode": "agg", "max_gpu_budget": -1, "scrape.targets": [engine.url for engine in engines], "http.listen": "127.0.0.1:0",
+        "decisions.path": f"{folder}/decisions", "journal.dir": f"{folder}/journal", "report_output_dir": f"{folder}/reports"}))
+    return Planner(program, config.parent, [], config=config)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program")
+    parser.add_argument("programs", nargs="+")
     for flag, default in {"--engines": 200, "--page-kb": 50, "--hanging": 20, "--seconds": 30}.items():
         parser.add_argument(flag, type=int, default=default)
     arguments = parser.parse_args()
@@ -60,21 +71,21 @@ def main() -> None:
     filler = padding(arguments.page_kb * 1000 - len(engines[0].page()))
     for engine in engines:
         engine.padding = filler
-    with tempfile.TemporaryDirectory() as name:
-        config = pathlib.Path(name) / "planner.json"
-        config.write_text(json.dumps({
-            "mode": "agg", "max_gpu_budget": -1, "scrape.targets": [engine.url for engine in engines], "http.listen": "127.0.0.1:0",
-            "decisions.path": f"{name}/decisions", "journal.dir": f"{name}/journal", "report_output_dir": f"{name}/reports"}))
-        with Planner(arguments.program, config.parent, [], config=config) as planner:
-            print("| engines | hanging | pages/s | CPU share | memory, MB | API median, ms | p99, ms | max, ms |\n" + "|---" * 8 + "|")
-            for hanging in (0, arguments.hanging):
-                for engine in engines[:hanging]:
-                    engine.fault = "hang"
-                until("engines are up", lambda: planner.metric_of("dynaplan_scrape_targets", state="up") == len(engines) - hanging,
-                      every_s=0.5)
-                print(f"| {len(engines)} | {hanging} | {measure(planner, arguments.seconds)} |", flush=True)
-            if planner.end() != 0:
-                raise Fault("serve did not stop cleanly")
+    with contextlib.ExitStack() as stack:
+        planners = [stack.enter_context(start(program, stack.enter_context(tempfile.TemporaryDirectory()), engines))
+                    for program in arguments.programs]
+        print("| program | engines | hanging | pages/s | CPU share | CPU per page, µs | memory, MB | API median, ms | p99, ms | max, ms |")
+        print("|---" * 10 + "|")
+        for hanging in (0, arguments.hanging):
+            for engine in engines[:hanging]:
+                engine.fault = "hang"
+            until("engines are up", lambda: all(planner.metric_of("dynaplan_scrape_targets", state="up") == len(engines) - hanging
+                                                for planner in planners), every_s=0.5)
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                for program, row in zip(arguments.programs, pool.map(lambda planner: measure(planner, arguments.seconds), planners)):
+                    print(f"| {program} | {len(engines)} | {hanging} | {row} |", flush=True)
+        if any(planner.end() != 0 for planner in planners):
+            raise Fault("serve did not stop cleanly")
 
 
 if __name__ == "__main__":
