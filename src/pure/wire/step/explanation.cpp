@@ -14,13 +14,14 @@ namespace dynaplan::wire {
 namespace {
 
 // Three digits are enough to compare with a target.
-std::string brief(double value) {
+std::string brief(double value, double digits = 3.0) {
     std::string out;
     if (!std::isfinite(value) || value == 0.0) {
         append_json_number(out, value);
         return out;
     }
-    const double scale = std::pow(10.0, std::max(0.0, 2.0 - std::floor(std::log10(std::abs(value)))));
+    const double scale =
+        std::pow(10.0, std::max(0.0, digits - 1.0 - std::floor(std::log10(std::abs(value)))));
     append_json_number(out, std::round(value * scale) / scale);
     return out;
 }
@@ -239,7 +240,9 @@ std::string stage_sentence(const std::string& name, const StageResult& stage, co
 }
 
 std::string breach_text(const Breach& breach) {
-    const std::string excess = brief(breach.value) + " > " + brief(breach.limit);
+    // A breach triggers a tick as soon as it begins, so the two are often close.
+    const double digits = brief(breach.value) == brief(breach.limit) ? 6.0 : 3.0;
+    const std::string excess = brief(breach.value, digits) + " > " + brief(breach.limit, digits);
     if (breach.kind == BreachKind::queue) return excess + " queued requests";
     return (breach.kind == BreachKind::itl ? "ITL of recent passes " : "TTFT behind the queue ") + excess +
            " ms";
