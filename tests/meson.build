@@ -80,7 +80,7 @@ bench_units = custom_target(command: unify, build_by_default: true, output: unit
     'bench/stream_rows.cpp', 'bench/tick_rows.cpp', 'bench/wire_rows.cpp'))
 bench = executable('bench', bench_units, build_by_default: false,
   include_directories: include_directories('.'), link_with: check_vectors_lib,
-  dependencies: check_vectors_deps + [decision_dep, profile_dep, cli_dep, fmt_dep],
+  dependencies: check_vectors_deps + [decision_dep, profile_dep, cli_dep, fmt_dep, msgpack_dep],
   cpp_args: ['-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / 'vectors'),
     '-DDYNAPLAN_COMPILER="@0@ @1@"'.format(cxx.get_id(), cxx.version()),
     '-DDYNAPLAN_FLAGS="-O@0@, sanitizers @1@"'.format(get_option('optimization'), get_option('b_sanitize'))])

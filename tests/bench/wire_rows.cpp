@@ -1,10 +1,15 @@
-// Decoding the FPM message, alone and with admission.
+// Decoding the FPM message, alone and with admission, and with msgpack-c for comparison.
+#include <memory>
+
+#include <msgpack.hpp>
+
 #include "bench/row.hpp"
 #include "bench/samples.hpp"
 #include "core/assert.hpp"
 #include "wire/fpm/fpm_admit.hpp"
 #include "wire/fpm/fpm_decode.hpp"
 #include "wire/fpm/fpm_encode.hpp"
+#include "wire/fpm/fpm_fields.hpp"
 
 namespace dynaplan::bench {
 
@@ -40,8 +45,53 @@ std::vector<std::string> messages() {
     return all;
 }
 
+// Calls take(index, value) for each key of the map that the table knows.
+template <class Table, class Take>
+void each_field(const msgpack::object& map, const Table& table, const Take& take) {
+    if (map.type != msgpack::type::MAP) throw msgpack::type_error{};
+    for (std::uint32_t i = 0; i < map.via.map.size; ++i) {
+        const msgpack::object_kv& pair = map.via.map.ptr[i];
+        const std::size_t at = wire::find_field(table, pair.key.as<std::string_view>(), i);
+        if (at < table.size()) take(at, pair.val);
+    }
+}
+
+template <class Table, class Block>
+void convert_block(const msgpack::object& map, const Table& table, Block& block) {
+    each_field(map, table, [&](std::size_t at, const msgpack::object& value) {
+        if (table[at].integer != nullptr) {
+            value.convert(block.*table[at].integer);
+        } else {
+            value.convert(block.*table[at].real);
+        }
+    });
+}
+
+// msgpack-c at its best: the zone is reused, texts stay in the message, and UTF-8 is not checked.
+bool decode_with_msgpack_c(const std::string& message, msgpack::zone& zone, Fpm& out) {
+    using wire::FpmField;
+    zone.clear();
+    const auto by_reference = [](msgpack::type::object_type, std::size_t, void*) { return true; };
+    const msgpack::object root = msgpack::unpack(zone, message.data(), message.size(), by_reference);
+    each_field(root, wire::fpm_fields, [&](std::size_t at, const msgpack::object& value) {
+        switch (static_cast<FpmField>(at)) {
+            case FpmField::version: value.convert(out.version); break;
+            case FpmField::worker_id: value.convert(out.worker_id); break;
+            case FpmField::dp_rank: value.convert(out.dp_rank); break;
+            case FpmField::counter_id: value.convert(out.pass.counter_id); break;
+            case FpmField::wall_time: value.convert(out.pass.wall_time); break;
+            case FpmField::scheduled_requests:
+                convert_block(value, wire::scheduled_fields, out.pass.scheduled);
+                break;
+            case FpmField::queued_requests: convert_block(value, wire::queued_fields, out.pass.queued); break;
+        }
+    });
+    return out.version == 1;
+}
+
 template <class Use>
-void add(std::vector<Row>& rows, std::string name, double reference, std::optional<double> target, Use use) {
+void add(std::vector<Row>& rows, std::string name, std::optional<double> reference,
+         std::optional<double> target, Use use) {
     rows.push_back({std::move(name), Unit::rate, reference, target, [=](bool quick) -> std::function<Pass()> {
                         return [use, all = messages(), rounds = quick ? 1 : 50] {
                             wire::DecodedFpm out;
@@ -66,6 +116,19 @@ void add_wire_rows(std::vector<Row>& rows) {
     add(rows, "the same, decoded and admitted", 1.0 / 124'752, 0.35e-6,
         [](const std::string& m, wire::DecodedFpm& out) {
             return wire::decode_fpm(m, out).has_value() && wire::admit(out).has_value();
+        });
+    add(rows, "msgpack decode, general path for any key order", std::nullopt, std::nullopt,
+        [](const std::string& m, wire::DecodedFpm& out) {
+            return wire::decode_fpm_any_order(m, out).has_value();
+        });
+    add(rows, "msgpack decode with msgpack-c", std::nullopt, std::nullopt,
+        [zone = std::make_shared<msgpack::zone>()](const std::string& m, wire::DecodedFpm& out) {
+            return decode_with_msgpack_c(m, *zone, out.fpm);
+        });
+    add(rows, "msgpack decode with msgpack-c, parsing only", std::nullopt, std::nullopt,
+        [](const std::string& m, wire::DecodedFpm&) {
+            msgpack::null_visitor discard;
+            return msgpack::parse(m.data(), m.size(), discard);
         });
 }
 
