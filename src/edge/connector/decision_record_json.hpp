@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "port/decision_store.hpp"
+#include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::connector {
@@ -69,9 +70,7 @@ private:
     std::string problem_;
 };
 
-inline std::optional<std::int64_t> count_of(const std::optional<Replicas>& n) {
-    return n ? std::optional{n->count()} : std::nullopt;
-}
+using wire::count_of;
 
 void write_record(wire::JsonWriter& w, const port::DecisionRecord& record);
 // What is wrong with the object ("has no usable 'state'"), or nothing.

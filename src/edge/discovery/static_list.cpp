@@ -1,10 +1,9 @@
 #include "discovery/static_list.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <set>
 
+#include "core/text.hpp"
 #include "discovery/card_worker.hpp"
 
 namespace dynaplan::discovery {
@@ -13,10 +12,7 @@ namespace {
 
 // As a report spells it, or the two never meet: no sign, no leading zero, 64 bits.
 bool is_worker_id(const std::string& text) {
-    std::uint64_t id = 0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, id);
-    return error == std::errc{} && stopped == end && (text == "0" || text.front() != '0');
+    return parse_exact<std::uint64_t>(text) && (text == "0" || text.front() != '0');
 }
 
 }  // namespace

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <vector>
+
+#include "core/text.hpp"
 
 namespace dynaplan::schedule {
 
@@ -34,17 +35,13 @@ std::vector<std::string_view> split_at(std::string_view text, std::string_view s
 }
 
 std::optional<std::size_t> number_within(std::string_view text, std::size_t first, std::size_t last) {
-    std::size_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || value < first || value > last)
-        return std::nullopt;
-    return value;
+    const auto value = parse_exact<std::size_t>(text);
+    return value >= first && value <= last ? value : std::nullopt;
 }
 
 std::optional<std::size_t> cron_value(std::string_view text, const CronField& field) {
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
     for (std::size_t i = 0; 3 * i < field.words.size(); ++i) {
-        if (std::ranges::equal(text, field.words.substr(3 * i, 3), {}, lower)) return field.first + i;
+        if (ascii_lower(text) == field.words.substr(3 * i, 3)) return field.first + i;
     }
     return number_within(text, field.first, field.last);
 }

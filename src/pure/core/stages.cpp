@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "core/effect.hpp"
+
 namespace dynaplan {
 
 std::string_view to_string(DemandBasis basis) {
@@ -24,6 +26,12 @@ std::string_view to_string(AttainmentSource source) {
 std::string_view to_string(BreachKind kind) {
     constexpr auto names = std::to_array<std::string_view>({"ttft", "itl", "queue"});
     return names[static_cast<std::size_t>(kind)];
+}
+
+std::string_view to_string(ClampStage stage) {
+    constexpr auto names =
+        std::to_array<std::string_view>({"step", "guard", "minimum", "floor", "budget", "maximum"});
+    return names[static_cast<std::size_t>(stage)];
 }
 
 }  // namespace dynaplan

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <cstring>
 #include <utility>
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/system/system_error.hpp>
+
+#include "core/text.hpp"
 
 namespace dynaplan::bus {
 
@@ -74,12 +75,10 @@ bool keeps_its_spelling(std::string_view url) {
     if (!url.starts_with(tcp)) return true;
     const auto address = number_of(url);
     if (!address) return false;
-    const std::string_view port = url.substr(url.rfind(':') + 1);
-    std::uint16_t number = 0;
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (error != std::errc{} || end != port.data() + port.size()) return false;
+    const auto port = parse_exact<std::uint16_t>(url.substr(url.rfind(':') + 1));
+    if (!port) return false;
     const std::string host = address->is_v6() ? "[" + address->to_string() + "]" : address->to_string();
-    return url == std::string{tcp} + host + ":" + std::to_string(number);
+    return url == std::string{tcp} + host + ":" + std::to_string(*port);
 }
 
 // Frames beyond the limit are read and only counted.

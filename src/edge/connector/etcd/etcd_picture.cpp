@@ -1,10 +1,10 @@
 #include "connector/etcd/etcd_picture.hpp"
 
-#include <charconv>
 #include <limits>
 #include <utility>
 
 #include "connector/decision_record_json.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::connector {
 
@@ -28,12 +28,10 @@ std::string shown(std::string_view value) {
 std::optional<std::int64_t> parse_etcd_number(std::string_view text) {
     if (text.starts_with('+')) text.remove_prefix(1);
     if (text.empty() || text.front() < '0' || text.front() > '9') return std::nullopt;
-    std::int64_t n = 0;
-    const auto read = std::from_chars(text.data(), text.data() + text.size(), n);
+    const auto n = parse_exact<std::int64_t>(text);
     // The next ids are larger than any that was seen, and have to fit too.
     constexpr std::int64_t most = std::numeric_limits<std::int64_t>::max() / 2;
-    if (read.ec != std::errc{} || read.ptr != text.data() + text.size() || n > most) return std::nullopt;
-    return n;
+    return n > most ? std::nullopt : n;
 }
 
 std::string etcd_record_value(const DecisionRecord& record, std::size_t bytes_max) {

@@ -1,11 +1,11 @@
 #include "connector/file/decisions_file.hpp"
 
 #include <array>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include "connector/decision_record_json.hpp"
+#include "core/text.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/journal/journal_bytes.hpp"
 
@@ -89,19 +89,12 @@ std::string read_line(std::string_view text, bool first, StoredState& state) {
 
 // ---- frames
 
-std::optional<std::uint32_t> hex_at(std::string_view bytes) {
-    std::uint32_t v = 0;
-    const char* end = bytes.data() + hex_digits;
-    const auto [stopped, error] = std::from_chars(bytes.data(), end, v, 16);
-    return error == std::errc{} && stopped == end ? std::optional{v} : std::nullopt;
-}
-
 // The JSON text of the sound line at the front of `bytes`; empty when none stands there.
 std::optional<std::string_view> frame_at(std::string_view bytes) {
     if (bytes.size() < frame_size) return std::nullopt;
     if (bytes[hex_digits] != ' ' || bytes[2 * hex_digits + 1] != ' ') return std::nullopt;
-    const auto length = hex_at(bytes);
-    const auto crc = hex_at(bytes.substr(hex_digits + 1));
+    const auto length = parse_exact<std::uint32_t>(bytes.substr(0, hex_digits), 16);
+    const auto crc = parse_exact<std::uint32_t>(bytes.substr(hex_digits + 1, hex_digits), 16);
     if (!length || !crc || *length > bytes.size() - frame_size) return std::nullopt;
     const std::string_view text = bytes.substr(frame_size - 1, *length);
     if (bytes[frame_size - 1 + *length] != '\n' || wire::crc32_of(text) != *crc) return std::nullopt;

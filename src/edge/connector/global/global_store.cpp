@@ -4,6 +4,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "core/text.hpp"
 #include "net/http/http_status.hpp"
 #include "port/posix_disk.hpp"
 #include "wire/kube/scale_request_json.hpp"
@@ -14,12 +15,6 @@ namespace {
 
 using port::CommitAnswer;
 using port::CommitResult;
-
-std::string trimmed(const std::string& text) {
-    constexpr auto blanks = " \t\r\n";
-    const auto first = text.find_first_not_of(blanks);
-    return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(blanks) + 1 - first);
-}
 
 }  // namespace
 
@@ -79,9 +74,9 @@ Result<void> GlobalStore::identify() {
     if (options_.token_file.empty()) return {};
     constexpr std::uint64_t token_max = 4096;
     std::string token;
-    if (port::read_file(options_.token_file, token_max, token) != 0 || trimmed(token).empty())
+    if (port::read_file(options_.token_file, token_max, token) != 0 || trim_blanks(token).empty())
         return failure(options_.token_file + ": token file is unreadable or empty");
-    client_.set_bearer(trimmed(token));
+    client_.set_bearer(std::string{trim_blanks(token)});
     return {};
 }
 

@@ -1,11 +1,11 @@
 // The half that is read: answers.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
+#include "core/text.hpp"
 #include "net/base64.hpp"
 #include "net/etcd/etcd_json.hpp"
 
@@ -53,14 +53,10 @@ public:
         const json* v = find(object, name);
         if (v == nullptr) return 0;
         if (v->is_number_integer()) return v->get<std::int64_t>();
-        std::int64_t n = 0;
-        if (v->is_string()) {
-            const auto& text = v->get_ref<const std::string&>();
-            const auto read = std::from_chars(text.data(), text.data() + text.size(), n);
-            if (read.ec == std::errc{} && read.ptr == text.data() + text.size()) return n;
-        }
-        fail(std::string{name} + " is not an integer");
-        return 0;
+        const auto n =
+            v->is_string() ? parse_exact<std::int64_t>(v->get_ref<const std::string&>()) : std::nullopt;
+        if (!n) fail(std::string{name} + " is not an integer");
+        return n.value_or(0);
     }
     bool flag(const json& object, const char* name) {
         const json* v = find(object, name);

@@ -1,9 +1,10 @@
 #include "observe/journal/segment_names.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <system_error>
+
+#include "core/text.hpp"
 
 namespace dynaplan::observe {
 
@@ -28,10 +29,7 @@ std::string unfinished_name(std::uint64_t number) { return "." + segment_name(nu
 
 std::optional<std::uint64_t> segment_number(std::string_view name) {
     if (name.size() != number_digits + suffix.size() || !name.ends_with(suffix)) return std::nullopt;
-    std::uint64_t number = 0;
-    const char* end = name.data() + number_digits;
-    const auto [stopped, error] = std::from_chars(name.data(), end, number);
-    return error == std::errc{} && stopped == end ? std::optional{number} : std::nullopt;
+    return parse_exact<std::uint64_t>(name.substr(0, number_digits));
 }
 
 bool is_unfinished(std::string_view name) {

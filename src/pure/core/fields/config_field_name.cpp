@@ -5,6 +5,7 @@
 #include "core/edit_distance.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/fields/config_field_row.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan {
 namespace {
@@ -19,11 +20,8 @@ std::size_t edits(std::string_view a, std::string_view b, std::size_t most) {
 
 // '-' and upper case are slips of the shift key, not other names.
 std::string normalised(std::string_view name) {
-    std::string out{name};
-    for (char& c : out) {
-        if (c == '-') c = '_';
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
+    std::string out = ascii_lower(name);
+    std::ranges::replace(out, '-', '_');
     return out;
 }
 

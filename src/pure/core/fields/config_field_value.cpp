@@ -3,18 +3,12 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <system_error>
 
 #include "core/fields/config_field.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan {
 namespace {
-
-std::string_view trimmed(std::string_view s) {
-    const auto first = s.find_first_not_of(" \t\r\n");
-    if (first == std::string_view::npos) return {};
-    return s.substr(first, s.find_last_not_of(" \t\r\n") - first + 1);
-}
 
 // Long or unprintable text is shown cut and cleaned: an error message is one line.
 std::string quoted(std::string_view s) {
@@ -39,19 +33,16 @@ std::string joined(const std::vector<std::string_view>& words) {
 
 template <class T>
 std::optional<T> parsed(std::string_view text) {
-    text = trimmed(text);
+    text = trim_blanks(text);
     if (text.size() > 1 && text[0] == '+' && text[1] != '-') text.remove_prefix(1);
-    T v{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), v);
-    if (error != std::errc{} || end != text.data() + text.size() || text.empty()) return std::nullopt;
-    return v;
+    return parse_exact<T>(text);
 }
 
 // YAML hands every plain word over as text: a number is shown as it was written, a word in quotes.
 std::string shown(const FieldValue& v) {
     const auto* text = std::get_if<std::string>(&v);
     if (text == nullptr) return text_of(v);
-    const auto word = trimmed(*text);
+    const auto word = trim_blanks(*text);
     return word.size() < 40 && parsed<double>(word) ? std::string{word} : quoted(*text);
 }
 
@@ -65,10 +56,7 @@ std::optional<bool> boolean_of(const FieldValue& v) {
     }
     const auto* text = std::get_if<std::string>(&v);
     if (text == nullptr) return std::nullopt;
-    std::string word{trimmed(*text)};
-    std::ranges::transform(word, word.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    const std::string word = ascii_lower(trim_blanks(*text));
     for (const std::string_view yes : {"true", "yes", "on", "1", "t", "y"}) {
         if (word == yes) return true;
     }

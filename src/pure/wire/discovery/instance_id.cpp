@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include "core/text.hpp"
+
 namespace dynaplan::wire {
 
 std::string hex_of_id(std::uint64_t id) {
@@ -15,11 +17,7 @@ std::string worker_id_of(std::uint64_t id) { return std::to_string(id); }
 
 std::optional<std::uint64_t> id_from_hex(std::string_view hex) {
     constexpr std::size_t digits_max = 16;
-    if (hex.empty() || hex.size() > digits_max) return std::nullopt;
-    std::uint64_t id = 0;
-    const auto read = std::from_chars(hex.data(), hex.data() + hex.size(), id, 16);
-    if (read.ec != std::errc{} || read.ptr != hex.data() + hex.size()) return std::nullopt;
-    return id;
+    return hex.size() > digits_max ? std::nullopt : parse_exact<std::uint64_t>(hex, 16);
 }
 
 }  // namespace dynaplan::wire

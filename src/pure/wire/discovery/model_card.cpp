@@ -1,8 +1,8 @@
 #include "wire/discovery/model_card.hpp"
 
-#include <algorithm>
 #include <limits>
 
+#include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/discovery/model_card_json.hpp"
 
@@ -14,12 +14,6 @@ using nlohmann::json;
 
 constexpr std::int64_t prefill_flag = 0x10;  // of model_type, specification 8
 
-std::string in_lower_case(std::string text) {
-    std::transform(text.begin(), text.end(), text.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-    return text;
-}
-
 bool has_prefill_flag(const json& number) {
     if (!number.is_number_integer()) return false;
     return (number.get<std::int64_t>() & prefill_flag) != 0;
@@ -29,7 +23,7 @@ bool has_prefill_flag(const json& number) {
 bool names_prefill(const json* model_type) {
     if (model_type == nullptr) return false;
     if (model_type->is_string()) {
-        return in_lower_case(model_type->get<std::string>()).find("prefill") != std::string::npos;
+        return ascii_lower(model_type->get<std::string>()).find("prefill") != std::string::npos;
     }
     if (const json* bits = at_path(*model_type, {"bits"}); bits != nullptr) return has_prefill_flag(*bits);
     return has_prefill_flag(*model_type);
@@ -40,7 +34,7 @@ void read_role(const json& card, ModelCard& out) {
     if (worker_type == nullptr) {
         out.is_prefill = names_prefill(at_path(card, {"model_type"}));
     } else if (worker_type->is_string()) {
-        const std::string type = in_lower_case(worker_type->get<std::string>());
+        const std::string type = ascii_lower(worker_type->get<std::string>());
         out.is_prefill = type == "prefill";
         if (type == "encode") out.role.reset();
     }

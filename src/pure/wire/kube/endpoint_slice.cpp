@@ -1,8 +1,8 @@
 #include "wire/kube/endpoint_slice.hpp"
 
-#include <charconv>
 #include <utility>
 
+#include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 
 namespace dynaplan::wire {
@@ -31,10 +31,8 @@ std::optional<EndpointSlice::Endpoint> parse_slice_endpoint(const nlohmann::json
 std::optional<std::int64_t> select_port(const EndpointSlice& slice, const std::optional<std::string>& port) {
     if (port) {
         if (slice.ports.contains(*port)) return slice.ports.at(*port);
-        std::int64_t number = 0;
-        const char* last = port->data() + port->size();
-        if (std::from_chars(port->data(), last, number).ptr == last && is_port_number(number)) return number;
-        return std::nullopt;
+        const auto number = parse_exact<std::int64_t>(*port);
+        return is_port_number(number.value_or(0)) ? number : std::nullopt;
     }
     if (slice.ports.size() == 1) return slice.ports.begin()->second;
     for (const char* name : {"metrics", "http"}) {

@@ -1,10 +1,9 @@
 #include "wire/kube/graph_cost.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
-#include <system_error>
 
+#include "core/text.hpp"
 #include "wire/kube/graph_state.hpp"
 
 namespace dynaplan::wire {
@@ -16,12 +15,8 @@ using Count = std::optional<std::int64_t>;
 constexpr std::int64_t count_max = 1'000'000;  // keeps products far from overflow
 
 Count parse_count(const std::optional<std::string>& text) {
-    if (!text) return std::nullopt;
-    std::int64_t count = 0;
-    const char* last = text->data() + text->size();
-    const auto [end, error] = std::from_chars(text->data(), last, count);
-    if (error != std::errc{} || end != last || count < 0 || count > count_max) return std::nullopt;
-    return count;
+    const Count count = text ? parse_exact<std::int64_t>(*text) : std::nullopt;
+    return count >= 0 && count <= count_max ? count : std::nullopt;
 }
 
 Count positive(Count count) { return count > 0 && count <= count_max ? count : std::nullopt; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/text.hpp"
 #include "wire/base/json_nearest.hpp"
 #include "wire/kube/command_words.hpp"
 
@@ -9,16 +10,7 @@ namespace dynaplan::wire {
 
 namespace {
 
-// Of ASCII, whatever the locale.
-std::string lower_case(std::string_view text) {
-    std::string lower{text};
-    for (char& c : lower) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
-    return lower;
-}
-
-bool same_model(std::string_view a, std::string_view b) { return lower_case(a) == lower_case(b); }
+bool same_model(std::string_view a, std::string_view b) { return ascii_lower(a) == ascii_lower(b); }
 
 std::string with_quotes(const std::vector<std::string>& names) {
     std::string list;
@@ -111,11 +103,11 @@ GraphResult<std::string> model_of(const WorkerGraph& graph, const WantedPools& w
     if (found && *found) {
         if (has_configured && !same_model(**found, *configured)) {
             return tl::unexpected{
-                GraphProblem{GraphFault::user_model_mismatch, {}, {**found, lower_case(*configured)}, {}}};
+                GraphProblem{GraphFault::user_model_mismatch, {}, {**found, ascii_lower(*configured)}, {}}};
         }
         return **found;
     }
-    if (has_configured) return lower_case(*configured);
+    if (has_configured) return ascii_lower(*configured);
     if (!found) return tl::unexpected{found.error()};
     return tl::unexpected{GraphProblem{GraphFault::model_not_found, {}, {}, {}}};
 }

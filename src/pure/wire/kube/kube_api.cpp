@@ -1,5 +1,6 @@
 #include "wire/kube/kube_api.hpp"
 
+#include "core/text.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/base/percent.hpp"
 
@@ -26,9 +27,7 @@ std::string path_segment(std::string_view name) {
 }
 
 std::string object_of_pool(std::string_view graph, std::string_view pool) {
-    std::string name = std::string{graph} + '-';
-    for (const char c : pool) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return name;
+    return std::string{graph} + '-' + ascii_lower(pool);
 }
 
 KubeCall read_graph(const GraphAddress& graph) {

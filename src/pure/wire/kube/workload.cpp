@@ -1,9 +1,9 @@
 #include "wire/kube/workload.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
+#include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/kube_api.hpp"
 
@@ -12,12 +12,6 @@ namespace dynaplan::wire {
 namespace {
 
 using nlohmann::json;
-
-std::string ascii_lowered(std::string_view text) {
-    std::string out{text};
-    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return out;
-}
 
 // Null, which iterates as an empty list, if the member is absent.
 const json& members_at(const json& root, std::initializer_list<std::string_view> names) {
@@ -43,10 +37,9 @@ std::optional<std::string> template_gpus(const json& pod) {
             }
         }
         for (const auto& [name, text] : quantities) {
-            std::uint16_t count = 0;
-            const auto parsed = std::from_chars(text.data(), text.data() + text.size(), count);
-            if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size()) return text;
-            total = total.value_or(0) + count;
+            const auto count = parse_exact<std::uint16_t>(text);
+            if (!count) return text;
+            total = total.value_or(0) + *count;
         }
     }
     return total ? std::optional{std::to_string(*total)} : std::nullopt;
@@ -89,7 +82,7 @@ void read_workload_status(const ApiResource& resource, const json& status, Graph
 
 std::vector<std::string> discovery_paths(std::string_view group_list, std::string_view type) {
     const std::size_t dot = type.find('.');
-    const std::string qualifier = dot == std::string_view::npos ? "" : ascii_lowered(type.substr(dot + 1));
+    const std::string qualifier = dot == std::string_view::npos ? "" : ascii_lower(type.substr(dot + 1));
     std::vector<std::string> paths;
     if (qualifier.empty() || qualifier == "v1.") paths.emplace_back("/api/v1");
     const json list = json_of(group_list);
@@ -105,14 +98,14 @@ std::vector<std::string> discovery_paths(std::string_view group_list, std::strin
 }
 
 std::optional<ApiResource> find_api_resource(std::string_view resource_list, std::string_view type) {
-    const std::string wanted = ascii_lowered(type.substr(0, type.find('.')));
+    const std::string wanted = ascii_lower(type.substr(0, type.find('.')));
     const json list = json_of(resource_list);
     const json& resources = members_at(list, {"resources"});
     for (const json& resource : resources) {
         const std::string plural = text_at(resource, {"name"}).value_or("");
         const std::string kind = text_at(resource, {"kind"}).value_or("");
         const json& short_names = members_at(resource, {"shortNames"});
-        const bool matches = plural == wanted || ascii_lowered(kind) == wanted ||
+        const bool matches = plural == wanted || ascii_lower(kind) == wanted ||
                              text_at(resource, {"singularName"}) == wanted ||
                              std::count(short_names.begin(), short_names.end(), json(wanted)) > 0;
         if (!matches || plural.find('/') != std::string::npos) continue;
@@ -131,7 +124,7 @@ std::string WorkloadAddress::path() const {
            path_segment(resource.plural) + '/' + path_segment(name);
 }
 
-std::string WorkloadAddress::display_name() const { return ascii_lowered(resource.kind) + '/' + name; }
+std::string WorkloadAddress::display_name() const { return ascii_lower(resource.kind) + '/' + name; }
 
 Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view object,
                                 std::string_view scale) {

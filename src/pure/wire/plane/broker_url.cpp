@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "core/text.hpp"
 #include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
@@ -10,12 +11,7 @@ namespace {
 
 constexpr std::string_view expected = "expected 'xsub=<url>[;<url>...],xpub=<url>[;<url>...]'";
 
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view blanks = " \t\n\v\f\r";
-    const std::size_t first = text.find_first_not_of(blanks);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
+std::string_view trimmed(std::string_view text) { return trim_blanks(text, " \t\n\v\f\r"); }
 
 std::vector<std::string> addresses_of(std::string_view list) {
     std::vector<std::string> addresses;

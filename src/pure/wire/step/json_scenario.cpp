@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "core/text.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::wire {
@@ -8,12 +9,6 @@ namespace dynaplan::wire {
 namespace {
 
 constexpr std::string_view white = " \t\r\n";
-
-std::string_view trimmed(std::string_view s) {
-    const std::size_t begin = s.find_first_not_of(white);
-    if (begin == std::string_view::npos) return {};
-    return s.substr(begin, s.find_last_not_of(white) - begin + 1);
-}
 
 // Takes `token` and the white space after it off the front.
 bool take(std::string_view& s, std::string_view token) {
@@ -26,7 +21,7 @@ bool take(std::string_view& s, std::string_view token) {
 }  // namespace
 
 ScenarioLine scenario_line(std::string_view line) {
-    const std::string_view whole = trimmed(line);
+    const std::string_view whole = trim_blanks(line);
     if (whole.empty()) return {ScenarioLineKind::blank, {}};
     const ScenarioLine event{ScenarioLineKind::event, whole};
     std::string_view rest = whole;
@@ -42,7 +37,7 @@ ScenarioLine scenario_line(std::string_view line) {
         return event;
     }
     if (!take(rest, ":") || !rest.ends_with('}')) return event;
-    return {kind, trimmed(rest.substr(0, rest.size() - 1))};
+    return {kind, trim_blanks(rest.substr(0, rest.size() - 1))};
 }
 
 }  // namespace dynaplan::wire
