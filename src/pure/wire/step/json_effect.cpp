@@ -1,208 +1,227 @@
 #include "wire/step/json_effect.hpp"
 
-#include <variant>
-
-#include "wire/base/json_units.hpp"
-#include "wire/base/json_writer.hpp"
+#include "wire/base/dom_parser.hpp"
+#include "wire/step/json_effect_reader.hpp"
+#include "wire/step/json_fields.hpp"
 
 namespace dynaplan::wire {
 
+void json_fields(FieldWriter& field, const DemandResult& d) {
+    field("basis", d.basis);
+    field("load", d.load, FieldRule::if_set);
+    field("forecast", d.forecast, FieldRule::if_set);
+    field("margin", d.margin, FieldRule::if_set);
+    field("horizon_s", d.horizon);
+    field("traffic_disagrees", d.traffic_disagrees);
+    field("waiting", d.waiting, FieldRule::if_set);
+    field("rejected_rps", d.rejected_rps, FieldRule::if_set);
+}
+
+void json_fields(FieldWriter& field, const CapacityResult& c) {
+    field("bottleneck", c.bottleneck);
+    field("utilization", c.utilization, FieldRule::if_set);
+    field("attainment", c.attainment, FieldRule::if_set);
+    field("attainment_source", c.attainment_source);
+    field("estimated_attainment", c.estimated_attainment, FieldRule::if_set);
+}
+
+void json_fields(FieldWriter& field, const StageResult& s) {
+    field("replicas", s.replicas);
+    field("reason", s.reason);
+}
+
+void json_fields(FieldWriter& field, const Breach& b) {
+    field("kind", b.kind);
+    field("value", b.value);
+    field("limit", b.limit);
+}
+
+void json_fields(FieldWriter& field, const ScheduleResult& s) {
+    field("name", s.name);
+    field("replicas", s.replicas);
+    field("begins_in_s", s.begins_in);
+    field("ends_in_s", s.ends_in);
+    field("rps", s.rps, FieldRule::if_set);
+    field("capacity_unknown", s.capacity_unknown, FieldRule::if_set);
+}
+
+void json_fields(FieldWriter& field, const Stages& s) {
+    field("demand", s.demand);
+    field("capacity", s.capacity);
+    field("recommend", s.recommend);
+    field("stabilize", s.stabilize);
+    field("hold", s.hold);
+    field("limit", s.limit);
+    field("hot_engine", s.hot_engine, FieldRule::if_set);
+    field("slow_engine", s.slow_engine, FieldRule::if_set);
+    field("scale_down_at", s.scale_down_at, FieldRule::if_set);
+    field("breach", s.breach, FieldRule::if_set);
+    field("schedule", s.schedule, FieldRule::if_set);
+}
+
+void json_fields(FieldWriter& field, const RoleWhy& y) {
+    field("ready", y.ready);
+    field("expected", y.expected, FieldRule::if_set);
+    field("engines", y.engines);
+    field("engines_left_out", y.engines_left_out);
+    field("engines_untrusted", y.engines_untrusted, FieldRule::if_set);
+    field("estimate_max_ms", y.estimate_max, FieldRule::if_set);
+    field("estimate_min_ms", y.estimate_min, FieldRule::if_set);
+    field("target_ms", y.target, FieldRule::if_set);
+    field("threshold_ms", y.threshold, FieldRule::if_set);
+    field("best_reachable_ms", y.best_reachable, FieldRule::if_set);
+    field("load_reason", y.load_reason, FieldRule::if_set);
+    field("throughput_reason", y.throughput_reason, FieldRule::if_set);
+    field("load_desired", y.load_desired, FieldRule::if_set);
+    field("throughput_desired", y.throughput_desired, FieldRule::if_set);
+    field("demand_rps", y.demand_rps, FieldRule::if_set);
+    field("engine_rps", y.engine_rps, FieldRule::if_set);
+    field("minimum", y.minimum, FieldRule::if_set);
+    field("floor", y.floor, FieldRule::if_set);
+    field("maximum", y.maximum, FieldRule::if_set);
+    field("clamps", y.clamps, FieldRule::if_set);
+    field("held", y.held, FieldRule::if_set);
+    field("needed", y.needed, FieldRule::if_set);
+    if (y.unavailable > Replicas{0}) field("unavailable", y.unavailable);
+    field("missing_capability", y.missing_capability, FieldRule::if_set);
+    field("stages", y.stages, FieldRule::if_set);
+}
+
+// Of a tick's explanation, only the request rate, the attainment, their origins and `held` are read.
+void json_fields(FieldReader& field, DemandResult& d) { field("basis", d.basis); }
+
+void json_fields(FieldReader& field, CapacityResult& c) {
+    field("attainment", c.attainment);
+    field("attainment_source", c.attainment_source);
+    field("estimated_attainment", c.estimated_attainment);
+}
+
+void json_fields(FieldReader& field, Stages& s) {
+    field("demand", s.demand, FieldRule::required);
+    field("capacity", s.capacity, FieldRule::required);
+}
+
+void json_fields(FieldReader& field, RoleWhy& y) {
+    field("demand_rps", y.demand_rps);
+    field("held", y.held);
+    field("stages", y.stages, FieldRule::required);
+}
+
+void json_fields(auto& field, Is<Why> auto& why) {
+    for (const Role role : all_roles) field(to_string(role), why.role[role], FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<Hold> auto& h) {
+    field("role", h.role, FieldRule::required);
+    field("reason", h.reason, FieldRule::required);
+    field("since", h.since, FieldRule::required);
+    field("deadline", h.deadline);
+}
+
+void json_fields(auto& field, Is<MeasuredOutcomes> auto& m) {
+    field("window_s", m.window);
+    field("requests", m.requests);
+    field("ttft_ms", m.ttft, FieldRule::if_set);
+    field("itl_ms", m.itl, FieldRule::if_set);
+    field("attainment", m.attainment, FieldRule::if_set);
+    field("attainment_min", m.attainment_min, FieldRule::if_set);
+    field("attainment_max", m.attainment_max, FieldRule::if_set);
+    field("waiting", m.waiting, FieldRule::if_set);
+    field("rejected_rps", m.rejected_rps, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<DiagnosticsReport> auto& e) {
+    auto& d = e.diagnostics;
+    field("estimated_ttft_ms", d.estimated_ttft);
+    field("estimated_itl_ms", d.estimated_itl);
+    field("predicted_num_req", d.predicted_num_req);
+    field("predicted_isl", d.predicted_isl);
+    field("predicted_osl", d.predicted_osl);
+    field("predicted_kv_hit_rate", d.predicted_kv_hit_rate);
+    field("engine_rps_prefill", d.engine_rps.prefill);
+    field("engine_rps_decode", d.engine_rps.decode);
+    field("throughput_lower_bound_prefill", d.throughput_lower_bound.prefill);
+    field("throughput_lower_bound_decode", d.throughput_lower_bound.decode);
+    field("load_decision_reason", d.load_decision_reason);
+    field("throughput_decision_reason", d.throughput_decision_reason);
+    field("load_decision_reason_prefill", d.load_decision_reason_of.prefill);
+    field("load_decision_reason_decode", d.load_decision_reason_of.decode);
+    field("throughput_decision_reason_prefill", d.throughput_decision_reason_of.prefill);
+    field("throughput_decision_reason_decode", d.throughput_decision_reason_of.decode);
+    field("ready_prefill", e.ready.prefill);
+    field("ready_decode", e.ready.decode);
+    field("expected_prefill", e.expected.prefill);
+    field("expected_decode", e.expected.decode);
+    field("recommended_prefill", e.recommended.prefill);
+    field("recommended_decode", e.recommended.decode);
+    field("best_reachable_ttft_ms", e.best_reachable_ttft);
+    field("best_reachable_itl_ms", e.best_reachable_itl);
+    field("startup_s", e.startup, FieldRule::if_set);
+    field("shrink_after_s", e.shrink_after, FieldRule::if_set);
+    field("correction_prefill", e.correction.prefill, FieldRule::if_set);
+    field("correction_decode", e.correction.decode, FieldRule::if_set);
+    field("predicted_num_req_low", e.predicted_num_req_low, FieldRule::if_set);
+    field("predicted_num_req_high", e.predicted_num_req_high, FieldRule::if_set);
+    field("ttft_over_estimate", e.ttft_over_estimate, FieldRule::if_set);
+    field("itl_over_estimate", e.itl_over_estimate, FieldRule::if_set);
+    field("measured", e.measured, FieldRule::if_set);
+    field("why", e.why);
+    field("holds", e.holds);
+    field("ran_load", e.ran_load);
+    field("ran_throughput", e.ran_throughput);
+    field("fpm_observed", e.fpm_observed);
+    field("fpm_repeated", e.fpm_repeated);
+    field("fpm_outliers", e.fpm_outliers);
+    field("fpm_ignored", e.fpm_ignored);
+    field("engines_stuck", e.engines_stuck);
+    field("engines_silent", e.engines_silent);
+}
+
+// append_effect_json writes `proposal` or what became of it. EffectLineReader keeps `why` as text.
+void json_fields(auto& field, Is<ScaleTo> auto& e) {
+    if constexpr (reading<decltype(field)>) {
+        e.reason = Reason::no_change;
+        field("proposal", e.proposal);
+    }
+    field("prefill", e.prefill);
+    field("decode", e.decode);
+    field("reason", e.reason);
+    field("cancels", e.cancels, FieldRule::if_set);
+    if constexpr (!reading<decltype(field)>) field("why", e.why);
+}
+
+void json_fields(auto& field, Is<TrafficWanted> auto& e) { field("window_s", e.window); }
+void json_fields(auto& field, Is<StudyWanted> auto& e) { field("series", e.series, FieldRule::required); }
+void json_fields(auto& field, Is<WakeAt> auto& e) { field("at", e.at); }
+void json_fields(auto& field, Is<ConfigRefused> auto& e) { field("message", e.message); }
+
 namespace {
 
-std::optional<std::string_view> name_of(const std::optional<Reason>& r) {
-    return r ? std::optional{to_string(*r)} : std::nullopt;
-}
-
-void write_stage(JsonWriter& w, std::string_view name, const StageResult& stage) {
-    w.key(name).begin_object().member("replicas", stage.replicas.count());
-    w.member("reason", to_string(stage.reason)).end_object();
-}
-
-void write_engine(JsonWriter& w, std::string_view name, const std::optional<EngineKey>& engine) {
-    if (!engine) return;
-    w.key(name).begin_object().member("worker_id", std::string_view{engine->worker_id});
-    w.member("dp_rank", engine->dp_rank).end_object();
-}
-
-void write_stages(JsonWriter& w, const Stages& s) {
-    w.key("stages").begin_object();
-    w.key("demand").begin_object().member("basis", to_string(s.demand.basis));
-    w.member_if("load", s.demand.load).member_if("forecast", s.demand.forecast);
-    w.member_if("margin", s.demand.margin);
-    w.member("horizon_s", s.demand.horizon.count());
-    w.member("traffic_disagrees", s.demand.traffic_disagrees);
-    w.member_if("waiting", s.demand.waiting).member_if("rejected_rps", s.demand.rejected_rps).end_object();
-    w.key("capacity").begin_object().member("bottleneck", to_string(s.capacity.bottleneck));
-    w.member_if("utilization", s.capacity.utilization);
-    w.member_if("attainment", s.capacity.attainment);
-    w.member("attainment_source", to_string(s.capacity.attainment_source));
-    w.member_if("estimated_attainment", s.capacity.estimated_attainment).end_object();
-    write_stage(w, "recommend", s.recommend);
-    write_stage(w, "stabilize", s.stabilize);
-    write_stage(w, "hold", s.hold);
-    write_stage(w, "limit", s.limit);
-    write_engine(w, "hot_engine", s.hot_engine);
-    write_engine(w, "slow_engine", s.slow_engine);
-    if (s.scale_down_at) w.member("scale_down_at", seconds_of(*s.scale_down_at));
-    if (const auto& breach = s.breach) {
-        w.key("breach").begin_object().member("kind", to_string(breach->kind));
-        w.member("value", breach->value).member("limit", breach->limit).end_object();
-    }
-    if (const auto& range = s.schedule) {
-        w.key("schedule").begin_object().member("name", range->name);
-        w.member("replicas", range->replicas.count()).member("begins_in_s", range->begins_in.count());
-        w.member("ends_in_s", range->ends_in.count()).member_if("rps", range->rps);
-        if (range->capacity_unknown) w.member("capacity_unknown", true);
-        w.end_object();
-    }
-    w.end_object();
-}
-
-void write_role_why(JsonWriter& w, const RoleWhy& y) {
-    w.begin_object().member("ready", y.ready.count()).member_if("expected", count_of(y.expected));
-    w.member("engines", y.engines).member("engines_left_out", y.engines_left_out);
-    if (y.engines_untrusted > 0) w.member("engines_untrusted", y.engines_untrusted);
-    w.member_if("estimate_max_ms", count_of(y.estimate_max))
-        .member_if("estimate_min_ms", count_of(y.estimate_min));
-    w.member_if("target_ms", count_of(y.target)).member_if("threshold_ms", count_of(y.threshold));
-    w.member_if("best_reachable_ms", count_of(y.best_reachable));
-    w.member_if("load_reason", name_of(y.load_reason));
-    w.member_if("throughput_reason", name_of(y.throughput_reason));
-    w.member_if("load_desired", count_of(y.load_desired));
-    w.member_if("throughput_desired", count_of(y.throughput_desired));
-    w.member_if("demand_rps", y.demand_rps).member_if("engine_rps", y.engine_rps);
-    w.member_if("minimum", count_of(y.minimum)).member_if("floor", count_of(y.floor));
-    w.member_if("maximum", count_of(y.maximum));
-    if (!y.clamps.empty()) {
-        w.key("clamps").begin_array();
-        for (const ClampStage s : y.clamps) w.value(to_string(s));
-        w.end_array();
-    }
-    w.member_if("held", name_of(y.held)).member_if("needed", count_of(y.needed));
-    if (y.unavailable > Replicas{0}) w.member("unavailable", y.unavailable.count());
-    if (!y.missing_capability.empty()) w.member("missing_capability", y.missing_capability);
-    if (y.stages) write_stages(w, *y.stages);
-    w.end_object();
-}
-
-void write_why(JsonWriter& w, const Why& why) {
-    w.begin_object();
-    for (const Role role : all_roles) {
-        if (!why.role[role]) continue;
-        w.key(to_string(role));
-        write_role_why(w, *why.role[role]);
-    }
-    w.end_object();
-}
-
-void write_body(JsonWriter& w, const ScaleTo& e, const ProposalFate& fate) {
-    w.member("effect", "scale_to");
-    if (fate.decision_id) {
-        w.member("decision_id", *fate.decision_id);
-    } else {
-        w.member("proposal", e.proposal);
-        if (fate.refused) w.member("refused", to_string(*fate.refused));
-    }
-    w.member_or_null("prefill", count_of(e.prefill)).member_or_null("decode", count_of(e.decode));
-    w.member("reason", to_string(e.reason));
-    if (e.cancels) w.member("cancels", true);
-    w.key("why");
-    write_why(w, e.why);
-}
-
-void write_body(JsonWriter& w, const TrafficWanted& e, const ProposalFate&) {
-    w.member("effect", "traffic_wanted").member("window_s", e.window.count());
-}
-
-void write_reasons(JsonWriter& w, const Diagnostics& d) {
-    w.member_or_null("load_decision_reason", name_of(d.load_decision_reason));
-    w.member_or_null("throughput_decision_reason", name_of(d.throughput_decision_reason));
-    w.member_or_null("load_decision_reason_prefill", name_of(d.load_decision_reason_of.prefill));
-    w.member_or_null("load_decision_reason_decode", name_of(d.load_decision_reason_of.decode));
-    w.member_or_null("throughput_decision_reason_prefill", name_of(d.throughput_decision_reason_of.prefill));
-    w.member_or_null("throughput_decision_reason_decode", name_of(d.throughput_decision_reason_of.decode));
-}
-
-void write_holds(JsonWriter& w, const std::vector<Hold>& holds) {
-    w.begin_array();
-    for (const Hold& h : holds) {
-        w.begin_object().member("role", to_string(h.role)).member("reason", to_string(h.reason));
-        w.member("since", seconds_of(h.since));
-        w.member_or_null("deadline", h.deadline ? std::optional{seconds_of(*h.deadline)} : std::nullopt);
-        w.end_object();
-    }
-    w.end_array();
-}
-
-void write_measured(JsonWriter& w, const MeasuredOutcomes& m) {
-    w.begin_object().member("window_s", m.window.count()).member("requests", m.requests);
-    w.member_if("ttft_ms", count_of(m.ttft)).member_if("itl_ms", count_of(m.itl));
-    w.member_if("attainment", m.attainment).member_if("attainment_min", m.attainment_min);
-    w.member_if("attainment_max", m.attainment_max).member_if("waiting", m.waiting);
-    w.member_if("rejected_rps", m.rejected_rps).end_object();
-}
-
-void write_body(JsonWriter& w, const DiagnosticsReport& e, const ProposalFate&) {
-    const Diagnostics& d = e.diagnostics;
-    w.member("effect", "diagnostics");
-    w.member_or_null("estimated_ttft_ms", count_of(d.estimated_ttft));
-    w.member_or_null("estimated_itl_ms", count_of(d.estimated_itl));
-    w.member_or_null("predicted_num_req", d.predicted_num_req);
-    w.member_or_null("predicted_isl", d.predicted_isl).member_or_null("predicted_osl", d.predicted_osl);
-    w.member_or_null("predicted_kv_hit_rate", d.predicted_kv_hit_rate);
-    w.member_or_null("engine_rps_prefill", d.engine_rps.prefill);
-    w.member_or_null("engine_rps_decode", d.engine_rps.decode);
-    w.member("throughput_lower_bound_prefill", d.throughput_lower_bound.prefill.count());
-    w.member("throughput_lower_bound_decode", d.throughput_lower_bound.decode.count());
-    write_reasons(w, d);
-    w.member_or_null("ready_prefill", count_of(e.ready.prefill));
-    w.member_or_null("ready_decode", count_of(e.ready.decode));
-    w.member_or_null("expected_prefill", count_of(e.expected.prefill));
-    w.member_or_null("expected_decode", count_of(e.expected.decode));
-    w.member_or_null("recommended_prefill", count_of(e.recommended.prefill));
-    w.member_or_null("recommended_decode", count_of(e.recommended.decode));
-    w.member_or_null("best_reachable_ttft_ms", count_of(e.best_reachable_ttft));
-    w.member_or_null("best_reachable_itl_ms", count_of(e.best_reachable_itl));
-    w.member_if("startup_s", count_of(e.startup));
-    w.member_if("shrink_after_s", count_of(e.shrink_after));
-    w.member_if("correction_prefill", e.correction.prefill)
-        .member_if("correction_decode", e.correction.decode);
-    w.member_if("predicted_num_req_low", e.predicted_num_req_low)
-        .member_if("predicted_num_req_high", e.predicted_num_req_high);
-    w.member_if("ttft_over_estimate", e.ttft_over_estimate)
-        .member_if("itl_over_estimate", e.itl_over_estimate);
-    if (e.measured) write_measured(w.key("measured"), *e.measured);
-    w.key("why");
-    write_why(w, e.why);
-    w.key("holds");
-    write_holds(w, e.holds);
-    w.member("ran_load", e.ran_load).member("ran_throughput", e.ran_throughput);
-    w.member("fpm_observed", e.fpm_observed).member("fpm_repeated", e.fpm_repeated);
-    w.member("fpm_outliers", e.fpm_outliers).member("fpm_ignored", e.fpm_ignored);
-    w.member("engines_stuck", e.engines_stuck).member("engines_silent", e.engines_silent);
-}
-
-void write_body(JsonWriter& w, const StudyWanted& e, const ProposalFate&) {
-    w.member("effect", "study_wanted").member("series", to_string(e.series));
-}
-
-void write_body(JsonWriter& w, const WakeAt& e, const ProposalFate&) {
-    w.member("effect", "wake_at").member("at", seconds_of(e.at));
-}
-
-void write_body(JsonWriter& w, const ConfigRefused& e, const ProposalFate&) {
-    w.member("effect", "error").member("message", e.message);
-}
+using EffectForm = BodyForm<EffectBody>;
+constexpr std::array effect_forms{
+    EffectForm::of<DiagnosticsReport>("diagnostics"),
+    EffectForm::of<ScaleTo>("scale_to"),
+    EffectForm::of<WakeAt>("wake_at"),
+    EffectForm::of<TrafficWanted>("traffic_wanted"),
+    EffectForm::of<ConfigRefused>("error"),
+    EffectForm::of<StudyWanted>("study_wanted"),
+};
+static_assert(effect_forms.size() == std::variant_size_v<EffectBody>);
 
 }  // namespace
 
 void append_effect_json(std::string& out, const Effect& effect) { append_effect_json(out, effect, {}); }
 
 void append_effect_json(std::string& out, const Effect& effect, const ProposalFate& fate) {
-    JsonWriter w{out};
-    w.begin_object().member("t", seconds_of(effect.at));
-    std::visit([&](const auto& body) { write_body(w, body, fate); }, effect.body);
-    w.end_object();
+    FieldWriter field{out};
+    field.begin_object().member("t", seconds_of(effect.at));
+    field("effect", form_name(effect_forms, effect.body));
+    if (const auto* scale_to = std::get_if<ScaleTo>(&effect.body)) {
+        field(fate.decision_id ? "decision_id" : "proposal", fate.decision_id.value_or(scale_to->proposal));
+        if (!fate.decision_id) field("refused", fate.refused, FieldRule::if_set);
+    }
+    std::visit([&field](const auto& body) { json_fields(field, body); }, effect.body);
+    field.end_object();
 }
 
 void append_done(std::string& out, TimePoint t) {
@@ -215,24 +234,38 @@ void append_error(std::string& out, std::optional<TimePoint> t, std::string_view
     w.member("effect", "error").member("message", message).end_object();
 }
 
-void append_why_json(std::string& out, const Why& why) {
-    JsonWriter w{out};
-    write_why(w, why);
-}
+void append_why_json(std::string& out, const Why& why) { FieldWriter{out}.write(why); }
+void append_role_why_json(std::string& out, const RoleWhy& why) { FieldWriter{out}.write(why); }
+void append_measured_json(std::string& out, const MeasuredOutcomes& m) { FieldWriter{out}.write(m); }
+void append_holds_json(std::string& out, const std::vector<Hold>& holds) { FieldWriter{out}.write(holds); }
 
-void append_role_why_json(std::string& out, const RoleWhy& why) {
-    JsonWriter w{out};
-    write_role_why(w, why);
-}
+struct EffectLineReader::Impl {
+    DomParser parser;
+    std::string why;
+};
 
-void append_measured_json(std::string& out, const MeasuredOutcomes& measured) {
-    JsonWriter w{out};
-    write_measured(w, measured);
-}
+EffectLineReader::EffectLineReader() : impl_{std::make_unique<Impl>()} {}
+EffectLineReader::~EffectLineReader() = default;
+EffectLineReader::EffectLineReader(EffectLineReader&&) noexcept = default;
+EffectLineReader& EffectLineReader::operator=(EffectLineReader&&) noexcept = default;
 
-void append_holds_json(std::string& out, const std::vector<Hold>& holds) {
-    JsonWriter w{out};
-    write_holds(w, holds);
+const std::string& EffectLineReader::why() const { return impl_->why; }
+
+Result<Effect> EffectLineReader::read(std::string_view line) {
+    impl_->why.clear();
+    simdjson::dom::object root;
+    if (impl_->parser.parse(line).get(root) != simdjson::SUCCESS)
+        return failure("effect is not a JSON object");
+    FieldReader field{root};
+    Effect effect;
+    std::string_view name;
+    if (!field("t", effect.at) || !field("effect", name)) return failure("effect has no timestamp or name");
+    const auto* const form = std::ranges::find(effect_forms, name, &EffectForm::name);
+    if (form != effect_forms.end()) form->read(field, effect.body);
+    if (form == effect_forms.end() || !field.finish().empty()) return failure("unknown effect");
+    if (const auto why = name == "scale_to" ? field.take("why") : std::nullopt)
+        impl_->why = simdjson::minify(*why);
+    return effect;
 }
 
 }  // namespace dynaplan::wire

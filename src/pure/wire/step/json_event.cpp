@@ -1,18 +1,12 @@
 #include "wire/step/json_event.hpp"
 
-#include <algorithm>
-#include <array>
 #include <functional>
 #include <limits>
 #include <utility>
-#include <vector>
-
-#include <simdjson.h>
 
 #include "wire/base/dom_parser.hpp"
-#include "wire/base/json_fields.hpp"
-#include "wire/base/json_nearest.hpp"
 #include "wire/fpm/fpm_json_dom.hpp"
+#include "wire/step/json_fields.hpp"
 
 namespace dynaplan::wire {
 
@@ -27,212 +21,6 @@ constexpr int set_depth_max = 4;
 // bound a line of 1 MB could ask for many GB.
 constexpr std::size_t setting_name_max = 200;
 
-// The alternative that `out` has to hold, kept when it is there already so that its texts keep their room.
-template <class T>
-T& body_of(Event& out) {
-    if (T* there = std::get_if<T>(&out.body)) return *there;
-    return out.body.emplace<T>();
-}
-
-// All events begin with these two.
-enum Common : std::size_t { f_t, f_event, f_first };
-
-constexpr std::array<std::string_view, 3> role_names{"prefill", "decode", "agg"};
-Role role_at(Fields& f, std::size_t i) {
-    return f.choice(i, "role", role_names) == 0 ? Role::prefill : Role::decode;
-}
-
-template <class Id>
-Id id_at(Fields& f, std::size_t i) {
-    f.require(i);
-    return f.count(i).value_or(0);
-}
-
-std::optional<Replicas> replicas_at(Fields& f, std::size_t i) {
-    const auto n = f.count(i);
-    return n ? std::optional{Replicas{*n}} : std::nullopt;
-}
-
-void read_engine(Fields& f, std::size_t worker_id, std::size_t dp_rank, EngineKey& out) {
-    f.require(worker_id);
-    if (const auto id = f.text(worker_id)) out.worker_id.assign(*id);
-    if (f.ok() && out.worker_id.empty()) f.fail_at(worker_id, "must not be empty");
-    out.dp_rank = f.count(dp_rank).value_or(0);
-}
-
-constexpr std::array<std::string_view, 6> capability_names{"num_gpu",       "max_num_batched_tokens",
-                                                           "max_num_seqs",  "context_length",
-                                                           "max_kv_tokens", "speculative_nextn"};
-void read_capabilities(Fields& f, std::size_t i, Capabilities& out) {
-    out = {};
-    const auto object = f.object(i);
-    if (!object) return;
-    Fields c{"engine_joined.capabilities", capability_names};
-    c.take(*object);
-    if (const auto n = c.count(0)) out.num_gpu = Gpus{*n};
-    out.max_num_batched_tokens = c.count(1);
-    out.max_num_seqs = c.count(2);
-    out.context_length = c.count(3);
-    out.max_kv_tokens = c.count(4);
-    out.speculative_nextn = c.count(5);
-    if (!c.ok()) f = std::move(c);
-}
-
-void read_body(Fields& f, EngineJoined& out) {
-    out.role = role_at(f, 2);
-    read_engine(f, 3, 4, out.engine);
-    read_capabilities(f, 5, out.capabilities);
-}
-
-void read_body(Fields& f, EngineLeft& out) {
-    out.role = role_at(f, 2);
-    read_engine(f, 3, 4, out.engine);
-    out.all_ranks = f.flag(5).value_or(false);
-}
-
-constexpr std::array<std::string_view, 9> totals_names{"passes",        "seconds",       "requests",
-                                                       "prompt_tokens", "cached_tokens", "decodes",
-                                                       "kv_tokens",     "running",       "accept_length"};
-void read_body(Fields& f, FpmArrived& out) {
-    out.role = role_at(f, 2);
-    f.require(3);  // what is in it is read by parse, which reports its causes apart
-    out.totals.reset();
-    const auto object = f.object(4);
-    if (!object) return;
-    Fields t{"totals", totals_names};
-    t.take(*object);
-    t.require(0);
-    const auto at = [&](std::size_t i) { return t.amount(i).value_or(0.0); };
-    out.totals = PassTotals{at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7), std::max(1.0, at(8))};
-    if (!t.ok()) f = std::move(t);
-}
-
-void read_body(Fields& f, InventoryRead& out) {
-    out.role = role_at(f, 2);
-    out.ready = replicas_at(f, 3);
-    out.expected = replicas_at(f, 4);
-    out.rolling = f.flag(5).value_or(false);
-    const auto gpus = f.count(6);
-    out.gpus = gpus ? std::optional{Gpus{*gpus}} : std::nullopt;
-    out.watts = f.count(7);
-}
-
-// Reads the first two fields of a histogram. The counts are one more than the bounds where the last bucket
-// has none.
-void read_counts(Fields& b, std::vector<double>& bounds, std::vector<double>& counts) {
-    b.require(0);
-    b.require(1);
-    bounds = b.amounts(0).value_or(std::vector<double>{});
-    counts = b.amounts(1).value_or(std::vector<double>{});
-    if (std::ranges::adjacent_find(bounds, std::greater_equal{}) != bounds.end())
-        b.fail_at(0, "bounds must be strictly increasing");
-    if (counts.size() == bounds.size() + 1) bounds.push_back(std::numeric_limits<double>::infinity());
-    if (counts.size() != bounds.size())
-        b.fail_at(1, "must have one count per bound, plus an optional overflow count");
-}
-
-constexpr std::array<std::string_view, 2> bucket_names{"up_to", "requests"};
-void read_buckets(Fields& f, std::size_t i, std::string_view place, LengthBuckets& out) {
-    const auto object = f.object(i);
-    if (!object) return;
-    Fields b{place, bucket_names};
-    b.take(*object);
-    read_counts(b, out.up_to, out.requests);
-    if (!b.ok()) f = std::move(b);
-}
-
-constexpr std::array<std::string_view, 3> histogram_names{"up_to_ms", "counts", "sum_ms"};
-std::optional<LatencyHistogram> histogram_at(Fields& f, std::size_t i, std::string_view place) {
-    const auto object = f.object(i);
-    if (!object) return std::nullopt;
-    Fields b{place, histogram_names};
-    b.take(*object);
-    LatencyHistogram out;
-    read_counts(b, out.up_to_ms, out.counts);
-    b.require(2);
-    out.sum_ms = b.amount(2).value_or(0.0);
-    if (!b.ok()) f = std::move(b);
-    return out;
-}
-
-void read_body(Fields& f, LatencyObserved& out) {
-    f.require(2);
-    out = {Seconds{f.amount(2).value_or(0.0)}, histogram_at(f, 3, "latency.ttft"),
-           histogram_at(f, 4, "latency.itl"), f.amount(5), f.flag(6).value_or(false)};
-}
-
-void read_body(Fields& f, UnservedObserved& out) {
-    f.require(2);
-    out = {
-        Seconds{f.amount(2).value_or(0.0)}, {f.amount(3), f.amount(4)}, f.amount(5), f.amount(6), f.flag(7),
-        f.flag(8).value_or(false)};
-}
-
-// Known needs a count and both lengths; a count of 0 without lengths is a readable zero, hence idle.
-void read_body(Fields& f, TrafficObserved& out) {
-    const auto window = f.amount(2);
-    const auto num_req = f.amount(3);
-    const auto isl = f.amount(4);
-    const auto osl = f.amount(5);
-    const auto ttft = f.amount(6);
-    const auto itl = f.amount(7);
-    const auto hit_rate = f.number(8);  // the core clamps it
-    const bool idle = f.flag(9).value_or(false);
-    const auto request_duration = f.amount(10);
-    const auto accept_length = f.amount(11);
-    out.window = Seconds{window.value_or(0.0)};
-    out.traffic = Reading<Traffic>::unknown();
-    out.unmeasured_requests = isl && osl ? 0.0 : num_req.value_or(0.0);
-    if (idle) {
-        if (num_req.value_or(0.0) > 0.0) f.fail_at(9, "must not be true when num_req is above 0");
-        out.traffic = Reading<Traffic>::idle();
-    } else if (num_req && isl && osl) {
-        if (!window) f.fail_at(2, "is required when num_req, isl and osl are set");
-        Traffic t{out.window, *num_req, *isl, *osl, hit_rate, std::nullopt, std::nullopt};
-        if (ttft) t.ttft = Millis{*ttft};
-        if (itl) t.itl = Millis{*itl};
-        if (request_duration) t.request_duration = Seconds{*request_duration};
-        t.accept_length = accept_length;
-        read_buckets(f, 12, "traffic.isl_buckets", t.isl_buckets);
-        read_buckets(f, 13, "traffic.osl_buckets", t.osl_buckets);
-        out.traffic = Reading<Traffic>::known(t);
-    } else if (num_req == 0.0 && !isl && !osl) {
-        out.traffic = Reading<Traffic>::idle();
-    }
-}
-
-void read_body(Fields&, TickDue&) {}
-
-constexpr std::array<std::string_view, 4> outcome_names{"acknowledged", "failed", "timed_out", "superseded"};
-void read_body(Fields& f, DecisionOutcome& out) {
-    out.decision_id = id_at<DecisionId>(f, 2);
-    out.outcome = static_cast<OutcomeKind>(f.choice(3, "outcome", outcome_names));
-}
-
-void read_body(Fields& f, DecisionPublished& out) {
-    out.proposal = id_at<ProposalId>(f, 2);
-    out.decision_id = id_at<DecisionId>(f, 3);
-}
-
-constexpr std::array<std::string_view, 4> refusal_names{"unchanged", "not_ready", "conflict", "store"};
-void read_body(Fields& f, DecisionRefused& out) {
-    out.proposal = id_at<ProposalId>(f, 2);
-    out.reason = static_cast<Refusal>(f.choice(3, "reason", refusal_names));
-}
-
-constexpr std::array<std::string_view, 5> state_names{"published", "acknowledged", "failed", "timed_out",
-                                                      "superseded"};
-void read_body(Fields& f, DecisionRestored& out) {
-    out.decision_id = id_at<DecisionId>(f, 2);
-    out.prefill = replicas_at(f, 3);
-    out.decode = replicas_at(f, 4);
-    out.state = static_cast<DecisionState>(f.choice(5, "state", state_names));
-    f.require(6);
-    out.age = Seconds{f.amount(6).value_or(0.0)};
-}
-
-using Settings = std::vector<std::pair<std::string, FieldValue>>;
-
 std::optional<FieldValue> scalar_of(element e) {
     switch (e.type()) {
         case element_type::NULL_VALUE: return FieldValue{std::monostate{}};
@@ -245,140 +33,310 @@ std::optional<FieldValue> scalar_of(element e) {
 }
 
 // Sections become dotted names, as on the command line: {"policy":{"trigger":"tick"}} sets policy.trigger.
-void read_settings(Fields& f, simdjson::dom::object object, const std::string& section, int depth,
-                   Settings& out) {
+void read_settings(FieldReader& field, simdjson::dom::object object, const std::string& section, int depth,
+                   ConfigChanged& out) {
     for (const auto [key, value] : object) {
         const std::string name = section + std::string{key};
-        if (name.size() > setting_name_max) return f.fail_at(2, "field name is too long: " + in_quotes(name));
+        if (name.size() > setting_name_max)
+            return field.fail("set", "field name is too long: " + in_quotes(name));
         if (value.is_object() && depth < set_depth_max) {
-            read_settings(f, value, name + ".", depth + 1, out);
+            read_settings(field, value, name + ".", depth + 1, out);
         } else if (auto scalar = scalar_of(value)) {
-            out.emplace_back(name, std::move(*scalar));
+            out.set.emplace_back(name, std::move(*scalar));
         } else {
             std::string what = in_quotes(name) + ": expected null, a boolean, a number or a string, got ";
-            what += kind_of(value);
-            return f.fail_at(2, what);
+            return field.fail("set", what.append(kind_of(value)));
         }
     }
 }
 
-void refuse_repeated(Fields& f, const Settings& set) {
-    std::vector<std::string_view> names;
-    names.reserve(set.size());
-    for (const auto& [name, value] : set) names.emplace_back(name);
-    std::sort(names.begin(), names.end());
-    const auto twice = std::adjacent_find(names.begin(), names.end());
-    if (twice != names.end()) f.fail_at(2, "sets " + in_quotes(*twice) + " twice");
-}
-
-void read_body(Fields& f, ConfigChanged& out) {
-    out.set.clear();
-    f.require(2);
-    if (const auto set = f.object(2)) read_settings(f, *set, "", 1, out.set);
-    refuse_repeated(f, out.set);
-}
-
-void read_body(Fields& f, BusChanged& out) {
-    f.require(2);
-    out.connected = f.flag(2).value_or(false);
-}
-
-void read_body(Fields& f, LeaderChanged& out) {
-    f.require(2);
-    out.leading = f.flag(2).value_or(false);
-}
-
-void read_body(Fields& f, ForecastWarmed& out) {
-    std::size_t field = f_first;
-    for (const auto series : {&Traffic::num_req, &Traffic::isl, &Traffic::osl}) {
-        const std::vector<double> values = f.amounts(field).value_or(std::vector<double>{});
-        if (values.size() > ForecastWarmed::max_windows)
-            return f.fail_at(field, "must have at most 4096 values");
-        if (field == f_first) out.windows.assign(values.size(), Traffic{});
-        if (values.size() != out.windows.size())
-            return f.fail_at(field, "must have the same length as num_req");
-        for (std::size_t i = 0; i < values.size(); ++i) out.windows[i].*series = values[i];
-        ++field;
+// The counts of a histogram are one more than its bounds if the last bucket has no bound.
+void histogram_fields(auto& field, std::string_view bounds_name, auto& bounds, std::string_view counts_name,
+                      auto& counts) {
+    if constexpr (reading<decltype(field)>) field.require({bounds_name, counts_name});
+    field(bounds_name, bounds);
+    field(counts_name, counts);
+    if constexpr (reading<decltype(field)>) {
+        if (std::ranges::adjacent_find(bounds, std::greater_equal{}) != bounds.end())
+            field.fail(bounds_name, "bounds must be strictly increasing");
+        if (counts.size() == bounds.size() + 1) bounds.push_back(std::numeric_limits<double>::infinity());
+        if (counts.size() != bounds.size())
+            field.fail(counts_name, "must have one count per bound, plus an optional overflow count");
     }
 }
 
-constexpr std::array<std::string_view, 7> range_names{"name",   "begin", "end",    "prefill",
-                                                      "decode", "rps",   "one_off"};
-void read_body(Fields& f, ScheduleSet& out) {
-    out = {{}, Seconds{f.number(2).value_or(0.0)}};
-    f.require(3);
-    const auto ranges = f.array(3);
-    if (!ranges) return;
-    if (ranges->size() > ScheduleSet::max_ranges) return f.fail_at(3, "must have at most 4096 ranges");
-    for (const element each : *ranges) {
-        simdjson::dom::object object;
-        if (each.get(object) != simdjson::SUCCESS) return f.fail_at(3, "expected objects");
-        Fields r{"schedule.ranges", range_names};
-        r.take(object);
-        for (const std::size_t required : {0U, 1U, 2U}) r.require(required);
-        out.ranges.push_back({std::string{r.text(0).value_or("")},
-                              at_seconds(r.number(1).value_or(0.0)),
-                              at_seconds(r.number(2).value_or(0.0)),
-                              {replicas_at(r, 3), replicas_at(r, 4)},
-                              r.amount(5),
-                              r.flag(6).value_or(false)});
-        if (out.ranges.back().end <= out.ranges.back().begin) r.fail_at(2, "must be after begin");
-        if (r.ok()) continue;
-        f = std::move(r);
+void traffic_details(auto& field, Is<Traffic> auto& t, bool& idle) {
+    field("ttft_ms", t.ttft);
+    field("itl_ms", t.itl);
+    field("kv_hit_rate", t.kv_hit_rate, FieldRule::any_sign);  // the core clamps it
+    field("idle", idle, FieldRule::if_set);
+    field("request_duration_s", t.request_duration, FieldRule::if_set);
+    field("accept_length", t.accept_length, FieldRule::if_set);
+}
+
+constexpr std::array warmed_series{std::pair{"num_req", &Traffic::num_req}, std::pair{"isl", &Traffic::isl},
+                                   std::pair{"osl", &Traffic::osl}};
+
+}  // namespace
+
+void json_fields(auto& field, Is<Capabilities> auto& c) {
+    field("num_gpu", c.num_gpu, FieldRule::if_set);
+    field("max_num_batched_tokens", c.max_num_batched_tokens, FieldRule::if_set);
+    field("max_num_seqs", c.max_num_seqs, FieldRule::if_set);
+    field("context_length", c.context_length, FieldRule::if_set);
+    field("max_kv_tokens", c.max_kv_tokens, FieldRule::if_set);
+    field("speculative_nextn", c.speculative_nextn, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<EngineJoined> auto& e) {
+    field("role", e.role, FieldRule::required);
+    json_fields(field, e.engine);
+    field("capabilities", e.capabilities);
+}
+
+void json_fields(auto& field, Is<EngineLeft> auto& e) {
+    field("role", e.role, FieldRule::required);
+    json_fields(field, e.engine);
+    field("all_ranks", e.all_ranks, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<PassTotals> auto& t) {
+    if constexpr (reading<decltype(field)>) field.omit_outer_place();
+    field("passes", t.passes, FieldRule::required);
+    field("seconds", t.seconds);
+    field("requests", t.requests);
+    field("prompt_tokens", t.prompt_tokens);
+    field("cached_tokens", t.cached_tokens);
+    field("decodes", t.decodes);
+    field("kv_tokens", t.kv_tokens);
+    field("running", t.running);
+    if (reading<decltype(field)> || t.accept_length > 1.0) field("accept_length", t.accept_length);
+    if constexpr (reading<decltype(field)>) t.accept_length = std::max(1.0, t.accept_length);
+}
+
+void json_fields(auto& field, Is<FpmArrived> auto& e) {
+    field("role", e.role, FieldRule::required);
+    if constexpr (reading<decltype(field)>) {
+        field.take("fpm", FieldRule::required);  // StepLineParser reads it, and reports its problems apart
+    } else {
+        field("fpm", e.fpm);
+    }
+    field("totals", e.totals, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<InventoryRead> auto& e) {
+    field("role", e.role, FieldRule::required);
+    field("ready", e.ready);
+    field("expected", e.expected);
+    field("rolling", e.rolling);
+    field("gpus_per_replica", e.gpus, FieldRule::if_set);
+    field("watts_per_replica", e.watts, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<LengthBuckets> auto& b) {
+    histogram_fields(field, "up_to", b.up_to, "requests", b.requests);
+}
+
+void json_fields(auto& field, Is<LatencyHistogram> auto& h) {
+    histogram_fields(field, "up_to_ms", h.up_to_ms, "counts", h.counts);
+    field("sum_ms", h.sum_ms, FieldRule::required);
+}
+
+void json_fields(auto& field, Is<LatencyObserved> auto& e) {
+    field("window_s", e.window, FieldRule::required);
+    field("ttft", e.ttft, FieldRule::if_set);
+    field("itl", e.itl, FieldRule::if_set);
+    field("pending", e.pending, FieldRule::if_set);
+    field("from_engines", e.from_engines, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<UnservedObserved> auto& e) {
+    field("window_s", e.window, FieldRule::required);
+    field("waiting_prefill", e.waiting.prefill, FieldRule::if_set);
+    field("waiting_decode", e.waiting.decode, FieldRule::if_set);
+    field("rejected", e.rejected, FieldRule::if_set);
+    field("unrouted", e.unrouted, FieldRule::if_set);
+    field("can_wake", e.can_wake, FieldRule::if_set);
+    field("from_engines", e.from_engines, FieldRule::if_set);
+}
+
+// Known needs a count and both lengths; a count of 0 without lengths is a readable zero, hence idle.
+void json_fields(FieldReader& field, TrafficObserved& e) {
+    Traffic t;
+    bool idle = false;
+    const bool has_window = field("window_s", t.duration);
+    const bool counted = field("num_req", t.num_req);
+    const bool has_isl = field("isl", t.isl);
+    const bool has_osl = field("osl", t.osl);
+    traffic_details(field, t, idle);
+    e = {t.duration, Reading<Traffic>::unknown(), has_isl && has_osl ? 0.0 : t.num_req};
+    if (!idle && counted && has_isl && has_osl) {
+        if (!has_window) field.fail("window_s", "is required when num_req, isl and osl are set");
+        field("isl_buckets", t.isl_buckets);
+        field("osl_buckets", t.osl_buckets);
+        e.traffic = Reading<Traffic>::known(std::move(t));
         return;
     }
+    field.take("isl_buckets");
+    field.take("osl_buckets");
+    if (idle && t.num_req > 0.0) field.fail("idle", "must not be true when num_req is above 0");
+    if (idle || (counted && t.num_req == 0.0 && !has_isl && !has_osl)) e.traffic = Reading<Traffic>::idle();
 }
 
-void read_body(Fields& f, DiscoveryChanged& out) {
-    f.require(2);
-    out.complete = f.flag(2).value_or(false);
+void json_fields(FieldWriter& field, const TrafficObserved& e) {
+    bool idle = e.traffic.is_idle();
+    field("window_s", e.window);
+    if (idle) return field("idle", idle);
+    if (e.traffic.is_unknown())
+        return field("num_req",
+                     e.unmeasured_requests > 0.0 ? std::optional{e.unmeasured_requests} : std::nullopt);
+    const Traffic& t = e.traffic.value();
+    field("num_req", t.num_req);
+    field("isl", t.isl);
+    field("osl", t.osl);
+    traffic_details(field, t, idle);
+    field("isl_buckets", t.isl_buckets, FieldRule::if_set);
+    field("osl_buckets", t.osl_buckets, FieldRule::if_set);
 }
 
-constexpr std::array<std::string_view, 3> series_names{"num_req", "isl", "osl"};
-void read_body(Fields& f, SeriesStudied& out) {
-    f.require(2);
-    out.series = static_cast<Series>(f.choice(2, "series", series_names));
+void json_fields(auto& field, Is<DecisionOutcome> auto& e) {
+    field("decision_id", e.decision_id, FieldRule::required);
+    field("outcome", e.outcome, FieldRule::required);
 }
 
-// One row per event: its name, its fields in the order in which append_event_json writes them, its reader.
-struct EventForm {
-    std::string_view name;
-    std::array<std::string_view, fields_max> fields;
-    std::size_t field_count;
-    void (*read)(Fields&, Event&);
+void json_fields(auto& field, Is<DecisionPublished> auto& e) {
+    field("proposal", e.proposal, FieldRule::required);
+    field("decision_id", e.decision_id, FieldRule::required);
+}
+
+void json_fields(auto& field, Is<DecisionRefused> auto& e) {
+    field("proposal", e.proposal, FieldRule::required);
+    field("reason", e.reason, FieldRule::required);
+}
+
+void json_fields(auto& field, Is<DecisionRestored> auto& e) {
+    field("decision_id", e.decision_id, FieldRule::required);
+    field("prefill", e.prefill);
+    field("decode", e.decode);
+    field("state", e.state, FieldRule::required);
+    field("age_s", e.age, FieldRule::required);
+}
+
+void json_fields(auto&, Is<TickDue> auto&) {}
+void json_fields(auto& field, Is<BusChanged> auto& e) {
+    field("connected", e.connected, FieldRule::required);
+}
+void json_fields(auto& field, Is<LeaderChanged> auto& e) { field("leading", e.leading, FieldRule::required); }
+void json_fields(auto& field, Is<DiscoveryChanged> auto& e) {
+    field("complete", e.complete, FieldRule::required);
+}
+void json_fields(auto& field, Is<SeriesStudied> auto& e) { field("series", e.series, FieldRule::required); }
+
+void json_fields(FieldReader& field, ConfigChanged& e) {
+    e.set.clear();
+    if (simdjson::dom::object set; field("set", set, FieldRule::required))
+        read_settings(field, set, "", 1, e);
+    std::vector<std::string_view> names(e.set.size());
+    std::ranges::transform(e.set, names.begin(),
+                           [](const auto& setting) { return std::string_view{setting.first}; });
+    std::ranges::sort(names);
+    const auto twice = std::ranges::adjacent_find(names);
+    if (twice != names.end()) field.fail("set", "sets " + in_quotes(*twice) + " twice");
+}
+
+void json_fields(FieldWriter& field, const ConfigChanged& e) {
+    const auto write = [&field]<class V>(const V& value) {
+        if constexpr (std::same_as<V, std::monostate>) {
+            field.null();
+        } else if constexpr (std::same_as<V, double>) {
+            // A float stays recognisable as one, since a setting of 5.0 is not the setting 5.
+            std::string number;
+            append_json_float(number, value);
+            field.raw(number);
+        } else {
+            field.value(value);
+        }
+    };
+    field.key("set").begin_object();
+    for (const auto& [name, value] : e.set) {
+        field.key(name);
+        std::visit(write, value);
+    }
+    field.end_object();
+}
+
+void json_fields(FieldReader& field, ForecastWarmed& e) {
+    for (const auto& [name, series] : warmed_series) {
+        std::vector<double> values;
+        field(name, values);
+        if (values.size() > ForecastWarmed::max_windows) {
+            field.fail(name, "must have at most 4096 values");
+            continue;
+        }
+        if (series == &Traffic::num_req) e.windows.assign(values.size(), Traffic{});
+        if (values.size() != e.windows.size()) field.fail(name, "must have the same length as num_req");
+        for (std::size_t i = 0; i < std::min(values.size(), e.windows.size()); ++i)
+            e.windows[i].*series = values[i];
+    }
+}
+
+void json_fields(FieldWriter& field, const ForecastWarmed& e) {
+    for (const auto& [name, series] : warmed_series) {
+        field.key(name).begin_array();
+        for (const Traffic& window : e.windows) field.value(window.*series);
+        field.end_array();
+    }
+}
+
+void json_fields(auto& field, Is<ScheduleRange> auto& r) {
+    if constexpr (reading<decltype(field)>) field.require({"name", "begin", "end"});
+    field("name", r.name);
+    field("begin", r.begin);
+    field("end", r.end);
+    field("prefill", r.minimum.prefill, FieldRule::if_set);
+    field("decode", r.minimum.decode, FieldRule::if_set);
+    field("rps", r.rps, FieldRule::if_set);
+    field("one_off", r.one_off, FieldRule::if_set);
+    if constexpr (reading<decltype(field)>) {
+        if (r.end <= r.begin) field.fail("end", "must be after begin");
+    }
+}
+
+void json_fields(auto& field, Is<ScheduleSet> auto& e) {
+    field("clock_offset_s", e.clock_offset, FieldRule::any_sign);
+    if constexpr (reading<decltype(field)>) {
+        simdjson::dom::array ranges;
+        if (field.peek("ranges").get(ranges) == simdjson::SUCCESS && ranges.size() > ScheduleSet::max_ranges)
+            field.fail("ranges", "must have at most 4096 ranges");
+    }
+    field("ranges", e.ranges, FieldRule::required);
+}
+
+namespace {
+
+using EventForm = BodyForm<EventBody>;
+constexpr std::array event_forms{
+    EventForm::of<FpmArrived>("fpm"),
+    EventForm::of<EngineJoined>("engine_joined"),
+    EventForm::of<EngineLeft>("engine_left"),
+    EventForm::of<InventoryRead>("inventory"),
+    EventForm::of<TrafficObserved>("traffic"),
+    EventForm::of<TickDue>("tick"),
+    EventForm::of<DecisionOutcome>("outcome"),
+    EventForm::of<DecisionPublished>("published"),
+    EventForm::of<DecisionRefused>("refused"),
+    EventForm::of<DecisionRestored>("decision_restored"),
+    EventForm::of<ConfigChanged>("config"),
+    EventForm::of<BusChanged>("bus"),
+    EventForm::of<LeaderChanged>("leader"),
+    EventForm::of<SeriesStudied>("studied"),
+    EventForm::of<DiscoveryChanged>("discovery"),
+    EventForm::of<ForecastWarmed>("forecast_warmed"),
+    EventForm::of<ScheduleSet>("schedule"),
+    EventForm::of<LatencyObserved>("latency"),
+    EventForm::of<UnservedObserved>("unserved"),
 };
-
-template <class Body, class... Names>
-constexpr EventForm form(std::string_view name, Names... fields) {
-    return {name, {"t", "event", fields...}, 2 + sizeof...(fields), [](Fields& f, Event& out) {
-                read_body(f, body_of<Body>(out));
-            }};
-}
-
-constexpr std::array<EventForm, 19> forms{
-    form<FpmArrived>("fpm", "role", "fpm", "totals"),
-    form<EngineJoined>("engine_joined", "role", "worker_id", "dp_rank", "capabilities"),
-    form<EngineLeft>("engine_left", "role", "worker_id", "dp_rank", "all_ranks"),
-    form<InventoryRead>("inventory", "role", "ready", "expected", "rolling", "gpus_per_replica",
-                        "watts_per_replica"),
-    form<TrafficObserved>("traffic", "window_s", "num_req", "isl", "osl", "ttft_ms", "itl_ms", "kv_hit_rate",
-                          "idle", "request_duration_s", "accept_length", "isl_buckets", "osl_buckets"),
-    form<TickDue>("tick"),
-    form<DecisionOutcome>("outcome", "decision_id", "outcome"),
-    form<DecisionPublished>("published", "proposal", "decision_id"),
-    form<DecisionRefused>("refused", "proposal", "reason"),
-    form<DecisionRestored>("decision_restored", "decision_id", "prefill", "decode", "state", "age_s"),
-    form<ConfigChanged>("config", "set"),
-    form<BusChanged>("bus", "connected"),
-    form<LeaderChanged>("leader", "leading"),
-    form<SeriesStudied>("studied", "series"),
-    form<DiscoveryChanged>("discovery", "complete"),
-    form<ForecastWarmed>("forecast_warmed", "num_req", "isl", "osl"),
-    form<ScheduleSet>("schedule", "clock_offset_s", "ranges"),
-    form<LatencyObserved>("latency", "window_s", "ttft", "itl", "pending", "from_engines"),
-    form<UnservedObserved>("unserved", "window_s", "waiting_prefill", "waiting_decode", "rejected",
-                           "unrouted", "can_wake", "from_engines"),
-};
+static_assert(event_forms.size() == std::variant_size_v<EventBody>);
 
 Result<const EventForm*> form_of(simdjson::dom::object object) {
     std::string_view name;
@@ -391,11 +349,11 @@ Result<const EventForm*> form_of(simdjson::dom::object object) {
     if (e.get(name) != simdjson::SUCCESS) {
         return failure("event: expected a string, got " + std::string{kind_of(e)});
     }
-    for (const EventForm& f : forms) {
+    for (const EventForm& f : event_forms) {
         if (f.name == name) return &f;
     }
-    std::array<std::string_view, forms.size()> names;
-    std::transform(forms.begin(), forms.end(), names.begin(), [](const EventForm& f) { return f.name; });
+    std::array<std::string_view, event_forms.size()> names;
+    std::ranges::transform(event_forms, names.begin(), &EventForm::name);
     return failure(unknown_name("event", name, names));
 }
 
@@ -427,19 +385,26 @@ Result<StepLine> StepLineParser::parse(std::string_view line, Event& out) {
     const auto form = form_of(object);
     if (!form) return tl::unexpected{form.error()};
 
-    Fields f{(*form)->name, Names{(*form)->fields}.first((*form)->field_count)};
-    f.take(object);
-    f.require(f_t);
-    out.at = at_seconds(f.number(f_t).value_or(0.0));
-    if (f.ok()) (*form)->read(f, out);
-    if (!f.ok()) return failure(f.take_error());
+    FieldReader field{object, (*form)->name};
+    field("t", out.at, FieldRule::required);
+    field.take("event");
+    (*form)->read(field, out.body);
+    if (std::string problem = field.finish(); !problem.empty()) return failure(std::move(problem));
 
     StepLine result{out.at, std::nullopt};
     if (auto* fpm = std::get_if<FpmArrived>(&out.body)) {
-        const auto read = read_fpm_json(f.value(f_first + 1), fpm->fpm);
+        const auto read = read_fpm_json(object["fpm"].value_unsafe(), fpm->fpm);
         if (!read) result.fpm_refused = read.error();
     }
     return result;
+}
+
+void append_event_json(std::string& out, const Event& event) {
+    FieldWriter field{out};
+    field.begin_object().member("t", seconds_of(event.at));
+    field("event", form_name(event_forms, event.body));
+    std::visit([&field](const auto& body) { json_fields(field, body); }, event.body);
+    field.end_object();
 }
 
 }  // namespace dynaplan::wire
