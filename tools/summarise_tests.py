@@ -77,6 +77,8 @@ def why_skipped(record: dict) -> str:
     reasons = sorted({reason for _, _, reason in SKIPPED.findall(text)})
     if not reasons and record.get("result") == "SKIP":
         reasons = [line for line in OWN.sub("", text + (record.get("stderr") or "")).splitlines() if line.strip()][-1:]
+    if any(int(row[3]) for row in DOCTEST.findall(text)):
+        reasons.append("left out by a filter, or only for --long")
     return "; ".join(reasons) or "no reason given"
 
 
