@@ -168,9 +168,9 @@ class Dashboard(unittest.TestCase):
         browser.until(f"{STATE} === 'live'")
 
     def test_a_healthy_start_is_a_warm_up_and_a_missed_target_is_red(self) -> None:
+        browser = self.enter(Browser())  # first, because it can take longer than the warm-up
         engines, planner = self.fleet("policy.engine_silent_s=300", "model_name=llama", "namespace=chat")
         engines.started()
-        browser = self.enter(Browser())
         browser.visit(f"http://{planner.url}/")
         browser.until(f"{NOW}.trim() === 'Live' && {BLOCKING}.includes('Warming up')")
         self.assertNotIn("engines_missing", browser.ask(BLOCKING))

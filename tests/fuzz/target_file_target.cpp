@@ -16,7 +16,8 @@ std::string try_target_file(std::string_view bytes) {
     }
     if (listed->size() > app::max_scrape_targets) return "too many targets";
     for (const app::TargetLine& target : *listed) {
-        if (target.url.find_first_of("@? \r\n") != std::string::npos) return "unsafe URL: " + target.url;
+        const std::string address = target.url.substr(0, target.url.find("?model="));
+        if (address.find_first_of("@? \r\n") != std::string::npos) return "unsafe URL: " + target.url;
         if (app::target_url(target.url).value_or("") != target.url) return "the URL changes: " + target.url;
         if (target.worker_id && !app::check_worker_id(*target.worker_id)) return "invalid worker_id";
     }
