@@ -96,7 +96,7 @@ TEST_CASE("service: a decision that had timed out before it took over is no stal
     leader.publish();
     HandClock clock;
     clock.at = leader.clock.at + Seconds{7200.0};
-    const port::BusCounts bus;
+    port::BusCounts bus;
     Service second{plan::Planner{decode_config()}, {}, {clock, leader.store, bus}};
     second.start(false);
     second.store_seen(leader.store.store.state());

@@ -214,7 +214,7 @@ TEST_SUITE("unit") {
         HandClock clock;
         clock.at = first.clock.at;
         MemoryJournal journal;
-        const port::BusCounts bus;
+        port::BusCounts bus;
         Service second{plan::Planner{decode_config()}, {}, {clock, first.store, bus}};
         second.write_to(journal);
         second.start(false);
