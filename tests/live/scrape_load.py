@@ -11,8 +11,12 @@ import contextlib
 import json
 import multiprocessing
 import pathlib
+import resource
+import selectors
+import socket
 import sys
 import tempfile
+import threading
 import time
 
 from processes import Fault, Http, Planner, quantile, until
@@ -28,6 +32,42 @@ def padding(size: int) -> str:
         edge += 1
         text += f'vllm:e2e_request_latency_seconds_bucket{{{LABELS},le="{edge}.0"}} {edge}.0\n'
     return text
+
+
+class Fleet(threading.Thread):
+    """Serves one engine's page on many ports. A thread for each engine would cost more than the planner does."""
+
+    def __init__(self, count: int, page_bytes: int):
+        super().__init__(daemon=True)
+        self.engine, self.selector, self.hanging = FakeVllm(5), selectors.DefaultSelector(), 0
+        self.engine.padding = padding(page_bytes - len(self.engine.page()))
+        self.listeners = {socket.create_server(("127.0.0.1", 0)): number for number in range(count)}
+        for listener, number in self.listeners.items():
+            self.selector.register(listener, selectors.EVENT_READ, number)
+        self.urls = [f"http://127.0.0.1:{listener.getsockname()[1]}" for listener in self.listeners]
+        self.start()
+
+    def run(self) -> None:
+        made_at, response = 0.0, b""
+        while True:
+            for key, _ in self.selector.select():
+                if time.monotonic() - made_at > 0.1:
+                    made_at, page = time.monotonic(), self.engine.page().encode()
+                    response = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%b" % (len(page), page)
+                self.answer(key.fileobj, key.data, response)
+
+    def answer(self, peer: socket.socket, number: int, response: bytes) -> None:
+        if peer in self.listeners:
+            connection = peer.accept()[0]
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.selector.register(connection, selectors.EVENT_READ, number)
+            return
+        with contextlib.suppress(OSError):
+            if peer.recv(4096):
+                peer.sendall(response if number >= self.hanging else b"")
+                return
+        self.selector.unregister(peer)
+        peer.close()
 
 
 def api_latencies_ms(url: str, seconds: float) -> list[float]:
@@ -53,10 +93,10 @@ def measure(planner: Planner, seconds: float) -> str:
     return f"{pages / elapsed:.0f} | {cpu / elapsed:.1%} | {cpu / pages * 1e6:.0f} | {planner.resident_kb() / 1024:.0f} | {latencies}"
 
 
-def start(program: str, folder: str, engines: list[FakeVllm]) -> Planner:
+def start(program: str, folder: str, engines: list[str]) -> Planner:
     config = pathlib.Path(folder) / "planner.json"
     config.write_text(json.dumps({
-        "mode": "agg", "max_gpu_budget": -1, "scrape.targets": [engine.url for engine in engines], "http.listen": "127.0.0.1:0",
+        "mode": "agg", "max_gpu_budget": -1, "scrape.targets": engines, "http.listen": "127.0.0.1:0",
         "decisions.path": f"{folder}/decisions", "journal.dir": f"{folder}/journal", "report_output_dir": f"{folder}/reports"}))
     return Planner(program, config.parent, [], config=config)
 
@@ -67,18 +107,16 @@ def main() -> None:
     for flag, default in {"--engines": 200, "--page-kb": 50, "--hanging": 20, "--seconds": 30}.items():
         parser.add_argument(flag, type=int, default=default)
     arguments = parser.parse_args()
-    engines = [FakeVllm(5, seed=seed) for seed in range(arguments.engines)]
-    filler = padding(arguments.page_kb * 1000 - len(engines[0].page()))
-    for engine in engines:
-        engine.padding = filler
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    fleet = Fleet(arguments.engines, arguments.page_kb * 1000)
+    engines = fleet.urls
     with contextlib.ExitStack() as stack:
         planners = [stack.enter_context(start(program, stack.enter_context(tempfile.TemporaryDirectory()), engines))
                     for program in arguments.programs]
         print("| program | engines | hanging | pages/s | CPU share | CPU per page, µs | memory, MB | API median, ms | p99, ms | max, ms |")
         print("|---" * 10 + "|")
         for hanging in (0, arguments.hanging):
-            for engine in engines[:hanging]:
-                engine.fault = "hang"
+            fleet.hanging = hanging
             until("engines are up", lambda: all(planner.metric_of("dynaplan_scrape_targets", state="up") == len(engines) - hanging
                                                 for planner in planners), every_s=0.5)
             with concurrent.futures.ThreadPoolExecutor() as pool:
