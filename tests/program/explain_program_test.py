@@ -68,7 +68,8 @@ class Explain(Case):
         hung = self.engine(fault="hang")
         planner = self.serve([self.engine(), self.engine(seed=1), hung])
         lines = self.explain(planner, rf"(?s)Outcomes: .*warning: .*:{hung.port} .*timed out").splitlines()
-        self.assertRegex(lines[0], r"^decode: Scale-down is blocked, because some engines report no metrics.*\(engines_missing\)\. This ends ")
+        self.assertRegex(lines[0],
+                         r"^decode: Scale-down is blocked, because some engines report no metrics.*\(engines_missing\)\. This ends ")
         stages = [match[1] for line in lines if (match := re.match(r"  (\w+): ", line))]
         self.assertEqual(stages, ["Demand", "Capacity", "Outcomes", "Recommend", "Stabilize", "Hold", "Limit"])
 
