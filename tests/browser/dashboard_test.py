@@ -99,8 +99,8 @@ class Dashboard(unittest.TestCase):
         browser.until(BLOCKING, lambda text: f":{engines[-1].port} (rank 0) is overloaded" in text)
 
     def test_a_decision_appears_while_one_looks_and_its_end_too(self) -> None:
+        browser = self.enter(Browser())  # first, so that the planner does not decide during a slow start
         engines, planner = self.fleet()
-        browser = self.enter(Browser())
         browser.visit(f"http://{planner.url}/")
         engines.started()
         browser.until(f"{STATE} === 'live'")
