@@ -44,6 +44,7 @@ doctest_dep = dependency('doctest_headers')
 # Header-only use: Asio, Beast, lockfree.
 boost_dep = dependency('boost', version: '>=1.74', include_type: 'system')
 openssl_dep = dependency('openssl')
+curl_dep = dependency('libcurl', version: '>=7.88', include_type: 'system')
 spdlog_dep = dependency('spdlog', include_type: 'system')
 zmq_dep = [dependency('libzmq'), dependency('cppzmq', include_type: 'system')]
 nats_dep = dependency('libnats', include_type: 'system')

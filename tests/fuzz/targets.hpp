@@ -58,12 +58,14 @@ std::string try_engine_page(std::string_view bytes);
 std::string try_lease(std::string_view bytes);
 // The output of a kubeconfig's credential plugin.
 std::string try_exec_credential(std::string_view bytes);
+// The value of HTTP_PROXY or NO_PROXY.
+std::string try_proxy(std::string_view text);
 
 struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 22> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 23> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -82,6 +84,7 @@ inline constexpr std::array<Target, 22> targets{{{"fpm", try_fpm},
                                                  {"history", try_history},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
+                                                 {"proxy", try_proxy},
                                                  {"gateway_series", try_gateway_series},
                                                  {"exec_credential", try_exec_credential},
                                                  {"metrics_text", try_metrics_text}}};

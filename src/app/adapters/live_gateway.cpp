@@ -6,8 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/scrape_parts.hpp"
-#include "app/adapters/watched_file.hpp"
-#include "net/http/transport.hpp"
 #include "net/http/url.hpp"
 
 namespace dynaplan::app {
@@ -53,23 +51,6 @@ std::vector<traffic::FigureQuery> gateway_queries(const GatewayConfig& g) {
     return queries;
 }
 
-Result<traffic::FrontendTargets> gateway_targets(boost::asio::io_context& io, const GatewayConfig& g) {
-    auto first = load_gateway_credentials(g);
-    if (!first) return tl::unexpected{first.error()};
-    traffic::FrontendTargets targets{g.scrape_urls};
-    if (!g.token_file) return targets;
-    const auto token = std::make_shared<std::string>(std::move(*first));
-    auto watch = watch_file(io, *g.token_file, [token](const Result<std::string>& content) {
-        if (auto next = scrape_token(content, "gateway.token_file")) {
-            *token = std::move(*next);
-        } else {
-            spdlog::warn("{}; keeping the previous token", next.error().message);
-        }
-    });
-    targets.token = [token, watch = std::move(watch)] { return *token; };
-    return targets;
-}
-
 }  // namespace
 
 std::vector<std::string> gateway_problems(const AppConfig& config) {
@@ -87,15 +68,6 @@ std::vector<std::string> gateway_problems(const AppConfig& config) {
             problems.push_back(query.setting + ": is empty; remove it, or write PromQL");
     }
     return problems;
-}
-
-Result<std::string> load_gateway_credentials(const GatewayConfig& g) {
-    if (g.tls_ca) {
-        if (const auto context = net::make_tls_context({*g.tls_ca, "", ""}); !context)
-            return failure("gateway.tls_ca: " + context.error().message);
-    }
-    if (!g.token_file) return std::string{};
-    return scrape_token(read_watched_file(*g.token_file), "gateway.token_file");
 }
 
 Result<LiveGateway> open_gateway(boost::asio::io_context& io, const AppConfig& config,
@@ -130,13 +102,11 @@ Result<LiveGateway> open_gateway(boost::asio::io_context& io, const AppConfig& c
                                       std::move(settings), sink)
             .map(owned);
     }
-    auto targets = gateway_targets(io, g);
-    if (!targets) return tl::unexpected{targets.error()};
-    traffic::ScrapeLoopOptions options{.interval = interval,
-                                       .timeout = login.query_timeout,
-                                       .tls_ca = g.tls_ca.value_or(""),
-                                       .random = login.random};
-    return traffic::scrape_frontends(io, clock, std::move(*targets), std::move(options), std::move(settings),
+    auto options = scrape_options(io, {"gateway", g.tls_ca, g.token_file});
+    if (!options) return tl::unexpected{options.error()};
+    options->interval = interval;
+    options->timeout = login.query_timeout;
+    return traffic::scrape_frontends(io, clock, {g.scrape_urls}, std::move(*options), std::move(settings),
                                      sink)
         .map(owned);
 }

@@ -13,8 +13,6 @@ namespace dynaplan::app {
 
 // Problems that apply on every host, one line each.
 std::vector<std::string> gateway_problems(const AppConfig&);
-// Loads gateway.tls_ca and gateway.token_file. Returns the token, which is empty without a file.
-Result<std::string> load_gateway_credentials(const GatewayConfig&);
 
 struct LiveGateway {
     std::shared_ptr<traffic::FrontendSource> source;        // null without a gateway

@@ -8,7 +8,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_service.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
@@ -53,19 +52,16 @@ public:
     ScrapedEngines(boost::asio::io_context& io, const AppConfig& config, port::EventSink& sink,
                    port::BusCounts& counts)
         : io_{io}, config_{config}, fleet_{scrape_fleet_options(config), sink, counts} {
-        options_.interval = std::chrono::round<std::chrono::milliseconds>(config.scrape.interval);
-        options_.timeout = std::chrono::round<std::chrono::milliseconds>(config.scrape.timeout);
-        options_.tls_ca = config.scrape.tls_ca.value_or("");
-        options_.random = random_part;
         for (const ScrapeEntry& entry : config.scrape.targets) lists_.push_back({entry});
     }
 
     Result<void> open() {
-        auto token = load_scrape_credentials(config_.scrape);
-        if (!token) return tl::unexpected{token.error()};
-        options_.token = std::move(*token);
-        if (const auto& path = config_.scrape.token_file)
-            watches_.push_back(watch_file(io_, *path, [this](const auto& content) { take_token(content); }));
+        const ScrapeConfig& c = config_.scrape;
+        auto options = scrape_options(io_, {"scrape", c.tls_ca, c.token_file});
+        if (!options) return tl::unexpected{options.error()};
+        options_ = std::move(*options);
+        options_.interval = std::chrono::round<std::chrono::milliseconds>(c.interval);
+        options_.timeout = std::chrono::round<std::chrono::milliseconds>(c.timeout);
         for (List& list : lists_) {
             if (const auto opened = open_list(list); !opened)
                 return failure("scrape.targets: " + opened.error().message);
@@ -127,14 +123,6 @@ private:
             list.read = true;
         }
         return {};
-    }
-
-    void take_token(const Result<std::string>& content) {
-        if (auto token = scrape_token(content)) {
-            options_.token = std::move(*token);
-        } else {
-            spdlog::warn("{}; keeping the previous token", token.error().message);
-        }
     }
 
     void take_list(List& list, const Result<Targets>& targets) {

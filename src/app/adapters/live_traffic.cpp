@@ -10,11 +10,11 @@
 #include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_service.hpp"
 #include "app/adapters/live_gateway.hpp"
+#include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "core/algorithm_choice.hpp"
 #include "discovery/roster.hpp"
 #include "net/base64.hpp"
-#include "net/http/http_client.hpp"
 #include "net/http/url.hpp"
 #include "traffic/frontend/frontend_source.hpp"
 #include "traffic/prometheus_source.hpp"
@@ -161,16 +161,14 @@ Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, c
     const MetricsOf of = metrics_of(c);
     if (!c.traffic.scrape_urls.empty()) {
         traffic::ScrapeOptions options;
-        options.urls = c.traffic.scrape_urls;
-        options.of = of;
-        options.series = series;
-        options.series.namespace_written = false;  // the pages have no such label, and their address says it
-        options.patience = c.traffic.self_check_windows;
-        options.tls = tls_of(c.metrics);
-        options.headers = headers_of(c.traffic);
+        options.pages = {of, c.traffic.scrape_urls, series, c.traffic.self_check_windows,
+                         c.planner.mode != Mode::agg};
+        options.pages.series.namespace_written =
+            false;  // the pages have no such label, and their address says it
+        options.http.tls = tls_of(c.metrics);
+        options.http.headers = headers_of(c.traffic);
         options.request_timeout = in_ms(c.traffic.query_timeout);
         options.random = random_part;
-        options.disaggregated = c.planner.mode != Mode::agg;
         return traffic::open_scrape(io, clock, std::move(options));
     }
     return traffic::open_prometheus(io, clock, prometheus_of(c), queries_of(c, of, series));
@@ -224,13 +222,8 @@ Result<std::unique_ptr<traffic::FrontendSource>> open_frontend(boost::asio::io_c
                                        .random = random_part};
     traffic::FrontendTargets targets{c.traffic.scrape_urls};
     if (!targets.urls.empty()) {
-        options.headers = headers_of(c.traffic);  // discovered addresses get no credentials
-        if (std::ranges::any_of(targets.urls,
-                                [](const std::string& url) { return net::parse_url(url)->tls; })) {
-            auto tls = net::make_tls_context(tls_of(c.metrics));
-            if (!tls) return tl::unexpected{tls.error()};
-            options.tls = std::move(*tls);
-        }
+        options.http.headers = headers_of(c.traffic);  // discovered addresses get no credentials
+        options.http.tls = tls_of(c.metrics);
     } else if (reads_traffic(loaded)) {
         return traffic::query_frontends(io, prometheus_of(c), options.interval, std::move(settings),
                                         parts.service);
@@ -283,16 +276,16 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
 
 Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
     const AppConfig& c = loaded.config;
-    if (const auto token = load_gateway_credentials(c.gateway); !token) return tl::unexpected{token.error()};
+    if (const auto token = load_credentials({"gateway", c.gateway.tls_ca, c.gateway.token_file}); !token)
+        return tl::unexpected{token.error()};
     if (!reads_traffic(loaded) || !c.metrics.pulling_ca_bundle) return {};
     std::vector<std::string> urls = c.traffic.scrape_urls;
     if (urls.empty()) urls.push_back(c.metrics.pulling_endpoint);
-    boost::asio::io_context never_run;
-    for (const std::string& url : urls) {
-        if (!net::parse_url(url)) continue;  // traffic_problems() reports it
-        const auto client = net::HttpClient::create(never_run, {.base_url = url, .tls = tls_of(c.metrics)});
-        if (!client) return failure("traffic: " + client.error().message);
-    }
+    // traffic_problems() reports a URL that does not parse.
+    const auto is_https = [](const std::string& url) { return net::parse_url(url).value_or(net::Url{}).tls; };
+    if (std::ranges::none_of(urls, is_https)) return {};
+    if (const auto tls = net::make_tls_context(tls_of(c.metrics)); !tls)
+        return failure("traffic: " + tls.error().message);
     return {};
 }
 

@@ -4,11 +4,12 @@
 #include <set>
 #include <utility>
 
+#include <spdlog/spdlog.h>
+
+#include "app/adapters/jitter.hpp"
 #include "app/adapters/watched_file.hpp"
 #include "app/config/target_file.hpp"
 #include "core/algorithm_choice.hpp"
-#include "net/http/transport.hpp"
-#include "net/http/url.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -20,16 +21,22 @@ std::string classic_policy_cause(const PlannerConfig& planner) {
     return switches.empty() ? "policy.algorithm" : switches.front();
 }
 
+Result<std::string> scrape_token(const Result<std::string>& file_content, const std::string& section) {
+    if (!file_content) return failure(section + ".token_file: " + file_content.error().message);
+    std::string token = *file_content;
+    token.erase(0, token.find_first_not_of(" \t\r\n"));
+    token.erase(token.find_last_not_of(" \t\r\n") + 1);
+    if (token.empty() || token.find_first_of("\r\n") != std::string::npos)
+        return failure(section + ".token_file: the file must contain one line with the token");
+    return token;
+}
+
 }  // namespace
 
 Result<port::ScrapeTarget> fixed_target(const ScrapeEntry& entry) {
-    const std::string whole = entry.url.value_or("");
-    const std::string text = whole.substr(0, whole.find('?'));
-    const auto url = net::parse_url(text);
+    const auto url = traffic::page_url(entry.url.value_or(""));
     if (!url) return tl::unexpected{url.error()};
-    const char* suffix = url->path.empty() ? "/metrics" : text.ends_with('/') ? "/" : "";
-    return port::ScrapeTarget{url->text() + suffix + whole.substr(text.size()),
-                              entry.worker_id.value_or(url->at.authority()), entry.role};
+    return port::ScrapeTarget{url->text(), entry.worker_id.value_or(url->at.authority()), entry.role};
 }
 
 Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
@@ -53,16 +60,6 @@ Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
         targets.push_back(std::move(*target));
     }
     return targets;
-}
-
-Result<std::string> scrape_token(const Result<std::string>& file_content, const std::string& setting) {
-    if (!file_content) return failure(setting + ": " + file_content.error().message);
-    std::string token = *file_content;
-    token.erase(0, token.find_first_not_of(" \t\r\n"));
-    token.erase(token.find_last_not_of(" \t\r\n") + 1);
-    if (token.empty() || token.find_first_of("\r\n") != std::string::npos)
-        return failure(setting + ": the file must contain one line with the token");
-    return token;
 }
 
 std::vector<std::string> scrape_problems(const AppConfig& config) {
@@ -92,13 +89,32 @@ std::vector<std::string> scrape_problems(const AppConfig& config) {
     return problems;
 }
 
-Result<std::string> load_scrape_credentials(const ScrapeConfig& config) {
-    if (config.tls_ca) {
-        if (const auto context = net::make_tls_context({*config.tls_ca, "", ""}); !context)
-            return failure("scrape.tls_ca: " + context.error().message);
+Result<std::string> load_credentials(const ScrapeCredentials& c) {
+    if (c.tls_ca) {
+        if (const auto context = net::make_tls_context({*c.tls_ca, "", ""}); !context)
+            return failure(c.section + ".tls_ca: " + context.error().message);
     }
-    if (!config.token_file) return std::string{};
-    return scrape_token(read_watched_file(*config.token_file));
+    if (!c.token_file) return std::string{};
+    return scrape_token(read_watched_file(*c.token_file), c.section);
+}
+
+Result<traffic::ScrapeLoopOptions> scrape_options(boost::asio::io_context& io, const ScrapeCredentials& c) {
+    auto first = load_credentials(c);
+    if (!first) return tl::unexpected{first.error()};
+    traffic::ScrapeLoopOptions options{.random = random_part};
+    options.http.tls.certificate_authority = c.tls_ca.value_or("");
+    if (!c.token_file) return options;
+    const auto token = std::make_shared<std::string>(std::move(*first));
+    auto watch =
+        watch_file(io, *c.token_file, [token, section = c.section](const Result<std::string>& content) {
+            if (auto next = scrape_token(content, section)) {
+                *token = std::move(*next);
+            } else {
+                spdlog::warn("{}; keeping the previous token", next.error().message);
+            }
+        });
+    options.token = [token, watch = std::move(watch)] { return *token; };
+    return options;
 }
 
 }  // namespace dynaplan::app

@@ -1,11 +1,13 @@
 // Builds scrape targets from the configuration and from target files, and checks them without connecting.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "app/config/config_app.hpp"
 #include "port/scrape_targets.hpp"
+#include "traffic/scrape_loop.hpp"
 
 namespace dynaplan::app {
 
@@ -15,12 +17,19 @@ Result<port::ScrapeTarget> fixed_target(const ScrapeEntry&);
 Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
                                                      const Result<std::string>& content,
                                                      const std::string& previous = {});
-Result<std::string> scrape_token(const Result<std::string>& file_content,
-                                 const std::string& setting = "scrape.token_file");
 
 // Problems that apply on every host.
 std::vector<std::string> scrape_problems(const AppConfig&);
-// Loads scrape.tls_ca and scrape.token_file. Returns the token, which is empty without a file.
-Result<std::string> load_scrape_credentials(const ScrapeConfig&);
+
+// The settings that the sections `scrape` and `gateway` have in common.
+struct ScrapeCredentials {
+    std::string section;
+    std::optional<std::string> tls_ca;
+    std::optional<std::string> token_file;
+};
+// Loads both files. Returns the token, which is empty without a file.
+Result<std::string> load_credentials(const ScrapeCredentials&);
+// Options with these credentials. Their token follows its file.
+Result<traffic::ScrapeLoopOptions> scrape_options(boost::asio::io_context&, const ScrapeCredentials&);
 
 }  // namespace dynaplan::app

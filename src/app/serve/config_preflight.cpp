@@ -122,7 +122,9 @@ private:
     }
 
     void check_scrape() {
-        if (const auto loaded = load_scrape_credentials(config_.scrape); !loaded)
+        if (const auto loaded =
+                load_credentials({"scrape", config_.scrape.tls_ca, config_.scrape.token_file});
+            !loaded)
             refuse(Scope::this_host, loaded.error().message, cannot_open);
         const auto lacks_role = [](const ScrapeEntry& entry) { return !entry.role && !entry.file; };
         if (config_.planner.mode == Mode::disagg && config_.deployment.backend != Backend::sglang &&

@@ -30,12 +30,7 @@ std::string identity() {
 }  // namespace
 
 ServedDeployment::ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts& parts)
-    : name_{std::move(name)},
-      loaded_{loaded},
-      config_{loaded_.config},
-      parts_{parts},
-      wake_{parts.io},
-      schedule_timer_{parts.io} {}
+    : name_{std::move(name)}, loaded_{loaded}, config_{loaded_.config}, parts_{parts}, wake_{parts.io} {}
 
 void ServedDeployment::say(spdlog::level::level_enum level, std::string_view text) const {
     log_of(name_, level, text);
@@ -152,7 +147,7 @@ void ServedDeployment::start() {
             *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
     if (!changes_between(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
     set_schedules(config_.schedules);
-    refresh_schedules();
+    schedule_ticker_.emplace(parts_.io, std::chrono::seconds{1}, [this] { api_->schedules().refresh(); });
     arm();
     say_source(traffic_.source.get());
 }
@@ -264,18 +259,10 @@ void ServedDeployment::set_schedules(const std::vector<schedule::Entry>& entries
     api_->schedules().configure(entries, folder_ != nullptr);
 }
 
-void ServedDeployment::refresh_schedules() {
-    api_->schedules().refresh();
-    schedule_timer_.expires_after(std::chrono::seconds{1});
-    schedule_timer_.async_wait([this](const boost::system::error_code& error) {
-        if (!error && !stopping_) refresh_schedules();
-    });
-}
-
 void ServedDeployment::quiet() {
     stopping_ = true;
     wake_.cancel();
-    schedule_timer_.cancel();
+    schedule_ticker_.reset();
     if (kubernetes_) kubernetes_->stop();
     service_->take_traffic_from(nullptr);
     traffic_ = {};

@@ -35,6 +35,7 @@
 #include "runtime/api/api.hpp"
 #include "runtime/news.hpp"
 #include "runtime/service.hpp"
+#include "traffic/frontend/ticker.hpp"
 
 namespace dynaplan::app {
 
@@ -100,7 +101,6 @@ private:
     void study(Series, std::string state);
     void after_change();
     void arm();
-    void refresh_schedules();
     void say(spdlog::level::level_enum level, std::string_view text) const;
     [[nodiscard]] std::function<void(std::function<void()>)> poster();
 
@@ -128,7 +128,7 @@ private:
     std::unique_ptr<LiveSources> sources_;
     LiveTraffic traffic_;
     boost::asio::steady_timer wake_;
-    boost::asio::steady_timer schedule_timer_;
+    std::optional<traffic::Ticker> schedule_ticker_;
     std::optional<TimePoint> armed_;
     std::set<Series> studied_;  // now, beside the loop
     bool leads_ = false;

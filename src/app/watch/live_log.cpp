@@ -9,6 +9,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include "net/http/proxy.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::app {
@@ -77,6 +78,7 @@ void log_to_stderr(const LogConfig& config) {
     spdlog::set_formatter(std::make_unique<Lines>(config.format));
     constexpr std::array levels{spdlog::level::info, spdlog::level::warn, spdlog::level::err};
     spdlog::set_level(levels.at(static_cast<std::size_t>(config.level)));
+    net::log_proxy = +[](const std::string& line) { spdlog::warn("{}", line); };
 }
 
 void log_of(const std::string& deployment, spdlog::level::level_enum level, std::string_view message,

@@ -15,12 +15,6 @@ bool may_pass(unsigned status) {
     return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
 }
 
-// The client's messages name the whole request, which for a query is long.
-std::string cause_of(const std::string& message, const std::string& target) {
-    const std::size_t at = message.find(target + ": ");
-    return at == std::string::npos ? message : message.substr(at + target.size() + 2);
-}
-
 }  // namespace
 
 FetchRound::FetchRound(boost::asio::io_context& io, std::vector<Wanted> wanted, const FetchTimes& times,
@@ -28,8 +22,7 @@ FetchRound::FetchRound(boost::asio::io_context& io, std::vector<Wanted> wanted, 
     : times_{times},
       callbacks_{std::move(callbacks)},
       deadline_{Clock::now() + times.together},
-      open_{wanted.size()},
-      timer_{io} {
+      open_{wanted.size()} {
     for (Wanted& one : wanted) {
         parts_.push_back(std::make_unique<Part>(Part{std::move(one),
                                                      net::Backoff{times_.backoff, callbacks_.random},
@@ -38,10 +31,6 @@ FetchRound::FetchRound(boost::asio::io_context& io, std::vector<Wanted> wanted, 
                                                      {},
                                                      {}}));
     }
-    timer_.expires_at(open_ == 0 ? Clock::now() : deadline_);
-    timer_.async_wait([this, alive = std::weak_ptr{alive_}](const error_code& error) {
-        if (!error && !alive.expired()) finish();
-    });
     for (const auto& part : parts_) attempt(*part);
 }
 
@@ -56,7 +45,6 @@ void FetchRound::attempt(Part& part) {
     net::ClientRequest request = part.wanted.request;
     request.timeout = std::clamp(left, std::chrono::milliseconds{1}, times_.each);
     part.attempt_ends = Clock::now() + *request.timeout;
-    part.result = {Fetched::Outcome::late, {}, "request timed out"};  // until there is one
     if (callbacks_.prepare) {
         if (const auto prepared = callbacks_.prepare(request); !prepared) {
             part.result = {Fetched::Outcome::failed, {}, prepared.error().message};
@@ -82,9 +70,8 @@ void FetchRound::take(Part& part, Result<net::HttpResponse> answer) {
         return again ? try_again(part) : end();
     }
     const bool late = Clock::now() >= part.attempt_ends;
-    part.result = {late ? Fetched::Outcome::late : Fetched::Outcome::failed,
-                   {},
-                   cause_of(answer.error().message, part.wanted.request.target)};
+    part.result = {
+        late ? Fetched::Outcome::late : Fetched::Outcome::failed, {}, net::failure_cause(answer.error())};
     try_again(part);
 }
 
@@ -99,16 +86,9 @@ void FetchRound::try_again(Part& part) {
 }
 
 void FetchRound::end() {
-    if (--open_ == 0) finish();
-}
-
-void FetchRound::finish() {
+    if (--open_ > 0) return;
     std::vector<Fetched> results;
-    for (const auto& part : parts_) {
-        if (part->call != 0) part->wanted.from->cancel(std::exchange(part->call, 0));
-        results.push_back(std::move(part->result));
-    }
-    alive_.reset();
+    for (const auto& part : parts_) results.push_back(std::move(part->result));
     const auto done = std::move(callbacks_.done);
     done(std::move(results));
 }

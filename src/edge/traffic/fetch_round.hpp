@@ -52,6 +52,7 @@ public:
         std::function<void(std::vector<Fetched>)> done;            // in the order of the requests
     };
 
+    // Takes at least one request.
     FetchRound(boost::asio::io_context&, std::vector<Wanted>, const FetchTimes&, Callbacks);
     ~FetchRound();
     FetchRound(const FetchRound&) = delete;
@@ -72,14 +73,12 @@ private:
     void take(Part&, Result<net::HttpResponse>);
     void try_again(Part&);
     void end();
-    void finish();
 
     FetchTimes times_;
     Callbacks callbacks_;
     Clock::time_point deadline_;
     std::vector<std::unique_ptr<Part>> parts_;
     std::size_t open_ = 0;
-    boost::asio::steady_timer timer_;
     std::shared_ptr<int> alive_ = std::make_shared<int>();  // held weakly by what the loop has still to call
 };
 

@@ -1,6 +1,6 @@
 traffic_units = custom_target(command: unify, output: units.format('traffic').split(),
   input: files('fetch_round.cpp', 'frontend/frontend_meter.cpp', 'frontend/frontend_source.cpp', 'frontend/gateway_figures.cpp',
-    'length_answer.cpp', 'page_increase.cpp', 'prometheus_source.cpp', 'query_plan.cpp',
+    'page_increase.cpp', 'prometheus_source.cpp', 'query_plan.cpp',
     'reference_queries.cpp', 'scrape_history.cpp', 'scrape_source.cpp', 'self_check.cpp', 'series_selector.cpp',
     'scrape_fleet.cpp', 'scrape_loop.cpp', 'weighted_queries.cpp', 'history_fleet.cpp', 'history_metrics.cpp', 'history_table.cpp', 'range_client.cpp'))
 traffic_lib = static_library('traffic', traffic_units,

@@ -15,7 +15,7 @@
 
 #include "core/result.hpp"
 #include "net/http/http_message.hpp"
-#include "net/http/transport.hpp"
+#include "net/http/tls.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
 #include "traffic/fetch_round.hpp"

@@ -24,23 +24,19 @@ std::string_view to_string(Asked what) {
     return "";
 }
 
-std::string warning_of_absence(MetricsOf of, const std::string& selector) {
-    const std::string found = "Prometheus has no series " + selector + " yet: ";
-    if (of == MetricsOf::frontend) {
-        return found + "no requests so far, the frontend is not scraped, or its labels differ";
-    }
-    return found +
-           "no requests so far, or the router is not scraped (it requires a PodMonitor, DYN_SYSTEM_PORT=9090 "
-           "and the pod label nvidia.com/metrics-enabled=true)";
+Probe absence_probe(MetricsOf of, const std::string& matchers) {
+    const std::string series = metric(of, requests_completed) + "{" + matchers + "}";
+    const char* causes = of == MetricsOf::frontend
+                             ? "the frontend is not scraped, or its labels differ"
+                             : "or the router is not scraped (it requires a PodMonitor, DYN_SYSTEM_PORT=9090 "
+                               "and the pod label nvidia.com/metrics-enabled=true)";
+    return {"absent(" + series + ")",
+            "Prometheus has no series " + series + " yet: no requests so far, " + causes};
 }
 
 const Answered* find(Answers answers, Asked what) {
     const auto place = std::ranges::find(answers, what, &Answered::what);
     return place == answers.end() ? nullptr : &*place;
-}
-
-std::string range(Seconds window) {
-    return std::to_string(std::max<std::int64_t>(1, static_cast<std::int64_t>(window.count()))) + "s";
 }
 
 }  // namespace dynaplan::traffic

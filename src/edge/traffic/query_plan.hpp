@@ -61,8 +61,8 @@ struct Probe {
     std::string warning;
 };
 
-// Of a selector that finds nothing, when the planner starts: what usually is the cause.
-std::string warning_of_absence(MetricsOf, const std::string& selector);
+// Whether the counter of completed requests has no series with these matchers, and what usually is the cause.
+Probe absence_probe(MetricsOf, const std::string& matchers);
 
 class QueryPlan {
 public:
@@ -80,8 +80,5 @@ public:
 
 // Null when it was not asked.
 const Answered* find(Answers, Asked);
-
-// A range as PromQL has it: whole seconds, at least one.
-std::string range(Seconds);
 
 }  // namespace dynaplan::traffic

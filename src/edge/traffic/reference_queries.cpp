@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "traffic/promql.hpp"
 #include "traffic/series_selector.hpp"
 
 namespace dynaplan::traffic {
@@ -100,9 +101,8 @@ public:
         : name_space_{std::move(name_space)}, models_{{"", true, std::move(model)}} {}
 
     [[nodiscard]] std::vector<Query> queries(Seconds window) const override {
-        const std::string of_range = "[" + range(window) + "]";
-        const auto increase = [&](std::string_view what, std::string_view part) {
-            return "increase(" + metric(MetricsOf::frontend, what) + std::string{part} + of_range + ")";
+        const auto increase = [&](std::string_view what, const char* part) {
+            return SampleRange{"", window}.apply("increase", metric(MetricsOf::frontend, what) + part);
         };
         const auto mean = [&](std::string_view what) {
             return increase(what, "_sum") + "/" + increase(what, "_count");
@@ -141,29 +141,23 @@ class ReferenceRouter final : public ReferenceQueries {
 public:
     explicit ReferenceRouter(std::string name_space) {
         std::ranges::replace(name_space, '-', '_');
-        matcher_ = "{" + std::string{namespace_label} + "=" + promql_quoted(name_space) + "}";
+        matcher_ = std::string{namespace_label} + "=" + promql_quoted(name_space);
     }
 
     [[nodiscard]] std::vector<Query> queries(Seconds window) const override {
-        const auto increase = [&](const std::string& name) {
-            return "sum(increase(" + name + matcher_ + "[" + range(window) + "]))";
-        };
-        const auto mean = [&](const std::string& name) {
-            return increase(name + "_sum") + " / " + increase(name + "_count");
-        };
+        const SampleRange range{matcher_, window};
         const auto of_router = [](std::string_view what) { return metric(MetricsOf::router, what); };
-        return {{Asked::ttft, mean(of_router(ttft_seconds))},
-                {Asked::itl, mean(of_router(itl_seconds))},
-                {Asked::isl, mean(of_router(input_tokens))},
-                {Asked::osl, mean(of_router(output_tokens))},
+        return {{Asked::ttft, range.mean(of_router(ttft_seconds))},
+                {Asked::itl, range.mean(of_router(itl_seconds))},
+                {Asked::isl, range.mean(of_router(input_tokens))},
+                {Asked::osl, range.mean(of_router(output_tokens))},
                 // The router has no such metric; its component has.
-                {Asked::duration, mean("dynamo_component_request_duration_seconds")},
-                {Asked::completed, increase(of_router(requests_completed))},
-                {Asked::hit_rate, mean(std::string{kv_hit_rate})}};
+                {Asked::duration, range.mean("dynamo_component_request_duration_seconds")},
+                {Asked::completed, range.total(of_router(requests_completed))},
+                {Asked::hit_rate, range.mean(std::string{kv_hit_rate})}};
     }
     [[nodiscard]] std::optional<Probe> probe() const override {
-        const std::string series = metric(MetricsOf::router, requests_completed) + matcher_;
-        return Probe{"absent(" + series + ")", warning_of_absence(MetricsOf::router, series)};
+        return absence_probe(MetricsOf::router, matcher_);
     }
 
 protected:

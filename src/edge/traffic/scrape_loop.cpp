@@ -7,13 +7,13 @@ namespace dynaplan::traffic {
 
 namespace {
 
-ScrapeResult classify_failure(const Fetched& fetched) {
-    switch (net::connect_failure(fetched.trouble)) {
+ScrapeResult classify_failure(const std::string& cause) {
+    switch (net::connect_failure(cause)) {
         case net::ConnectFailure::refused: return ScrapeResult::refused;
         case net::ConnectFailure::unreachable: return ScrapeResult::unreachable;
         case net::ConnectFailure::none: break;
     }
-    return fetched.outcome == Fetched::Outcome::late ? ScrapeResult::timeout : ScrapeResult::failed;
+    return cause == "request timed out" ? ScrapeResult::timeout : ScrapeResult::failed;
 }
 
 std::string describe_status(unsigned status) {
@@ -36,30 +36,38 @@ std::string_view result_name(ScrapeResult result) {
     return names.at(static_cast<std::size_t>(result));
 }
 
+Result<net::Url> page_url(const std::string& text) {
+    const std::string base = text.substr(0, text.find('?'));
+    auto url = net::parse_url(base);
+    if (url)
+        url->path += (url->path.empty()     ? "/metrics"
+                      : base.ends_with('/') ? "/"
+                                            : "") +
+                     text.substr(base.size());
+    return url;
+}
+
+Result<net::HttpClient> page_client(boost::asio::io_context& io, const net::Url& page,
+                                    net::HttpClientOptions& shared) {
+    if (page.tls && !shared.tls_context) {
+        const auto context = net::make_tls_context(shared.tls);
+        if (!context) return tl::unexpected{context.error()};
+        shared.tls_context = *context;
+    }
+    net::HttpClientOptions http = shared;
+    http.base_url = net::Url{page.tls, page.at, ""}.text();
+    http.headers.push_back({"Accept", "text/plain;version=0.0.4"});
+    http.proxy = "";  // a proxy would also hide whether a server is down or slow
+    return net::HttpClient::create(io, std::move(http));
+}
+
 Result<std::unique_ptr<ScrapeLoop>> ScrapeLoop::open(boost::asio::io_context& io, const std::string& url,
                                                      ScrapeLoopOptions& options, OnPage on_page) {
-    const std::string base = url.substr(0, url.find('?'));
-    auto parsed = net::parse_url(base);
+    auto parsed = page_url(url);
     if (!parsed) return tl::unexpected{parsed.error()};
-    if (parsed->path.empty()) {
-        parsed->path = "/metrics";
-    } else if (base.ends_with('/')) {
-        parsed->path += '/';
-    }
-    parsed->path += url.substr(base.size());
-    if (parsed->tls && !options.tls) {
-        const auto context = net::make_tls_context({options.tls_ca, "", ""});
-        if (!context) return tl::unexpected{context.error()};
-        options.tls = *context;
-    }
-    net::HttpClientOptions http;
-    http.base_url = net::Url{parsed->tls, parsed->at, ""}.text();
-    http.tls_context = options.tls;
-    http.headers = options.headers;
-    http.headers.push_back({"Accept", "text/plain;version=0.0.4"});
-    http.connect_timeout = options.timeout;
-    http.response_max = max_engine_page_bytes;
-    auto client = net::HttpClient::create(io, std::move(http));
+    options.http.connect_timeout = options.http.request_timeout = options.timeout;
+    options.http.response_max = max_engine_page_bytes;
+    auto client = page_client(io, *parsed, options.http);
     if (!client) return tl::unexpected{client.error()};
     return std::make_unique<ScrapeLoop>(io, std::move(*parsed), std::move(*client), options,
                                         std::move(on_page));
@@ -67,8 +75,7 @@ Result<std::unique_ptr<ScrapeLoop>> ScrapeLoop::open(boost::asio::io_context& io
 
 ScrapeLoop::ScrapeLoop(boost::asio::io_context& io, net::Url url, net::HttpClient client,
                        const ScrapeLoopOptions& options, OnPage on_page)
-    : io_{io},
-      url_{std::move(url)},
+    : url_{std::move(url)},
       path_{url_.path},
       client_{std::move(client)},
       options_{options},
@@ -87,29 +94,21 @@ void ScrapeLoop::schedule() {
 }
 
 void ScrapeLoop::fetch(int redirects) {
-    FetchTimes times;
-    times.each = options_.timeout;
-    times.together = 2 * options_.timeout;  // the client's own timeout says whether it had connected
-    times.backoff.first = times.backoff.max = 2 * times.together;  // the next scrape is the retry
-    client_.set_bearer(options_.token);
-    round_ = std::make_unique<FetchRound>(
-        io_, std::vector<FetchRound::Wanted>{{&client_, {.target = path_}}}, times,
-        FetchRound::Callbacks{options_.random, {}, [this, redirects](const std::vector<Fetched>& fetched) {
-                                  round_.reset();
-                                  take(fetched.front(), redirects);
-                              }});
+    if (options_.token) client_.set_bearer(options_.token());
+    client_.request({.target = path_},
+                    [this, redirects](const Result<net::HttpResponse>& answer) { take(answer, redirects); });
 }
 
-void ScrapeLoop::take(const Fetched& fetched, int redirects) {
-    if (fetched.outcome != Fetched::Outcome::answered) {
+void ScrapeLoop::take(const Result<net::HttpResponse>& answer, int redirects) {
+    if (!answer) {
+        const std::string cause = net::failure_cause(answer.error());
         const std::string host = url_.at.authority() + ": ";
-        return finish(classify_failure(fetched),
-                      fetched.trouble.substr(fetched.trouble.starts_with(host) ? host.size() : 0));
+        return finish(classify_failure(cause), cause.substr(cause.starts_with(host) ? host.size() : 0));
     }
-    const unsigned status = fetched.answer.status;
-    if (status == 200) return finish(ScrapeResult::ok, fetched.answer.body);
+    const unsigned status = answer->status;
+    if (status == 200) return finish(ScrapeResult::ok, answer->body);
     constexpr int max_redirects = 3;
-    const std::string* location = net::find_header(fetched.answer.headers, "Location");
+    const std::string* location = net::find_header(answer->headers, "Location");
     if (status / 100 == 3 && location != nullptr && redirects < max_redirects && follow(*location))
         return fetch(redirects + 1);
     finish(status == 502 || status == 503 ? ScrapeResult::unavailable : ScrapeResult::failed,

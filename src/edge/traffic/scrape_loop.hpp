@@ -9,8 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "net/http/url.hpp"
-#include "traffic/fetch_round.hpp"
+#include <boost/asio/steady_timer.hpp>
+
+#include "net/http/http_client.hpp"
 
 namespace dynaplan::traffic {
 
@@ -29,14 +30,19 @@ enum class ScrapeResult : std::uint8_t {
 };
 std::string_view result_name(ScrapeResult);
 
+// The path of the result is the whole request target: /metrics by default, and with the query, if any.
+Result<net::Url> page_url(const std::string& text);
+// A client for the server of a page. It never uses a proxy. `shared` keeps the certificates once they are
+// loaded.
+Result<net::HttpClient> page_client(boost::asio::io_context&, const net::Url& page,
+                                    net::HttpClientOptions& shared);
+
 struct ScrapeLoopOptions {
     std::chrono::milliseconds interval{1000};
     std::chrono::milliseconds timeout{2000};
-    std::string tls_ca{};
-    std::shared_ptr<net::TlsContext> tls{};  // created for the first https target
-    std::string token{};
-    std::function<double()> random{};  // in [0, 1)
-    net::Headers headers{};
+    net::HttpClientOptions http{};         // its certificates and headers
+    std::function<std::string()> token{};  // asked for each request
+    std::function<double()> random{};      // in [0, 1)
 };
 
 class ScrapeLoop {
@@ -52,11 +58,10 @@ public:
 private:
     void schedule();
     void fetch(int redirects);
-    void take(const Fetched&, int redirects);
+    void take(const Result<net::HttpResponse>&, int redirects);
     [[nodiscard]] bool follow(std::string_view location);
     void finish(ScrapeResult, const std::string& text);
 
-    boost::asio::io_context& io_;
     net::Url url_;
     std::string path_;  // after redirects
     net::HttpClient client_;
@@ -64,7 +69,6 @@ private:
     OnPage on_page_;
     std::chrono::steady_clock::time_point due_;
     boost::asio::steady_timer timer_;
-    std::unique_ptr<FetchRound> round_;
     std::shared_ptr<int> alive_ = std::make_shared<int>();
 };
 

@@ -2,11 +2,9 @@
 
 #include <utility>
 
-#include "net/http/http_client.hpp"
 #include "net/http/http_status.hpp"
-#include "net/http/url.hpp"
 #include "traffic/fetch_round.hpp"
-#include "traffic/scrape_history.hpp"
+#include "traffic/scrape_loop.hpp"
 
 namespace dynaplan::traffic {
 
@@ -27,8 +25,8 @@ public:
         : io_{io},
           clock_{clock},
           options_{std::move(options)},
-          wanted_{wanted_metrics(options_.of)},
-          history_{{options_.of, options_.urls, options_.series, options_.patience, options_.disaggregated}},
+          wanted_{wanted_metrics(options_.pages.of)},
+          history_{options_.pages},
           pages_{std::move(pages)} {
         FetchTimes times;
         times.each = times.together = first_reading_time;
@@ -49,8 +47,8 @@ public:
     }
 
     [[nodiscard]] std::string description() const override {
-        std::string out = "metrics of the " + std::string{to_string(options_.of)} + " at";
-        for (const std::string& url : options_.urls) out += " " + url;
+        std::string out = "metrics of the " + std::string{to_string(options_.pages.of)} + " at";
+        for (const std::string& url : options_.pages.processes) out += " " + url;
         return out;
     }
     [[nodiscard]] const port::TrafficCounts& counts() const override { return counts_; }
@@ -58,12 +56,7 @@ public:
 private:
     void read_pages(const FetchTimes& times, std::function<void()> then) {
         std::vector<FetchRound::Wanted> requests;
-        for (Page& page : pages_) {
-            FetchRound::Wanted& wanted = requests.emplace_back();
-            wanted.from = &page.client;
-            wanted.request.target = page.path;
-            wanted.request.headers = {{"Accept", "text/plain;version=0.0.4"}};
-        }
+        for (Page& page : pages_) requests.push_back({&page.client, {.target = page.path}});
         round_ = std::make_unique<FetchRound>(
             io_, std::move(requests), times,
             FetchRound::Callbacks{
@@ -105,18 +98,13 @@ private:
 Result<std::unique_ptr<port::TrafficSource>> open_scrape(boost::asio::io_context& io,
                                                          const port::Clock& clock, ScrapeOptions options) {
     std::vector<Page> pages;
-    for (const std::string& text : options.urls) {
-        auto url = net::parse_url(text);
+    options.http.response_max = page_bytes_max;
+    for (const std::string& text : options.pages.processes) {
+        const auto url = net::parse_url(text);
         if (!url) return tl::unexpected{url.error()};
-        const std::string path = url->path.empty() ? "/metrics" : std::exchange(url->path, "");
-        net::HttpClientOptions http;
-        http.base_url = url->text();
-        http.tls = options.tls;
-        http.headers = options.headers;
-        http.response_max = page_bytes_max;
-        auto client = net::HttpClient::create(io, std::move(http));
+        auto client = page_client(io, *url, options.http);
         if (!client) return tl::unexpected{client.error()};
-        pages.push_back({std::move(*client), path});
+        pages.push_back({std::move(*client), url->path.empty() ? "/metrics" : url->path});
     }
     return std::unique_ptr<port::TrafficSource>{
         std::make_unique<Scrape>(io, clock, std::move(options), std::move(pages))};

@@ -14,25 +14,18 @@
 #include <boost/asio/io_context.hpp>
 
 #include "core/result.hpp"
-#include "net/http/http_message.hpp"
-#include "net/http/transport.hpp"
+#include "net/http/http_client.hpp"
 #include "port/clock.hpp"
 #include "port/traffic_source.hpp"
-#include "traffic/metric_names.hpp"
-#include "traffic/series_selector.hpp"
+#include "traffic/scrape_history.hpp"
 
 namespace dynaplan::traffic {
 
 struct ScrapeOptions {
-    std::vector<std::string> urls;  // "http://frontend:8000/metrics"; without a path, /metrics
-    MetricsOf of{};
-    SeriesSelector::Wanted series;
-    std::int64_t patience = 3;  // ScrapeSettings::patience
-    net::TlsOptions tls;
-    net::Headers headers;  // sent with every request
+    ScrapeSettings pages;         // a process is "http://frontend:8000/metrics"; without a path, /metrics
+    net::HttpClientOptions http;  // its certificates and headers
     std::chrono::milliseconds request_timeout{1000};
     std::function<double()> random;  // a number in [0, 1)
-    bool disaggregated = false;
 };
 
 // Fails for an address or certificates that cannot be used. The clock must outlive the source.

@@ -6,10 +6,11 @@
 #include <utility>
 
 #include "core/result.hpp"
-#include "traffic/length_answer.hpp"
 #include "traffic/length_memory.hpp"
+#include "traffic/promql.hpp"
 #include "traffic/router_phases.hpp"
 #include "traffic/self_check.hpp"
+#include "wire/metrics/metric_value.hpp"
 
 namespace dynaplan::traffic {
 
@@ -54,10 +55,25 @@ std::optional<double> number_if_any(Answers answers, Asked what) {
     return number_of(*answered).value_or(std::nullopt);
 }
 
+// The answer has one series for each bound, whose value counts everything up to it. Where increase() has made
+// a longer bucket a little smaller than a shorter one, the difference counts as nobody.
 LengthBuckets buckets_if_any(Answers answers, Asked what) {
     const Answered* answered = find(answers, what);
     if (answered == nullptr || !problem_with(*answered).empty()) return {};
-    return buckets_of(answered->answer);
+    std::map<double, double> up_to;
+    for (const wire::PrometheusSeries& series : answered->answer.series) {
+        const auto bound = wire::parse_metric_value(wire::label(series.labels, "le"));
+        if (!bound || !(*bound >= 0.0) || !std::isfinite(series.value) || series.value < 0.0) return {};
+        up_to[*bound] += series.value;
+    }
+    LengthBuckets out;
+    double counted = 0.0;
+    for (const auto& [bound, requests] : up_to) {
+        out.up_to.push_back(bound);
+        out.requests.push_back(std::max(requests - counted, 0.0));
+        counted = std::max(counted, requests);
+    }
+    return counted > 0.0 ? out : LengthBuckets{};
 }
 
 RouterPhases phases_if_any(Answers answers) {
@@ -80,20 +96,29 @@ public:
 
     [[nodiscard]] std::vector<Query> queries(Seconds window) const override {
         const Seconds covered = std::max(window, settings_.range_min);
-        std::vector<Query> out{{Asked::started, arrivals_query(requests_started, covered)},
-                               {Asked::completed, arrivals_query(requests_completed, covered)},
-                               {Asked::isl, mean_query(name(input_tokens), covered)},
-                               {Asked::osl, mean_query(name(output_tokens), covered)},
-                               {Asked::ttft, mean_query(name(ttft_seconds), covered)},
-                               {Asked::itl, mean_query(name(itl_seconds), covered)},
-                               {Asked::hit_rate, mean_query(std::string{kv_hit_rate}, covered)},
-                               {Asked::isl_buckets, buckets_query(name(input_tokens), covered)},
-                               {Asked::osl_buckets, buckets_query(name(output_tokens), covered)}};
+        const bool by_model = has_models(settings_.of);
+        const SampleRange all{selector_.matchers(by_model, true), covered};
+        const SampleRange ours{selector_.matchers(by_model, generations_), covered};
+        const SampleRange any_model{selector_.matchers(false, generations_), covered};
+        // By instance, so that frontends of both eras may run side by side. Nothing at all once Prometheus
+        // has lost sight of every one of them, although the range still holds samples of better times.
+        const auto arrivals = [&](const std::string& counter) {
+            return all.total(counter, "dynamo_namespace, model, instance") + " and on() " +
+                   all.series(counter);
+        };
+        std::vector<Query> out{{Asked::started, arrivals(name(requests_started))},
+                               {Asked::completed, arrivals(name(requests_completed))},
+                               {Asked::isl, ours.mean(name(input_tokens))},
+                               {Asked::osl, ours.mean(name(output_tokens))},
+                               {Asked::ttft, ours.mean(name(ttft_seconds))},
+                               {Asked::itl, ours.mean(name(itl_seconds))},
+                               {Asked::hit_rate, any_model.mean(std::string{kv_hit_rate})},
+                               {Asked::isl_buckets, ours.total(name(input_tokens) + "_bucket", "le")},
+                               {Asked::osl_buckets, ours.total(name(output_tokens) + "_bucket", "le")}};
         if (settings_.engines) out.push_back({Asked::accept_length, accept_length_query(covered)});
         if (settings_.of == MetricsOf::router && settings_.disaggregated) {
-            const std::string rest = "_count" + matchers(generations_) + "[" + range(covered) + "]))";
-            out.push_back({Asked::phases, "sum by (phase) (increase(" + name(input_tokens) + rest});
-            out.push_back({Asked::outputs, "sum(increase(" + name(output_tokens) + rest});
+            out.push_back({Asked::phases, ours.total(name(input_tokens) + "_count", "phase")});
+            out.push_back({Asked::outputs, ours.total(name(output_tokens) + "_count")});
         }
         // Every series of the metric, whosever: only as long as none has been ours.
         if (!check_.ever_matched()) {
@@ -146,50 +171,31 @@ public:
     }
 
     [[nodiscard]] std::optional<Probe> probe() const override {
-        const std::string series = name(requests_completed) + matchers(true);
-        return Probe{"absent(" + series + ")", warning_of_absence(settings_.of, series)};
+        return absence_probe(settings_.of, selector_.matchers(has_models(settings_.of), true));
     }
     [[nodiscard]] std::vector<std::string> never_matched() const override { return check_.never_matched(); }
 
 private:
     [[nodiscard]] std::string name(std::string_view what) const { return metric(settings_.of, what); }
-    [[nodiscard]] std::string matchers(bool generations) const {
-        return "{" + selector_.matchers(has_models(settings_.of), generations) + "}";
-    }
 
-    // By instance, so that frontends of both eras may run side by side. Nothing at all once Prometheus has
-    // lost sight of every one of them, although the range still holds samples of better times.
-    [[nodiscard]] std::string arrivals_query(std::string_view what, Seconds covered) const {
-        const std::string series = name(what) + matchers(true);
-        return "sum by (dynamo_namespace, model, instance) (increase(" + series + "[" + range(covered) +
-               "])) and on() " + series;
-    }
-    [[nodiscard]] std::string mean_query(const std::string& histogram, Seconds covered) const {
-        const bool by_model = has_models(settings_.of) && histogram != kv_hit_rate;
-        const std::string rest =
-            "{" + selector_.matchers(by_model, generations_) + "}[" + range(covered) + "]))";
-        return "sum(increase(" + histogram + "_sum" + rest + " / sum(increase(" + histogram + "_count" + rest;
-    }
-    [[nodiscard]] std::string buckets_query(const std::string& histogram, Seconds covered) const {
-        return "sum by (le) (increase(" + histogram + "_bucket{" +
-               selector_.matchers(has_models(settings_.of), generations_) + "}[" + range(covered) + "]))";
-    }
     // Specification 1.7.
     [[nodiscard]] std::string accept_length_query(Seconds covered) const {
         std::string components;
         for (const std::string& component : settings_.engines->components)
             components += (components.empty() ? "" : "|") + promql_expression(component);
-        const std::string rest = "{" + selector_.matchers(true, true) +
-                                 ",dynamo_endpoint=\"generate\",dynamo_component=~" +
-                                 promql_quoted(components) + "}[" + range(covered) + "]))";
+        const SampleRange range{selector_.matchers(true, true) +
+                                    ",dynamo_endpoint=\"generate\",dynamo_component=~" +
+                                    promql_quoted(components),
+                                covered};
         switch (settings_.engines->engine) {
             case EngineMetrics::Engine::vllm:
-                return "1 + (sum(rate(vllm:spec_decode_num_accepted_tokens_total" + rest +
-                       ") / (sum(rate(vllm:spec_decode_num_drafts_total" + rest + ")";
-            case EngineMetrics::Engine::sglang: return "avg(avg_over_time(sglang:spec_accept_length" + rest;
+                return "1 + (sum(" + range.apply("rate", "vllm:spec_decode_num_accepted_tokens_total") +
+                       ")) / (sum(" + range.apply("rate", "vllm:spec_decode_num_drafts_total") + "))";
+            case EngineMetrics::Engine::sglang:
+                return "avg(" + range.apply("avg_over_time", "sglang:spec_accept_length") + ")";
             case EngineMetrics::Engine::trtllm: break;
         }
-        return "avg(avg_over_time(trtllm_spec_decode_acceptance_length" + rest;
+        return "avg(" + range.apply("avg_over_time", "trtllm_spec_decode_acceptance_length") + ")";
     }
 
     // The requests of each instance that is ours. A count that is NaN is none.

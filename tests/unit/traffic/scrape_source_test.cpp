@@ -41,8 +41,8 @@ struct Frontend {
 struct Fixture : Rig {
     void open() {
         ScrapeOptions options;
-        options.urls = {first.url() + "/metrics", second.url()};
-        options.series = {"dynamo", false, ""};
+        options.pages.processes = {first.url() + "/metrics", second.url()};
+        options.pages.series = {"dynamo", false, ""};
         options.random = [] { return 0.0; };
         auto opened = open_scrape(io, clock, std::move(options));
         REQUIRE_MESSAGE(opened.has_value(), opened.error().message);
@@ -90,7 +90,7 @@ TEST_CASE("scrape source: a page that cannot be had is named") {
 TEST_CASE("scrape source: an address that cannot be used is refused") {
     Rig rig;
     ScrapeOptions options;
-    options.urls = {"http://127.0.0.1:1/metrics", "frontend"};
+    options.pages.processes = {"http://127.0.0.1:1/metrics", "frontend"};
     const auto opened = open_scrape(rig.io, rig.clock, options);
     REQUIRE(!opened);
     CHECK(opened.error().message.find("frontend") != std::string::npos);

@@ -299,6 +299,7 @@ Result<EtcdClient> EtcdClient::create(asio::io_context& loop, const EtcdOptions&
         HttpClientOptions http;
         http.base_url = *url;
         http.tls = options.tls;
+        http.proxy = "";  // etcd is part of the fleet
         http.connect_timeout = options.connect_timeout;
         http.request_timeout = options.request_timeout;
         http.response_max = options.response_max;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/result.hpp"
-#include "net/http/transport.hpp"
+#include "net/http/tls.hpp"
 
 namespace dynaplan::net {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <deque>
 #include <map>
+#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "net/http/client_connection.hpp"
+#include "net/http/http_transfer.hpp"
 #include "net/http/line_splitter.hpp"
 
 namespace dynaplan::net {
@@ -17,294 +17,187 @@ namespace {
 
 namespace asio = boost::asio;
 using Clock = std::chrono::steady_clock;
-using boost::system::error_code;
 
-// Of a stream's answer that is not a stream: enough for a JSON error.
-constexpr std::size_t refusal_max = std::size_t{64} << 10U;
+// Printable, without line ends and other control characters.
+bool is_header_text(std::string_view text) {
+    return std::ranges::all_of(text, [](unsigned char c) { return (c >= 0x20 && c != 0x7f) || c == '\t'; });
+}
 
-bool may_repeat(const ClientRequest& request) {
-    const std::string& method = request.method;
-    return request.repeatable || method == "GET" || method == "HEAD" || method == "PUT" || method == "DELETE";
+bool is_header_word(std::string_view text) {
+    return !text.empty() && is_header_text(text) && text.find_first_of(" \t") == std::string_view::npos;
 }
 
 }  // namespace
 
-// One request or stream, from the call to its end.
-struct Call {
-    Call(asio::io_context& loop, ClientRequest r, std::size_t line_max)
-        : request{std::move(r)}, timer{loop}, lines{line_max} {}
-
-    HttpClient::CallId id = 0;
-    ClientRequest request;
-    HttpClient::Done done;
-    std::optional<HttpClient::Stream> stream;
-    std::string authorization;
-    asio::steady_timer timer;
-    Clock::time_point deadline;
-    std::string late;  // what to say when the timer fires
-    std::shared_ptr<ClientConnection> connection;
-    HttpResponse answer;
-    LineSplitter lines;
-    bool streaming = false;  // the answer's lines are handed on
-    bool repeated = false;
-};
-
 class HttpClient::Pool : public std::enable_shared_from_this<Pool> {
 public:
-    Pool(asio::io_context& loop, HttpClientOptions options, Url base, std::shared_ptr<TlsContext> tls)
-        : loop_{loop}, options_{std::move(options)}, base_{std::move(base)}, tls_{std::move(tls)} {}
+    Pool(asio::io_context& loop, Destination to) : loop_{loop}, to_{std::move(to)} {}
 
     CallId submit(ClientRequest request, Done done, std::optional<Stream> stream) {
-        const auto call = std::make_shared<Call>(loop_, std::move(request), options_.line_max);
-        call->id = next_id_++;
-        call->done = std::move(done);
-        call->stream = std::move(stream);
-        call->authorization = authorization;
-        call->deadline = Clock::now() + call->request.timeout.value_or(options_.request_timeout);
+        request.headers.insert(request.headers.begin(), options_.headers.begin(), options_.headers.end());
+        if (!authorization.empty()) request.headers.push_back({"Authorization", authorization});
+        const auto deadline = Clock::now() + request.timeout.value_or(options_.request_timeout);
+        const auto call = std::make_shared<Call>(Call{next_id_++, std::move(request), std::move(done),
+                                                      std::move(stream), deadline, asio::steady_timer{loop_},
+                                                      LineSplitter{options_.line_max}});
+        call->refusal = problem_with(*call);
         calls_.emplace(call->id, call);
-        if (auto problem = problem_with(*call)) {
-            fail_later(call, std::move(*problem));
-        } else {
-            arm(call, call->deadline, "request timed out");
-            queue_.push_back(call);
-            pump_later();
-        }
+        pump();
+        if (!call->transfer) arm(*call, call->refusal.empty() ? deadline : Clock::now());
         return call->id;
     }
 
     void cancel(CallId id) {
-        const auto found = calls_.find(id);
-        if (found == calls_.end()) return;
-        const auto call = found->second;
-        retire(*call);
-        drop_connection(*call);
-        pump_later();
+        const auto call = calls_.extract(id);
+        if (!call) return;
+        call.mapped()->transfer.reset();
+        pump();
     }
 
     void shut_down() {
-        auto calls = std::exchange(calls_, {});
-        queue_.clear();
-        for (const auto& [id, call] : calls) cancel_timer(*call);
-        for (const auto& connection : std::exchange(shared_, {})) connection->close();
-        for (const auto& connection : std::exchange(of_streams_, {})) connection->close();
+        for (const auto& [id, call] : std::exchange(calls_, {})) call->transfer.reset();
+        idle_.clear();
     }
 
-    [[nodiscard]] std::size_t connections() const { return shared_.size() + of_streams_.size(); }
+    [[nodiscard]] std::size_t connections() const { return idle_.size() + running(false) + running(true); }
 
     std::string authorization;
 
 private:
-    using CallPtr = std::shared_ptr<Call>;
-    using Connections = std::vector<std::shared_ptr<ClientConnection>>;
+    // One request or stream, from the call to its end.
+    struct Call {
+        CallId id;
+        ClientRequest request;
+        Done done;
+        std::optional<Stream> stream;
+        Clock::time_point deadline;
+        asio::steady_timer timer;
+        LineSplitter lines;
+        std::string refusal{};                 // why it is never sent
+        std::unique_ptr<Transfer> transfer{};  // null while it waits
+        bool open = false;                     // the stream's on_open has been called
+    };
 
-    [[nodiscard]] std::optional<std::string> problem_with(const Call& call) const {
+    [[nodiscard]] std::size_t running(bool streams) const {
+        return static_cast<std::size_t>(std::ranges::count_if(calls_, [&](const auto& entry) {
+            return entry.second->transfer && entry.second->stream.has_value() == streams;
+        }));
+    }
+
+    [[nodiscard]] std::string problem_with(const Call& call) const {
         const ClientRequest& request = call.request;
-        const auto no_space = [](std::string_view text) {
-            return is_header_text(text) && text.find_first_of(" \t") == std::string_view::npos;
-        };
-        if (request.method.empty() || !no_space(request.method)) return "invalid method";
-        if (!request.target.starts_with('/') || !no_space(request.target))
+        if (!is_header_word(request.method)) return "invalid method";
+        if (!request.target.starts_with('/') || !is_header_word(request.target))
             return "the target must begin with '/' and have no spaces";
-        bool clean = is_header_text(call.authorization);
-        for (const Headers& headers : {options_.headers, request.headers})
-            for (const Header& header : headers)
-                clean =
-                    clean && !header.name.empty() && no_space(header.name) && is_header_text(header.value);
-        if (!clean) return "a header contains a line break or other control character";
-        if (queue_.size() >= options_.queue_max)
+        const auto is_clean = [](const Header& h) {
+            return is_header_word(h.name) && is_header_text(h.value);
+        };
+        if (!std::ranges::all_of(request.headers, is_clean) || !is_header_text(request.content_type))
+            return "a header contains a line break or other control character";
+        if (calls_.size() - running(false) - running(true) >= options_.queue_max)
             return "more than " + std::to_string(options_.queue_max) + " requests are waiting";
-        if (call.stream && of_streams_.size() >= options_.streams_max)
+        if (call.stream && running(true) >= options_.streams_max)
             return "more than " + std::to_string(options_.streams_max) + " streams are open";
-        return std::nullopt;
+        return "";
     }
 
-    void fail_later(const CallPtr& call, std::string problem) {
-        asio::post(loop_, [weak = weak_from_this(), call, problem = std::move(problem)] {
-            if (const auto self = weak.lock()) self->fail(call, problem);
-        });
-    }
-
-    void pump_later() {
-        asio::post(loop_, [weak = weak_from_this()] {
-            if (const auto self = weak.lock()) self->pump();
-        });
+    // A handler that runs `act` unless the call is over. It keeps the pool and the call alive meanwhile.
+    auto handler(const Call& call, void (Pool::*act)(Call&)) {
+        return [weak = weak_from_this(), id = call.id, act](auto&&...) {
+            const auto self = weak.lock();
+            if (!self || !self->calls_.contains(id)) return;
+            const std::shared_ptr<Call> held = self->calls_.at(id);
+            ((*self).*act)(*held);
+        };
     }
 
     // Streams begin at once; of the others the oldest that a connection is free for.
     void pump() {
-        for (auto at = queue_.begin(); at != queue_.end();) {
-            const CallPtr call = *at;
-            const auto connection = call->stream ? open(of_streams_) : free_connection();
-            if (!connection) {
-                ++at;
-                continue;
-            }
-            at = queue_.erase(at);
-            start(call, connection);
+        std::size_t busy = running(false);
+        for (const auto& [id, call] : calls_) {
+            if (call->transfer || !call->refusal.empty()) continue;
+            if (call->stream || busy++ < options_.connections_max) start(*call);
         }
     }
 
-    std::shared_ptr<ClientConnection> open(Connections& group) {
-        const auto connection = std::make_shared<ClientConnection>(loop_, base_.at, tls_);
-        connection->on_closed = [weak = weak_from_this()] {
-            if (const auto self = weak.lock()) self->forget_closed();
+    void start(Call& call) {
+        std::shared_ptr<Transfer::Connection> connection;
+        while (!call.stream && !connection && !idle_.empty()) {
+            if (idle_.back()->is_reusable()) connection = idle_.back();
+            idle_.pop_back();
+        }
+        if (!connection) connection = std::make_shared<Transfer::Connection>();
+        call.transfer = std::make_unique<Transfer>(
+            to_, call.request, call.stream.has_value(), std::move(connection),
+            [this, advance = handler(call, &Pool::advance)] { asio::post(loop_, advance); });
+        arm(call, std::min(call.deadline, Clock::now() + options_.connect_timeout));
+    }
+
+    void arm(Call& call, Clock::time_point at) {
+        call.timer.expires_at(at);
+        if (at != Clock::time_point::max()) call.timer.async_wait(handler(call, &Pool::on_timer));
+    }
+
+    void on_timer(Call& call) {
+        // A response that arrived while the loop was busy is not late, nor is a timer that has been moved.
+        if (call.transfer) advance(call);
+        if (!calls_.contains(call.id) || call.timer.expiry() > Clock::now()) return;
+        if (!call.refusal.empty()) return fail(call, call.refusal);
+        if (call.open) return fail(call, "stream idle timeout");
+        if (call.transfer && !call.transfer->connected) return fail(call, "connection timed out");
+        if (Clock::now() >= call.deadline) return fail(call, "request timed out");
+        arm(call, call.deadline);
+    }
+
+    void advance(Call& call) {
+        if (!call.transfer->take_news()) return;
+        if (call.stream && call.transfer->streaming && !deliver(call, *call.stream)) return;
+        Transfer& transfer = *call.transfer;
+        if (!transfer.result) return;
+        if (!*transfer.result) return fail(call, transfer.result->error().message);
+        if (!call.stream && transfer.connection->socket != CURL_SOCKET_BAD)
+            idle_.push_back(transfer.connection);
+        finish(call, std::move(transfer.answer));
+    }
+
+    // Returns false when the call is over. Any callback may have cancelled it, which destroys the transfer.
+    bool deliver(Call& call, const Stream& stream) {
+        const std::string piece = std::exchange(call.transfer->answer.body, {});
+        const bool complete = call.transfer->result && call.transfer->result->has_value();
+        // A stream may last; only silence ends it, when that was asked for.
+        arm(call,
+            stream.silence_max.count() == 0 ? Clock::time_point::max() : Clock::now() + stream.silence_max);
+        if (!std::exchange(call.open, true) && stream.on_open) stream.on_open();
+        const auto on_line = [&](std::string_view line) {
+            stream.on_line(line);
+            return call.transfer != nullptr;
         };
-        group.push_back(connection);
-        return connection;
+        if (call.transfer && !call.lines.put(piece, on_line))
+            fail(call, "response line exceeds " + std::to_string(options_.line_max) + " bytes");
+        if (call.transfer && complete && !call.lines.rest().empty()) on_line(call.lines.rest());
+        return call.transfer != nullptr;
     }
 
-    std::shared_ptr<ClientConnection> free_connection() {
-        for (const auto& connection : shared_)
-            if (connection->is_free()) return connection;
-        if (shared_.size() >= options_.connections_max) return nullptr;
-        return open(shared_);
+    void fail(Call& call, const std::string& what) {
+        finish(call,
+               failure(call.request.method + " " + to_.base.text() + call.request.target + ": " + what));
     }
 
-    void forget_closed() {
-        const auto is_closed = [](const std::shared_ptr<ClientConnection>& c) { return c->is_closed(); };
-        std::erase_if(shared_, is_closed);
-        std::erase_if(of_streams_, is_closed);
+    void finish(Call& call, Result<HttpResponse> result) {
+        cancel(call.id);
+        call.done(std::move(result));
     }
-
-    void start(const CallPtr& call, const std::shared_ptr<ClientConnection>& connection) {
-        call->connection = connection;
-        arm(call, std::min(call->deadline, Clock::now() + options_.connect_timeout), "connection timed out");
-        const ClientRequest& request = call->request;
-        Headers headers = options_.headers;
-        headers.insert(headers.end(), request.headers.begin(), request.headers.end());
-        if (!call->authorization.empty()) headers.push_back({"Authorization", call->authorization});
-        ClientConnection::Exchange exchange;
-        exchange.request = request_bytes(request.method, base_.path + request.target, host(), headers,
-                                         request.body, request.content_type);
-        exchange.head = request.method == "HEAD";
-        const auto guarded = [weak = weak_from_this(), call](auto act) {
-            return [weak, call, act](auto&&... arguments) {
-                const auto self = weak.lock();
-                if (self && self->calls_.contains(call->id)) act(*self, call, arguments...);
-            };
-        };
-        exchange.on_connected =
-            guarded([](Pool& self, const CallPtr& c) { self.arm(c, c->deadline, "request timed out"); });
-        exchange.on_head =
-            guarded([](Pool& self, const CallPtr& c, const HttpResponse& head) { self.on_head(c, head); });
-        exchange.on_body =
-            guarded([](Pool& self, const CallPtr& c, std::string_view piece) { self.on_body(c, piece); });
-        exchange.on_end = guarded([](Pool& self, const CallPtr& c, const Result<void>& result,
-                                     bool untouched) { self.on_end(c, result, untouched); });
-        connection->start(std::move(exchange));
-    }
-
-    [[nodiscard]] std::string host() const {
-        const bool usual = base_.at.port == (base_.tls ? 443 : 80);
-        const std::string authority = base_.at.authority();
-        return usual ? authority.substr(0, authority.rfind(':')) : authority;
-    }
-
-    void on_head(const CallPtr& call, const HttpResponse& head) {
-        call->answer = head;
-        if (!call->stream || head.status / 100 != 2) return;
-        call->streaming = true;
-        listen_on(call);
-        if (const auto callback = call->stream->on_open) callback();
-    }
-
-    // A stream may last; only silence ends it, when that was asked for.
-    void listen_on(const CallPtr& call) {
-        const auto silence_max = call->stream->silence_max;
-        if (silence_max.count() == 0) return cancel_timer(*call);
-        arm(call, Clock::now() + silence_max, "stream idle timeout");
-    }
-
-    void on_body(const CallPtr& call, std::string_view piece) {
-        if (call->streaming) {
-            listen_on(call);
-            const auto on_line = call->stream->on_line;
-            const bool fits = call->lines.put(piece, [&](std::string_view line) {
-                on_line(line);
-                return calls_.contains(call->id);  // the callback may have cancelled
-            });
-            if (!fits) fail(call, "response line exceeds " + std::to_string(options_.line_max) + " bytes");
-            return;
-        }
-        std::string& body = call->answer.body;
-        if (call->stream) {
-            body.append(piece.substr(0, refusal_max - std::min(refusal_max, body.size())));
-        } else if (body.size() + piece.size() > options_.response_max) {
-            fail(call, "response exceeds " + std::to_string(options_.response_max) + " bytes");
-        } else {
-            body.append(piece);
-        }
-    }
-
-    void on_end(const CallPtr& call, const Result<void>& result, bool untouched) {
-        if (!result && untouched && may_repeat(call->request) && !std::exchange(call->repeated, true)) {
-            call->connection = nullptr;
-            forget_closed();
-            queue_.push_front(call);
-            return pump_later();
-        }
-        if (!result) return fail(call, result.error().message);
-        if (call->streaming && !call->lines.rest().empty()) {
-            const std::string last = call->lines.rest();
-            call->stream->on_line(last);
-            if (!calls_.contains(call->id)) return;
-        }
-        finish(call, std::move(call->answer));
-    }
-
-    void fail(const CallPtr& call, const std::string& what) {
-        if (!calls_.contains(call->id)) return;
-        finish(call, failure(call->request.method + " " + base_.text() + call->request.target + ": " + what));
-    }
-
-    void finish(const CallPtr& call, Result<HttpResponse> result) {
-        retire(*call);
-        // A connection that ended its exchange in order is free again and stays; of a stream it is not
-        // needed.
-        if (!result || call->stream) drop_connection(*call);
-        call->connection = nullptr;
-        forget_closed();
-        pump_later();
-        const Done done = std::move(call->done);
-        done(std::move(result));
-    }
-
-    void retire(Call& call) {
-        cancel_timer(call);
-        calls_.erase(call.id);
-        std::erase_if(queue_, [&](const CallPtr& queued) { return queued.get() == &call; });
-    }
-
-    void drop_connection(Call& call) {
-        if (const auto connection = std::exchange(call.connection, nullptr)) connection->close();
-        forget_closed();
-    }
-
-    void arm(const CallPtr& call, Clock::time_point at, std::string_view late) {
-        call->late = late;
-        call->timer.expires_at(at);
-        call->timer.async_wait([weak = weak_from_this(), call](const error_code& error) {
-            const auto self = weak.lock();
-            // A timer that was moved on after it had fired is not late.
-            if (self && !error && call->timer.expiry() <= Clock::now()) self->fail(call, call->late);
-        });
-    }
-
-    static void cancel_timer(Call& call) { call.timer.expires_at(Clock::time_point::max()); }
 
     asio::io_context& loop_;
-    HttpClientOptions options_;
-    Url base_;
-    std::shared_ptr<TlsContext> tls_;
+    Destination to_;
+    const HttpClientOptions& options_ = to_.options;
     CallId next_id_ = 1;
-    std::map<CallId, CallPtr> calls_;
-    std::deque<CallPtr> queue_;
-    Connections shared_;
-    Connections of_streams_;
+    std::map<CallId, std::shared_ptr<Call>> calls_;
+    std::vector<std::shared_ptr<Transfer::Connection>> idle_;
 };
 
 ConnectFailure connect_failure(std::string_view message) {
-    if (message.ends_with(error_code{asio::error::connection_refused}.message()))
+    if (message.ends_with(std::make_error_code(std::errc::connection_refused).message()))
         return ConnectFailure::refused;
     for (const char* cause : {"failed to connect", "failed to resolve host", "connection timed out"}) {
         if (message.find(cause) != std::string_view::npos) return ConnectFailure::unreachable;
@@ -312,16 +205,19 @@ ConnectFailure connect_failure(std::string_view message) {
     return ConnectFailure::none;
 }
 
+std::string failure_cause(const Error& error) { return error.message.substr(error.message.find(": ") + 2); }
+
 Result<HttpClient> HttpClient::create(asio::io_context& loop, HttpClientOptions options) {
     const auto base = parse_url(options.base_url);
     if (!base) return tl::unexpected{base.error()};
-    std::shared_ptr<TlsContext> tls;
-    if (base->tls) {
-        const auto made = options.tls_context ? options.tls_context : make_tls_context(options.tls);
+    if (base->tls && !options.tls_context) {
+        auto made = make_tls_context(options.tls);
         if (!made) return tl::unexpected{made.error()};
-        tls = *made;
+        options.tls_context = std::move(*made);
     }
-    return HttpClient{std::make_shared<Pool>(loop, std::move(options), *base, std::move(tls))};
+    Proxy proxy = choose_proxy(*base, options.proxy);
+    return HttpClient{std::make_shared<Pool>(
+        loop, Destination{asio::use_service<CurlLoop>(loop), std::move(options), *base, std::move(proxy)})};
 }
 
 HttpClient::HttpClient(std::shared_ptr<Pool> pool) : pool_{std::move(pool)} {}

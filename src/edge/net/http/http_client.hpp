@@ -1,5 +1,5 @@
-// An HTTP/1.1 client on the caller's loop, for one server: requests with one answer, and streams whose answer
-// is a line at a time without an end (etcd's watch).
+// An HTTP/1.1 client on libcurl and the caller's loop, for one server: requests with one answer, and streams
+// whose answer is a line at a time without an end (etcd's watch). Redirects are not followed.
 //
 // Requests share keep-alive connections: one is reused, more are opened up to a bound, further requests queue
 // up to a bound. Each stream has a connection of its own. Everything is bounded: time to connect, time to the
@@ -24,7 +24,7 @@
 
 #include "core/result.hpp"
 #include "net/http/http_message.hpp"
-#include "net/http/transport.hpp"
+#include "net/http/tls.hpp"
 
 namespace dynaplan::net {
 
@@ -40,12 +40,15 @@ struct HttpClientOptions {
     std::size_t connections_max = 4;
     std::size_t streams_max = 16;
     std::size_t queue_max = 1024;
-    std::shared_ptr<TlsContext> tls_context{};  // replaces `tls`, so that many clients load the CAs once
+    std::shared_ptr<TlsContext> tls_context{};  // made from `tls`, so that many clients load the CAs once
+    std::optional<std::string> proxy{};  // a URL, or empty for none; by default, the rule of net/http/proxy
 };
 
 // Whether an error message of the client means that it got no connection, and why.
 enum class ConnectFailure : std::uint8_t { none, refused, unreachable };
 ConnectFailure connect_failure(std::string_view message);
+// An error message of the client without the method and URL at its start.
+std::string failure_cause(const Error&);
 
 struct ClientRequest {
     std::string method = "GET";
@@ -87,7 +90,7 @@ public:
     void set_bearer(std::string_view token);
     void set_authorization(std::string value);
 
-    // Open connections, those being opened included: for diagnostics and tests.
+    // Connections in use or kept for reuse: for diagnostics and tests.
     [[nodiscard]] std::size_t connections() const;
 
 private:

@@ -8,7 +8,6 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "core/assert.hpp"
-#include "net/http/serialized_head.hpp"
 
 namespace dynaplan::net {
 
@@ -185,7 +184,10 @@ std::string head_of(const HttpResponse& response, bool keep_alive, bool length_k
     for (const Header& header : response.headers) head.insert(one_line(header.name), one_line(header.value));
     // Said in both cases: a client of HTTP/1.0 asks for it, one of 1.1 may ignore it.
     head.set(http::field::connection, keep_alive ? "keep-alive" : "close");
-    return serialized_head(head);
+    std::string bytes = "HTTP/1.1 " + std::to_string(response.status) + " " + text_of(head.reason()) + "\r\n";
+    for (const auto& field : head)
+        bytes += text_of(field.name_string()) + ": " + text_of(field.value()) + "\r\n";
+    return bytes + "\r\n";
 }
 
 }  // namespace

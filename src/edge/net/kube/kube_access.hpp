@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/result.hpp"
-#include "net/http/transport.hpp"
+#include "net/http/tls.hpp"
 
 namespace dynaplan::net {
 
@@ -20,6 +20,7 @@ struct KubeAccess {
     std::string token_file{};  // comes before `token`; read for each request, since such tokens are renewed
     std::string name_space{};  // the one that these credentials belong to; empty where they name none
     std::shared_ptr<const ExecPlugin> exec{};  // if set, it supplies the token or client certificate
+    std::string proxy_url{};                   // empty: the environment decides
     std::vector<std::string> warnings{};       // about ignored kubeconfig settings; the caller logs them
 };
 

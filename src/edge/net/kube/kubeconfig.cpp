@@ -65,6 +65,7 @@ nlohmann::json json_of(const YAML::Node& node, int& budget) {
 Result<void> describe_cluster(const YAML::Node& cluster, const KubeAccess& access, nlohmann::json& info) {
     info["server"] = access.server;
     if (!access.tls.server_name.empty()) info["tls-server-name"] = access.tls.server_name;
+    if (!access.proxy_url.empty()) info["proxy-url"] = access.proxy_url;
     if (access.tls.insecure) info["insecure-skip-tls-verify"] = true;
     const std::string& authority = access.tls.certificate_authority;
     if (!text_at(cluster, "certificate-authority-data").empty()) {
@@ -139,12 +140,7 @@ Result<KubeAccess> access_of(const YAML::Node& root, const fs::path& folder) {
     auto authority = certificate(cluster, "certificate-authority", folder);
     if (!authority) return tl::unexpected{authority.error()};
     access.tls.certificate_authority = std::move(*authority);
-    if (!text_at(cluster, "proxy-url").empty()) {
-        access.warnings.push_back(
-            "cluster '" + cluster_name +
-            "': ignoring proxy-url: proxies are not supported, so the planner connects directly; if that "
-            "fails, set server to the address of a local `kubectl proxy`");
-    }
+    access.proxy_url = text_at(cluster, "proxy-url");
 
     const std::string user_name = text_at(context, "user");
     const YAML::Node user = named(root["users"], user_name, "user");

@@ -23,7 +23,6 @@ public:
           options_{std::move(options)},
           wanted_{meter().settings().table.wanted()},
           ticker_{io, options_.interval, [this] { review(); }} {
-        if (listed_.token) options_.token = listed_.token();
         if (listed_.candidates) wanted_.counters.push_back(router_series_);
     }
 
@@ -61,7 +60,6 @@ private:
 
     void review() {
         for (const std::string& url : listed_.urls) meter().expect(url);
-        if (listed_.token) options_.token = listed_.token();
         if (!listed_.candidates) return;
         const std::vector<std::string> urls = listed_.candidates();
         for (auto place = targets_.begin(); place != targets_.end();) {

@@ -40,7 +40,6 @@ struct FrontendTargets {
     // Asked once per interval for addresses that may be frontends. One is accepted when its page shows our
     // model, and dropped when it is no longer listed and fails.
     std::function<std::vector<std::string>()> candidates{};
-    std::function<std::string()> token{};  // asked once per interval
 };
 
 // Both fail for an address or certificates that cannot be used. The clock and the sink must outlive them.

@@ -5,7 +5,6 @@
 #include <random>
 
 #include "net/http/request_reader.hpp"
-#include "net/http/response_reader.hpp"
 
 using namespace dynaplan::net;
 
@@ -77,38 +76,6 @@ TEST_CASE("damage: requests") {
             }
             return state == RequestReader::State::need_more;
         });
-    }
-    CHECK(complete > rounds / 10);
-    CHECK(bad > rounds / 10);
-}
-
-TEST_CASE("damage: answers") {
-    const std::vector<std::string> seeds{
-        "HTTP/1.1 200 OK\r\nContent-Length: 11\r\nContent-Type: a/b\r\n\r\nhello world",
-        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5;a=b\r\nhello\r\n1\r\n \r\n0\r\nA: b\r\n\r\n",
-        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-        "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n", "HTTP/1.1 200 OK\r\n\r\nto the end"};
-    Damage damage;
-    int complete = 0;
-    int bad = 0;
-    for (int round = 0; round < rounds; ++round) {
-        int heads = 0;
-        std::size_t body = 0;
-        ResponseReader reader{false, [&](const HttpResponse&) { ++heads; },
-                              [&](std::string_view piece) {
-                                  CHECK(heads == 1);
-                                  body += piece.size();
-                              }};
-        const std::string text = damage.of(seeds[damage.below(seeds.size())]);
-        ResponseReader::State state = ResponseReader::State::need_more;
-        feed(damage, text, [&](std::string& bytes) {
-            state = reader.put(bytes);
-            return state == ResponseReader::State::need_more;
-        });
-        if (state == ResponseReader::State::need_more) state = reader.put_eof();
-        CHECK(state != ResponseReader::State::need_more);
-        CHECK(body <= text.size());
-        (state == ResponseReader::State::complete ? complete : bad) += 1;
     }
     CHECK(complete > rounds / 10);
     CHECK(bad > rounds / 10);

@@ -204,6 +204,22 @@ TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too
               .find("exceeds 1000") != std::string::npos);
     CHECK(ask_server(says("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"))
               .find("invalid HTTP/1.1 response") != std::string::npos);
+    const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+    for (const std::string& cut :
+         {std::string{"HTTP/1.1 200 OK\r\nA: b\r\n"}, chunked + "1\r\na\r\n",
+          std::string{"HTTP/1.1 200 OK\r\nContent-Length: 9000000000000000000\r\n\r\nx"}})
+        CHECK(ask_server(says(cut, true)).ends_with("mid-response"));
+    for (const auto& [start, repeated] :
+         {std::pair<std::string, std::string>{"HTTP/1.1 200 OK\r\n", "A: b\r\n"},
+          {"", "HTTP/1.1 100 Continue\r\n\r\n"},
+          {chunked + "0\r\n", "A: b\r\n"}}) {
+        std::string endless = start;
+        while (endless.size() < 40'000) endless += repeated;
+        const std::string message = ask_server(says(endless));
+        CHECK(message.ends_with("response headers too large"));
+    }
+    CHECK(ask_server(says("HTTP/1.1 101 Switching Protocols\r\n\r\n"))
+              .ends_with("unexpected protocol upgrade"));
     CHECK(ask_server([](RawPeer& peer) { peer.reset(); }).find("connection lost") != std::string::npos);
 }
 
@@ -214,12 +230,67 @@ TEST_CASE("client: a connection that the server closed in between is replaced") 
     HttpClient client = client_for(loop, server.url());
     client.request(get("/"), answers.note());
     REQUIRE(run_until(loop, [&] { return answers.all.size() == 1; }));
+    // As HAProxy does. The request must not get that response, and cannot be repeated.
+    asio::write(server.peers[0]->socket(),
+                asio::buffer(std::string{"HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n"}));
     server.peers[0]->hang_up();
-    REQUIRE(run_until(loop, [&] { return client.connections() == 0; }));
-    client.request(get("/"), answers.note());
+    client.request({.method = "POST"}, answers.note());
     REQUIRE(run_until(loop, [&] { return answers.all.size() == 2; }));
-    CHECK(answers.all[1]);
+    REQUIRE(answers.all[1]);
+    CHECK(answers.all[1]->body == "fine");
     CHECK(server.peers.size() == 2);
+}
+
+TEST_CASE("client: a body has a length, is chunked or lasts until the end, after any interim answers") {
+    const std::string head = "HTTP/1.1 200 OK\r\nContent-Type:  a/b \r\n";
+    for (const std::string& text :
+         {head + "Transfer-Encoding: chunked\r\n\r\n3;x=y\r\nfin\r\n1\r\ne\r\n0\r\nA: b\r\n\r\n",
+          head + "\r\nfine",
+          "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nA: b\r\n\r\n" + head +
+              "Content-Length: 4\r\n\r\nfine"}) {
+        CAPTURE(text);
+        asio::io_context loop;
+        Answers answers;
+        RawServer server{loop, says(text, true)};
+        HttpClient client = client_for(loop, server.url());
+        client.request(get("/"), answers.note());
+        REQUIRE(run_until(loop, [&] { return answers.all.size() == 1; }));
+        REQUIRE(answers.all[0]);
+        CHECK(answers.all[0]->status == 200);
+        CHECK(answers.all[0]->content_type == "a/b");
+        CHECK(answers.all[0]->body == "fine");
+        CHECK(find_header(answers.all[0]->headers, "A") == nullptr);
+    }
+}
+
+TEST_CASE("client: a large body goes there and back") {
+    asio::io_context loop;
+    Answers answers;
+    const std::string body(std::size_t{8} << 20U, 'x');
+    RawServer server{loop, [&](RawPeer& peer) {
+                         if (peer.received.size() - peer.received.find("\r\n\r\n") == body.size() + 4)
+                             peer.send("HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) +
+                                       "\r\n\r\n" + body);
+                     }};
+    HttpClient client = client_for(loop, server.url());
+    client.request({.method = "PATCH", .body = body}, answers.note());
+    REQUIRE(run_until(loop, [&] { return answers.all.size() == 1; }));
+    REQUIRE(answers.all[0]);
+    CHECK(answers.all[0]->body.size() == body.size());
+}
+
+TEST_CASE("client: a loop without other work ends when the last request is over or cancelled") {
+    asio::io_context other;
+    RawServer silent{other, [](RawPeer&) {}};
+    asio::io_context loop;
+    Answers answers;
+    HttpClient client = client_for(loop, silent.url());
+    const auto endless = client.request({.timeout = std::chrono::hours{1}}, answers.note());
+    client.request({.timeout = milliseconds{50}},
+                   [&](const Result<HttpResponse>&) { client.cancel(endless); });
+    loop.run_for(std::chrono::seconds{10});
+    CHECK(loop.stopped());
+    CHECK(answers.all.empty());
 }
 
 TEST_CASE("client: a request that meets the server's closing is repeated once, if it may be") {
@@ -247,7 +318,9 @@ TEST_CASE("client: a request that meets the server's closing is repeated once, i
         client.request(request, answers.note());
         REQUIRE(run_until(loop, [&] { return answers.all.size() == 2; }));
         CHECK(answers.all[1].has_value() == way.repeated);
+        run_ready(loop);
         CHECK(seen == (way.repeated ? 3 : 2));
+        if (!answers.all[1]) CHECK(answers.all[1].error().message.ends_with("before responding"));
     }
 }
 

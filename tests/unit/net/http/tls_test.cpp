@@ -66,10 +66,12 @@ private:
     ssl::context context_{ssl::context::tls_server};
 };
 
-Result<HttpResponse> ask(asio::io_context& loop, const std::string& url, const TlsOptions& tls) {
+Result<HttpResponse> ask(asio::io_context& loop, const std::string& url, const TlsOptions& tls,
+                         const std::string& proxy = "") {
     HttpClientOptions options;
     options.base_url = url;
     options.tls = tls;
+    options.proxy = proxy;
     auto client = HttpClient::create(loop, options);
     REQUIRE(client);
     std::optional<Result<HttpResponse>> got;
@@ -118,4 +120,41 @@ TEST_CASE("TLS: a client certificate is shown when one is given") {
     REQUIRE(answer);
     CHECK(answer->body == "secure");
     CHECK(!ask(loop, url, {identity.certificate, "", "", false}));
+}
+
+TEST_CASE("TLS: a server name replaces the host in the check of the certificate") {
+    asio::io_context loop;
+    const Identity identity = make_identity("DNS:api.test");
+    TlsServer server{loop, identity};
+    const std::string url = "https://127.0.0.1:" + server.port();
+    CHECK(ask(loop, url, {identity.certificate, "", "", false, "api.test"}));
+    const auto refused = ask(loop, url, {identity.certificate, "", "", false, "other.test"});
+    REQUIRE(!refused);
+    CHECK(refused.error().message.find("certificate verify failed") != std::string::npos);
+}
+
+TEST_CASE("TLS: a proxy carries one tunnel to the host of the URL, and sees no request") {
+    asio::io_context loop;
+    const Identity identity = make_identity("DNS:api.test");
+    TlsServer server{loop, identity};
+    std::string seen;
+    std::shared_ptr<RawPeer> upstream;
+    RawServer proxy{loop, [&](RawPeer& client) {
+                        seen += client.received;
+                        std::string bytes = std::exchange(client.received, {});
+                        if (upstream) return upstream->send(std::move(bytes));
+                        upstream =
+                            RawPeer::connect(loop, static_cast<std::uint16_t>(std::stoi(server.port())));
+                        upstream->on_received = [&client](RawPeer& peer) {
+                            client.send(std::exchange(peer.received, {}));
+                        };
+                        client.send("HTTP/1.1 200 Connected\r\n\r\n");
+                    }};
+    const auto answer =
+        ask(loop, "https://far.test", {identity.certificate, "", "", false, "api.test"}, proxy.url());
+    REQUIRE(answer);
+    CHECK(answer->body == "secure");
+    CHECK(proxy.peers.size() == 1);
+    CHECK(seen.starts_with("CONNECT far.test:443 "));
+    CHECK(count_of(seen, "GET /") == 0);
 }

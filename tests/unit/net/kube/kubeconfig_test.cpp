@@ -1,4 +1,4 @@
-// Warnings about kubeconfig settings that the client does not apply.
+// Kubeconfig settings that the client applies, and warnings about the others.
 #include "net/kube/kubeconfig.hpp"
 
 #include <fstream>
@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include "net/http/loopback.hpp"
+#include "net/kube/kube_client.hpp"
 #include "support/temp_folder.hpp"
 
 using namespace dynaplan;
@@ -36,13 +38,28 @@ std::vector<std::string> kubeconfig_warnings(const std::string& cluster, const s
 
 }  // namespace
 
-TEST_CASE("kubeconfig: proxy-url gets a warning that omits its password") {
-    for (const char* user : {"u", "anonymous"}) {
-        const auto warnings =
-            kubeconfig_warnings("proxy-url: 'http://me:secret@proxy.invalid'", "as: ''", user);
-        REQUIRE(warnings.size() == 1);
-        CHECK(warnings[0].starts_with("cluster 'c': ignoring proxy-url"));
-    }
+TEST_CASE("kubeconfig: requests go through proxy-url") {
+    boost::asio::io_context loop;
+    net::testing::RawServer proxy{loop, [](net::testing::RawPeer&) {}};
+    const support::TempFolder directory;
+    const std::string path = directory / "config";
+    std::ofstream{path} << "current-context: x\ncontexts: [{name: x, context: {cluster: c}}]\n"
+                        << "clusters: [{name: c, cluster: {server: 'https://api.test', proxy-url: '"
+                        << proxy.url() << "'}}]\n";
+    const auto access = net::read_kubeconfig(path);
+    REQUIRE(access);
+    CHECK(access->warnings.empty());
+    net::KubeClientOptions options;
+    options.random = [] { return 0.0; };
+    auto client = net::KubeClient::create(loop, *access, options);
+    REQUIRE(client);
+    wire::KubeCall call;
+    call.method = "GET";
+    call.path = "/version";
+    client->call(call, [](const auto&) {});
+    CHECK(net::testing::run_until(loop, [&] {
+        return !proxy.peers.empty() && proxy.peers[0]->received.starts_with("CONNECT api.test:443 ");
+    }));
 }
 
 TEST_CASE("kubeconfig: impersonation gets one warning that names its fields") {

@@ -1,0 +1,97 @@
+#include "net/http/curl_loop.hpp"
+
+#include <sys/epoll.h>
+
+#include <array>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "core/assert.hpp"
+
+namespace dynaplan::net {
+
+CurlLoop::CurlLoop(boost::asio::io_context& io)
+    : service{io}, sockets_{io, ::epoll_create1(EPOLL_CLOEXEC)}, timer_{io} {
+    static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+    multi_.reset(curl_multi_init());
+    DYNAPLAN_ASSERT(initialized == CURLE_OK && multi_);
+    curl_multi_setopt(multi_.get(), CURLMOPT_SOCKETFUNCTION, on_socket);
+    curl_multi_setopt(multi_.get(), CURLMOPT_SOCKETDATA, this);
+    curl_multi_setopt(multi_.get(), CURLMOPT_TIMERFUNCTION, on_timer);
+    curl_multi_setopt(multi_.get(), CURLMOPT_TIMERDATA, this);
+}
+
+void CurlLoop::add(CURL* transfer, std::function<void(CURLcode)> done) {
+    running_.emplace(transfer, std::move(done));
+    const CURLMcode added = curl_multi_add_handle(multi_.get(), transfer);
+    DYNAPLAN_ASSERT(added == CURLM_OK);
+}
+
+void CurlLoop::remove(CURL* transfer) {
+    if (running_.erase(transfer) == 0) return;
+    curl_multi_remove_handle(multi_.get(), transfer);
+    boost::system::error_code ignored;
+    if (running_.empty() && watching_) sockets_.cancel(ignored);
+}
+
+int CurlLoop::on_socket(CURL*, curl_socket_t socket, int what, void* self, void*) {
+    const int sockets = static_cast<CurlLoop*>(self)->sockets_.native_handle();
+    epoll_event wanted{.events = 0, .data = {.fd = socket}};
+    if ((what & CURL_POLL_IN) != 0) wanted.events |= EPOLLIN;
+    if ((what & CURL_POLL_OUT) != 0) wanted.events |= EPOLLOUT;
+    // If this fails, the transfer times out. Returning an error would end all transfers.
+    if (::epoll_ctl(sockets, what == CURL_POLL_REMOVE ? EPOLL_CTL_DEL : EPOLL_CTL_ADD, socket, &wanted) !=
+            0 &&
+        errno == EEXIST)
+        ::epoll_ctl(sockets, EPOLL_CTL_MOD, socket, &wanted);
+    return 0;
+}
+
+int CurlLoop::on_timer(CURLM*, long delay_ms, void* self) {
+    auto* loop = static_cast<CurlLoop*>(self);
+    loop->timer_.cancel();
+    // Each transfer starts with a delay of 0, which needs no system timer.
+    if (delay_ms == 0)
+        boost::asio::post(loop->get_io_context(), [loop] { loop->act(CURL_SOCKET_TIMEOUT, 0); });
+    if (delay_ms <= 0) return 0;
+    loop->timer_.expires_after(std::chrono::milliseconds{delay_ms});
+    loop->timer_.async_wait([loop](const boost::system::error_code& error) {
+        if (!error) loop->act(CURL_SOCKET_TIMEOUT, 0);
+    });
+    return 0;
+}
+
+void CurlLoop::act(curl_socket_t socket, int events) {
+    int unused = 0;
+    curl_multi_socket_action(multi_.get(), socket, events, &unused);
+    while (const CURLMsg* ended = curl_multi_info_read(multi_.get(), &unused)) {
+        running_.at(ended->easy_handle)(ended->data.result);
+        remove(ended->easy_handle);
+    }
+    watch();
+}
+
+void CurlLoop::watch() {
+    if (running_.empty() || std::exchange(watching_, true)) return;
+    sockets_.async_wait(
+        boost::asio::posix::descriptor_base::wait_read, [this](const boost::system::error_code&) {
+            std::array<epoll_event, 64> ready{};
+            const int count =
+                ::epoll_wait(sockets_.native_handle(), ready.data(), static_cast<int>(ready.size()), 0);
+            for (int i = 0; i < count; ++i) {
+                const epoll_event event = ready[static_cast<std::size_t>(i)];
+                // After an error, libcurl reads on: it then finds the cause, or the rest of the response.
+                act(event.data.fd, (event.events != EPOLLOUT ? CURL_CSELECT_IN : 0) |
+                                       (event.events != EPOLLIN ? CURL_CSELECT_OUT : 0));
+            }
+            watching_ = false;
+            watch();
+        });
+}
+
+// Handlers that the io_context destroys after this may still own transfers.
+void CurlLoop::shutdown() {
+    curl_multi_setopt(multi_.get(), CURLMOPT_TIMERFUNCTION, curl_multi_timer_callback{});
+}
+
+}  // namespace dynaplan::net

@@ -1,0 +1,74 @@
+#include "net/http/tls.hpp"
+
+#include <openssl/ssl.h>
+#include <unistd.h>
+
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/ssl/context.hpp>
+#include <cerrno>
+#include <system_error>
+
+namespace dynaplan::net {
+
+namespace {
+
+namespace asio = boost::asio;
+namespace ssl = boost::asio::ssl;
+
+bool is_pem(std::string_view text) { return text.find("-----BEGIN ") != std::string_view::npos; }
+
+bool copy_certificates(SSL_CTX* from, SSL_CTX* to) {
+    // Many servers close without a close_notify alert. HTTP's framing tells whether the response is complete.
+    SSL_CTX_set_options(to, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    // Not as the main store of `to`, to which libcurl may add authorities.
+    X509_STORE* authorities = SSL_CTX_get_cert_store(from);
+    if (SSL_CTX_set1_verify_cert_store(to, authorities) != 1 ||
+        SSL_CTX_set1_chain_cert_store(to, authorities) != 1)
+        return false;
+    X509* certificate = SSL_CTX_get0_certificate(from);
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get_extra_chain_certs(from, &chain);
+    return certificate == nullptr ||
+           SSL_CTX_use_cert_and_key(to, certificate, SSL_CTX_get0_privatekey(from), chain, 1) == 1;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) {
+    const auto loaded = std::make_shared<ssl::context>(ssl::context::tls_client);
+    ssl::context& context = *loaded;
+    boost::system::error_code error;
+    const auto fail = [&](const std::string& what, const std::string& given) {
+        if (is_pem(given)) return failure("TLS " + what + ": invalid PEM data: " + error.message());
+        // OpenSSL has no word for a file that is not there.
+        const bool readable = ::access(given.c_str(), R_OK) == 0;
+        const std::string why = readable ? error.message() : std::generic_category().message(errno);
+        return failure("TLS " + what + ": " + given + " failed to load: " + why);
+    };
+    if (const std::string& authority = options.certificate_authority; authority.empty()) {
+        context.set_default_verify_paths(error);
+    } else if (is_pem(authority)) {
+        context.add_certificate_authority(asio::buffer(authority), error);
+    } else {
+        context.load_verify_file(authority, error);
+    }
+    if (error) return fail("certificate authority", options.certificate_authority);
+    if (options.client_certificate.empty() != options.client_key.empty())
+        return failure("TLS: a client certificate and its key must be set together");
+    if (const std::string& certificate = options.client_certificate; is_pem(certificate)) {
+        context.use_certificate_chain(asio::buffer(certificate), error);
+    } else if (!certificate.empty()) {
+        context.use_certificate_chain_file(certificate, error);
+    }
+    if (error) return fail("client certificate", options.client_certificate);
+    if (const std::string& key = options.client_key; is_pem(key)) {
+        context.use_private_key(asio::buffer(key), ssl::context::pem, error);
+    } else if (!key.empty()) {
+        context.use_private_key_file(key, ssl::context::pem, error);
+    }
+    if (error) return fail("client key", options.client_key);
+    return std::make_shared<TlsContext>(
+        [loaded](void* to) { return copy_certificates(loaded->native_handle(), static_cast<SSL_CTX*>(to)); });
+}
+
+}  // namespace dynaplan::net
