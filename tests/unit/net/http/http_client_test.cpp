@@ -164,11 +164,8 @@ TEST_CASE("client: what would break the protocol is refused before it is sent") 
 TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too large or not HTTP") {
     asio::io_context loop;
     Answers answers;
-    std::uint16_t free_port = 0;
-    {
-        tcp::acceptor once{loop, {asio::ip::address_v4::loopback(), 0}};
-        free_port = once.local_endpoint().port();
-    }
+    // A port that is bound and does not listen refuses connections, and nobody else can take it.
+    const tcp::socket deaf{loop, {asio::ip::address_v4::loopback(), 0}};
     // Only the cases that expect a timeout get a short one.
     constexpr milliseconds soon{100};
     const auto ask = [&](const std::string& url, milliseconds timeout) {
@@ -185,7 +182,7 @@ TEST_CASE("client: nobody there, nothing in time, an answer that breaks off, too
         CHECK(client.connections() == 0);
         return message;
     };
-    CHECK(ask("http://127.0.0.1:" + std::to_string(free_port), milliseconds{60'000})
+    CHECK(ask("http://127.0.0.1:" + std::to_string(deaf.local_endpoint().port()), milliseconds{60'000})
               .find("failed to connect") != std::string::npos);
     const auto ask_server = [&](std::function<void(RawPeer&)> script,
                                 milliseconds timeout = milliseconds{60'000}) {
