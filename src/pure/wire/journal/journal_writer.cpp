@@ -1,7 +1,6 @@
 #include "wire/journal/journal_writer.hpp"
 
 #include <array>
-#include <functional>
 #include <initializer_list>
 #include <utility>
 #include <variant>
@@ -67,14 +66,9 @@ void append_record(std::string& out, JournalRecordKind kind, std::initializer_li
 
 }  // namespace
 
-std::size_t JournalWriter::EngineHash::operator()(const EngineView& e) const {
-    const std::size_t name = std::hash<std::string_view>{}(e.worker_id);
-    const auto rest = static_cast<std::size_t>(e.dp_rank) * 2 + static_cast<std::size_t>(e.role);
-    return name ^ (rest * 0x9e3779b97f4a7c15ULL);  // 2^64 over the golden ratio spreads small numbers
-}
-
 void JournalWriter::append_header(std::string& out, const JournalHeader& header) {
     engines_.clear();
+    table_.clear();
     body_.clear();
     put_fixed(body_, header.segment);
     put_fixed(body_, static_cast<std::uint64_t>(header.started_unix_ms));
@@ -100,10 +94,16 @@ void JournalWriter::append_checkpoint(std::string& out, TimePoint at, std::strin
 }
 
 std::uint64_t JournalWriter::engine_index(std::string& out, const FpmArrived& e) {
-    const EngineView name{e.role, e.fpm.worker_id, e.fpm.dp_rank};
-    if (const auto known = engines_.find(name); known != engines_.end()) return known->second;
-    const std::uint64_t index = engines_.size();
-    engines_.emplace(Engine{e.role, {e.fpm.worker_id, e.fpm.dp_rank}}, index);
+    const std::size_t hash = hash_of(e.fpm.worker_id, e.fpm.dp_rank);
+    const auto known = table_.find(hash, [&](std::uint32_t i) {
+        const Engine& named = engines_[i];
+        return named.role == e.role && named.key.dp_rank == e.fpm.dp_rank &&
+               named.key.worker_id == e.fpm.worker_id;
+    });
+    if (known) return *known;
+    const auto index = static_cast<std::uint32_t>(engines_.size());
+    table_.insert(hash, index);
+    engines_.push_back({e.role, {e.fpm.worker_id, e.fpm.dp_rank}});
     body_.clear();
     put_varint(body_, index);
     put_fixed(body_, static_cast<std::uint8_t>(e.role));

@@ -6,14 +6,14 @@
 // here, and notes the count. One thread.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <vector>
 
 #include "core/effect.hpp"
 #include "core/event.hpp"
+#include "core/key_table.hpp"
 #include "wire/journal/journal.hpp"
 
 namespace dynaplan::wire {
@@ -34,32 +34,16 @@ public:
                      std::string_view text = {});
 
 private:
-    struct EngineView {
-        Role role{};
-        std::string_view worker_id;
-        std::int64_t dp_rank = 0;
-        bool operator==(const EngineView&) const = default;
-    };
     struct Engine {
         Role role{};
         EngineKey key;
-        // NOLINTNEXTLINE(google-explicit-constructor): lets the table be asked without copying a name.
-        operator EngineView() const { return {role, key.worker_id, key.dp_rank}; }
-    };
-    struct EngineHash {
-        using is_transparent = void;
-        std::size_t operator()(const EngineView&) const;
-    };
-    struct EngineEqual {
-        using is_transparent = void;
-        bool operator()(const EngineView& a, const EngineView& b) const { return a == b; }
     };
 
     std::uint64_t engine_index(std::string& out, const FpmArrived&);
 
-    // Only looked up, never walked: the order of a hash map does not reach the bytes.
-    std::unordered_map<Engine, std::uint64_t, EngineHash, EngineEqual> engines_;
-    std::string body_;  // of the record under construction
+    std::vector<Engine> engines_;  // by their index in this segment
+    KeyTable table_;               // of engines_
+    std::string body_;             // of the record under construction
 };
 
 }  // namespace dynaplan::wire
