@@ -19,7 +19,7 @@ namespace dynaplan::bus {
 class ZmqWatched {
 public:
     static constexpr int batch_most = 256;  // messages, then timers may run
-    static constexpr auto look_every = std::chrono::milliseconds{1};
+    static constexpr auto look_every = std::chrono::milliseconds{4};
 
     ZmqWatched(boost::asio::io_context& io, zmq::socket_t socket)
         : io_{io}, socket_{std::move(socket)}, descriptor_{io, socket_.get(zmq::sockopt::fd)}, next_{io} {}
