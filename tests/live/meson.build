@@ -36,6 +36,8 @@ if get_option('b_sanitize') == 'none'
   backlog_args = [files('backlog.py')] + live_args + [bare_drain.full_path()]
   test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load, bare_drain],
     suite: 'long', timeout: 900, is_parallel: false)
+  test('serve cost long', live_python, args: [files('serve_cost.py'), meson.current_build_dir() / '..', dynaplan.full_path(), '--rounds', '1'],
+    depends: [dynaplan, live_load, bare_reader, bare_drain], suite: 'long', timeout: 600, is_parallel: false)
   soak_args = [files('soak.py')] + live_args + [bare_reader.full_path()]
   test('many deployments long', live_python, args: [files('many_deployments.py')] + live_args, depends: [dynaplan, live_load],
     suite: 'long', timeout: 300, is_parallel: false)
