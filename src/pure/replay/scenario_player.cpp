@@ -1,9 +1,9 @@
 #include "replay/scenario_player.hpp"
 
-#include <charconv>
 #include <utility>
 #include <variant>
 
+#include "core/text.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
@@ -73,9 +73,8 @@ bool ScenarioPlayer::take_setting(std::string_view line, std::uint64_t number) {
     }
     const auto timeout = setting_value(line, "decision_timeout_s");
     if (!timeout) return false;
-    double seconds = 0.0;
-    const auto [end, error] = std::from_chars(timeout->data(), timeout->data() + timeout->size(), seconds);
-    if (session_ || error != std::errc{} || end != timeout->data() + timeout->size() || !(seconds > 0.0)) {
+    const double seconds = parse_exact<double>(*timeout).value_or(0.0);
+    if (session_ || !(seconds > 0.0)) {
         refuse("setting", number, "decision_timeout_s must be greater than 0 and precede the first event");
     } else {
         timeout_ = Seconds{seconds};

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/text.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/utf8.hpp"
 
@@ -24,11 +25,8 @@ std::string_view take_run(std::string_view& text, std::string_view characters) {
 }
 
 std::optional<double> finite_number(std::string_view text) {
-    double value = 0.0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(value))
-        return std::nullopt;
-    return value;
+    const auto value = parse_exact<double>(text);
+    return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
 std::string with_plain_spaces(std::string_view text) {

@@ -3,6 +3,8 @@
 #include <array>
 #include <cstddef>
 
+#include "core/text.hpp"
+
 namespace dynaplan::wire {
 
 namespace {
@@ -18,13 +20,6 @@ bool is_kept(char c, Kept kept) {
 std::array<char, 3> escape_of(char c) {
     const auto byte = static_cast<unsigned char>(c);
     return {'%', digits[byte >> 4U], digits[byte & 0x0fU]};
-}
-
-std::optional<unsigned> hex_digit(char c) {
-    if (c >= '0' && c <= '9') return static_cast<unsigned>(c - '0');
-    if (c >= 'a' && c <= 'f') return static_cast<unsigned>(c - 'a' + 10);
-    if (c >= 'A' && c <= 'F') return static_cast<unsigned>(c - 'A' + 10);
-    return std::nullopt;
 }
 
 }  // namespace
@@ -52,10 +47,9 @@ std::optional<std::string> percent_decoded(std::string_view text) {
             continue;
         }
         if (text.size() - i < 3) return std::nullopt;
-        const auto high = hex_digit(text[i + 1]);
-        const auto low = hex_digit(text[i + 2]);
-        if (!high || !low) return std::nullopt;
-        out += static_cast<char>(static_cast<unsigned char>(*high << 4U | *low));
+        const auto byte = parse_exact<unsigned char>(text.substr(i + 1, 2), 16);
+        if (!byte) return std::nullopt;
+        out += static_cast<char>(*byte);
         i += 2;
     }
     return out;

@@ -1,13 +1,13 @@
 #include "wire/metrics/engine_page.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/text.hpp"
 #include "wire/metrics/metric_value.hpp"
 #include "wire/metrics/metrics_line.hpp"
 
@@ -105,10 +105,7 @@ bool is_health_check(const MetricLabels& labels) {
 
 // -1 if the label is absent or not a count.
 std::int64_t count_label(const MetricLabels& labels, std::string_view name) {
-    const std::string_view text = label(labels, name);
-    std::int64_t value = -1;
-    const char* end = text.data() + text.size();
-    return std::from_chars(text.data(), end, value).ptr == end && value >= 0 ? value : -1;
+    return std::max<std::int64_t>(-1, parse_exact<std::int64_t>(label(labels, name)).value_or(-1));
 }
 
 // The block count is that of all ranks together.

@@ -1,7 +1,8 @@
 #include "wire/metrics/metric_value.hpp"
 
-#include <charconv>
 #include <limits>
+
+#include "core/text.hpp"
 
 namespace dynaplan::wire {
 
@@ -23,12 +24,7 @@ std::optional<double> parse_metric_value(std::string_view text) {
         text.remove_prefix(1);
         if (text.starts_with('-')) return std::nullopt;
     }
-    if (!is_plain_number(text)) return std::nullopt;
-    double value = 0.0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, value);
-    if (error != std::errc{} || stopped != end) return std::nullopt;
-    return value;
+    return is_plain_number(text) ? parse_exact<double>(text) : std::nullopt;
 }
 
 }  // namespace dynaplan::wire

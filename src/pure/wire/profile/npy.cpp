@@ -1,12 +1,12 @@
 #include "wire/profile/npy.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <optional>
 #include <utility>
 
 #include "core/plural.hpp"
+#include "core/text.hpp"
 #include "wire/base/json_nearest.hpp"
 #include "wire/profile/npy_header.hpp"
 
@@ -59,13 +59,9 @@ std::optional<std::size_t> count_of(const std::vector<std::size_t>& shape) {
 // Characters of the fixed-width text type `<U12`; empty for another type.
 std::optional<std::size_t> text_width(std::string_view descr) {
     if (!descr.starts_with("<U")) return std::nullopt;
-    descr.remove_prefix(2);
     constexpr std::size_t width_max = 1U << 20U;
-    std::size_t width = 0;
-    const auto [end, error] = std::from_chars(descr.data(), descr.data() + descr.size(), width);
-    if (error != std::errc{} || end != descr.data() + descr.size() || width == 0 || width > width_max)
-        return std::nullopt;
-    return width;
+    const auto width = parse_exact<std::size_t>(descr.substr(2));
+    return width && *width > 0 && *width <= width_max ? width : std::nullopt;
 }
 
 void append_utf8(std::string& out, std::uint32_t c) {

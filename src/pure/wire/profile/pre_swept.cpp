@@ -1,9 +1,9 @@
 #include "wire/profile/pre_swept.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
+#include "core/text.hpp"
 #include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
@@ -34,17 +34,11 @@ bool is_path_of_names(std::string_view text) {
     }
 }
 
-std::optional<std::int64_t> whole_of(std::string_view text) {
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return value;
-}
-
 // "" or what is wrong with the value of a key.
 std::string problem_of(std::size_t key, std::string_view value) {
     if (value.empty()) return key < folder_names ? "is missing" : "";
-    if (key >= first_number) return whole_of(value) ? "" : in_quotes(value) + " is not an integer";
+    if (key >= first_number)
+        return parse_exact<std::int64_t>(value) ? "" : in_quotes(value) + " is not an integer";
     const bool fine = key == model ? is_path_of_names(value) : is_name(value);
     return fine ? "" : in_quotes(value) + " is not a valid name";
 }
@@ -104,7 +98,8 @@ std::optional<Result<PreSweptChoice>> parse_pre_swept(std::string_view text) {
         return refused(problems + "; the order is gpu_type:model:framework:framework_version:tp...");
     // "08" and "8" are the same number.
     for (key = first_number; key < pre_swept_keys.size(); ++key) {
-        if (const auto whole = whole_of(choice.wanted[key])) choice.wanted[key] = std::to_string(*whole);
+        if (const auto whole = parse_exact<std::int64_t>(choice.wanted[key]))
+            choice.wanted[key] = std::to_string(*whole);
     }
     return choice;
 }

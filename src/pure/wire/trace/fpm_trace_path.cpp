@@ -1,8 +1,9 @@
 #include "wire/trace/fpm_trace_path.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <tuple>
+
+#include "core/text.hpp"
 
 namespace dynaplan::wire {
 
@@ -23,20 +24,13 @@ std::string_view without_suffix(std::string_view path) {
 }  // namespace
 
 TraceSegmentName split_segment_name(std::string_view path) {
-    TraceSegmentName name;
     const std::string_view body = without_suffix(path);
-    name.stem = body;
     const std::size_t dot = body.rfind('.');
-    if (body.size() == path.size() || dot == std::string_view::npos) return name;
+    if (body.size() == path.size() || dot == std::string_view::npos) return {body};
     const std::string_view digits = body.substr(dot + 1);
-    if (digits.size() < index_digits_min) return name;
-    std::uint64_t index = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), index);
-    if (error != std::errc{} || end != digits.data() + digits.size()) return name;
-    name.stem = body.substr(0, dot);
-    name.index = index;
-    name.has_index = true;
-    return name;
+    const auto index = parse_exact<std::uint64_t>(digits);
+    if (!index || digits.size() < index_digits_min) return {body};
+    return {body.substr(0, dot), *index, true};
 }
 
 void sort_segment_paths(std::vector<std::string>& paths) {
