@@ -8,6 +8,7 @@
 
 #include "core/fields/config_field.hpp"
 #include "replay/json_at.hpp"
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::replay {
 
@@ -144,10 +145,7 @@ std::string parse_problem(const json::exception& e) {
     std::string text = e.what();
     if (const auto bracket = text.find("] "); bracket != std::string::npos) text.erase(0, bracket + 2);
     if (text.size() > most) text.replace(most, std::string::npos, "...");
-    for (char& c : text) {
-        if (c < 0x20 || c > 0x7e) c = '?';
-    }
-    return "invalid JSON: " + text;
+    return "invalid JSON: " + wire::printable_ascii(text);
 }
 
 }  // namespace

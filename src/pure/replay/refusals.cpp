@@ -1,5 +1,7 @@
 #include "replay/refusals.hpp"
 
+#include "wire/base/json_nearest.hpp"
+
 namespace dynaplan::replay {
 
 namespace {
@@ -7,12 +9,7 @@ namespace {
 // Fit for one line on a terminal: whatever the bytes were, none of them moves the cursor.
 std::string shown(std::string_view text) {
     constexpr std::size_t shown_max = 120;
-    std::string out{text.substr(0, shown_max)};
-    for (char& c : out) {
-        if (static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) >= 0x7f) c = '?';
-    }
-    if (text.size() > shown_max) out += "...";
-    return out;
+    return wire::printable_ascii(text.substr(0, shown_max)) + (text.size() > shown_max ? "..." : "");
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "report/page_data.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 
+#include "wire/base/cell_text.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 
@@ -101,17 +101,7 @@ private:
         w_.key("t").begin_array();
         for (const Point& p : points) w_.value(std::int64_t{std::llround((p.t - from) * 1000.0)});
         w_.end_array().key("v").begin_array();
-        for (const Point& p : points) {
-            if (!p.value) {
-                w_.null();
-                continue;
-            }
-            char text[32];
-            constexpr int digits = 6;
-            const auto end =
-                std::to_chars(text, text + sizeof text, *p.value, std::chars_format::general, digits);
-            w_.raw({text, static_cast<std::size_t>(end.ptr - text)});
-        }
+        for (const Point& p : points) p.value ? w_.raw(wire::significant_digits(*p.value)) : w_.null();
         w_.end_array();
     }
 

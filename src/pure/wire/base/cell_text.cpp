@@ -18,12 +18,6 @@ constexpr std::string_view cell_digits = "0123456789";
 constexpr std::string_view cell_letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 constexpr std::size_t value_bytes_max = 64;
 
-std::string_view take_run(std::string_view& text, std::string_view characters) {
-    const std::string_view run = text.substr(0, text.find_first_not_of(characters));
-    text.remove_prefix(run.size());
-    return run;
-}
-
 std::optional<double> finite_number(std::string_view text) {
     const auto value = parse_exact<double>(text);
     return value && std::isfinite(*value) ? value : std::nullopt;
@@ -98,6 +92,12 @@ std::string iso_time_of_day(std::string_view text) {
 }
 
 }  // namespace
+
+std::string_view take_run(std::string_view& text, std::string_view characters) {
+    const std::string_view run = text.substr(0, text.find_first_not_of(characters));
+    text.remove_prefix(run.size());
+    return run;
+}
 
 std::string_view trim_cell(std::string_view text) {
     const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r'; };

@@ -7,6 +7,8 @@
 
 namespace dynaplan::wire {
 
+// Removes and returns the leading characters that are among `characters`.
+std::string_view take_run(std::string_view& text, std::string_view characters);
 std::string_view trim_cell(std::string_view text);
 // Lower case without spaces or punctuation, so that "Prompt Tokens" equals "prompt_tokens".
 std::string fold_name(std::string_view text);

@@ -36,16 +36,16 @@ std::string in_quotes(std::string_view text) {
     return out;
 }
 
+std::string printable_ascii(std::string_view text) {
+    std::string out;
+    for (const char c : text) out += c >= ' ' && c <= '~' ? c : '?';
+    return out;
+}
+
 std::string unknown_name(std::string_view what, std::string_view wrong,
                          std::span<const std::string_view> names) {
-    std::string out = "unknown ";
-    out += what;
-    out += ' ';
-    out += in_quotes(wrong);
-    out += ", did you mean '";
-    out += nearest_name(wrong, names);
-    out += "'?";
-    return out;
+    return "unknown " + std::string{what} + ' ' + in_quotes(wrong) + ", did you mean '" +
+           std::string{nearest_name(wrong, names)} + "'?";
 }
 
 }  // namespace dynaplan::wire

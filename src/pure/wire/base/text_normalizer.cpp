@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "wire/base/utf8.hpp"
+
 namespace dynaplan::wire {
 
 void TextNormalizer::convert(std::string& text, std::size_t from) {
@@ -29,18 +31,11 @@ void TextNormalizer::decode(std::string& text) {
     }
     const std::size_t high = encoding_ == Encoding::utf16_little ? 1 : 0;
     const auto byte = [this](std::size_t i) -> unsigned { return static_cast<unsigned char>(undecoded_[i]); };
-    const auto put = [&text](unsigned value) { text += static_cast<char>(value); };
     std::size_t at = 0;
     for (; at + 1 < undecoded_.size(); at += 2) {
         unsigned unit = byte(at + high) << 8U | byte(at + 1 - high);
         if (unit >= 0xd800 && unit < 0xe000) unit = 0xfffd;  // no number or date needs a surrogate pair
-        if (unit >= 0x800) {
-            put(0xe0U | unit >> 12U);
-            put(0x80U | (unit >> 6U & 0x3fU));
-        } else if (unit >= 0x80) {
-            put(0xc0U | unit >> 6U);
-        }
-        put(unit < 0x80 ? unit : 0x80U | (unit & 0x3fU));
+        append_utf8(text, unit);
     }
     undecoded_.erase(0, at);
 }

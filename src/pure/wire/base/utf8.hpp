@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <string>
 #include <string_view>
 
 namespace dynaplan::wire {
@@ -22,6 +23,25 @@ inline bool is_utf8(std::string_view text) {
         if ((static_cast<unsigned char>(text[i]) & 0x80U) != 0) return is_utf8_beyond_ascii(text);
     }
     return true;
+}
+
+inline void append_utf8(std::string& out, std::uint32_t c) {
+    const auto tail = [&](unsigned shift) { out += static_cast<char>(0x80U | ((c >> shift) & 0x3fU)); };
+    if (c < 0x80) {
+        out += static_cast<char>(c);
+    } else if (c < 0x800) {
+        out += static_cast<char>(0xc0U | (c >> 6U));
+        tail(0);
+    } else if (c < 0x10000) {
+        out += static_cast<char>(0xe0U | (c >> 12U));
+        tail(6);
+        tail(0);
+    } else {
+        out += static_cast<char>(0xf0U | (c >> 18U));
+        tail(12);
+        tail(6);
+        tail(0);
+    }
 }
 
 }  // namespace dynaplan::wire

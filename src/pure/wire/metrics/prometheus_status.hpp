@@ -2,12 +2,13 @@
 // Only for .cpp files, because it includes nlohmann.
 #pragma once
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <nlohmann/json.hpp>
+
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
 
@@ -17,9 +18,7 @@ inline std::string server_message(std::string_view text) {
     constexpr std::size_t tail = 420;
     std::string line{text};
     if (line.size() > head + tail) line.replace(head, line.size() - head - tail, " ... ");
-    std::ranges::replace_if(
-        line, [](char c) { return c < ' ' || c > '~'; }, '?');
-    return line;
+    return printable_ascii(line);
 }
 
 // A VictoriaMetrics cluster sets this, and no warning, when it could not read a storage node.

@@ -8,6 +8,7 @@
 #include "core/plural.hpp"
 #include "core/text.hpp"
 #include "wire/base/json_nearest.hpp"
+#include "wire/base/utf8.hpp"
 #include "wire/profile/npy_header.hpp"
 
 namespace dynaplan::wire {
@@ -62,25 +63,6 @@ std::optional<std::size_t> text_width(std::string_view descr) {
     constexpr std::size_t width_max = 1U << 20U;
     const auto width = parse_exact<std::size_t>(descr.substr(2));
     return width && *width > 0 && *width <= width_max ? width : std::nullopt;
-}
-
-void append_utf8(std::string& out, std::uint32_t c) {
-    const auto tail = [&](unsigned shift) { out += static_cast<char>(0x80U | ((c >> shift) & 0x3fU)); };
-    if (c < 0x80) {
-        out += static_cast<char>(c);
-    } else if (c < 0x800) {
-        out += static_cast<char>(0xc0U | (c >> 6U));
-        tail(0);
-    } else if (c < 0x10000) {
-        out += static_cast<char>(0xe0U | (c >> 12U));
-        tail(6);
-        tail(0);
-    } else {
-        out += static_cast<char>(0xf0U | (c >> 18U));
-        tail(12);
-        tail(6);
-        tail(0);
-    }
 }
 
 // Padding of zeros at the end is not part of the text. Empty for what is no Unicode character.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "wire/base/json_at_path.hpp"
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
 
@@ -37,9 +38,7 @@ constexpr auto fields = std::to_array<UpdatableField>({
 
 std::string printable(std::string_view name) {
     constexpr std::size_t max_length = 60;
-    std::string out;
-    for (const char c : name.substr(0, max_length)) out += c >= ' ' && c <= '~' ? c : '?';
-    return out;
+    return printable_ascii(name.substr(0, max_length));
 }
 
 bool is_request_id(std::string_view id) {

@@ -12,19 +12,12 @@ namespace dynaplan::wire {
 
 namespace {
 
-// Removes and returns the leading characters that are in `set`.
-std::string_view take_leading(std::string_view& text, std::string_view set) {
-    const std::string_view taken = text.substr(0, text.find_first_not_of(set));
-    text.remove_prefix(taken.size());
-    return taken;
-}
-
 std::optional<double> period_duration(std::string_view text) {
     constexpr std::string_view units = "smhdwy";
     constexpr std::array seconds{1.0, 60.0, 3600.0, 86'400.0, 604'800.0, 31'536'000.0};
     std::optional<double> total;
     for (; !text.empty(); text.remove_prefix(1)) {
-        const auto number = parse_cell_number(take_leading(text, "0123456789."), '.');
+        const auto number = parse_cell_number(take_run(text, "0123456789."), '.');
         const std::size_t unit = text.empty() ? std::string_view::npos : units.find(text.front());
         if (!number || unit == std::string_view::npos) return std::nullopt;
         total = total.value_or(0.0) + *number * seconds[unit];
@@ -86,14 +79,13 @@ Result<std::string> parse_label_selector(std::string_view text) {
         R"( is not a list of label matchers such as model_name="llama",namespace=~"prod.*")";
     if (text.starts_with('{') && text.ends_with('}')) text = text.substr(1, text.size() - 2);
     std::string matchers;
-    for (take_leading(text, " "); !text.empty();) {
-        const auto name =
-            take_leading(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789");
-        take_leading(text, " ");
-        const auto relation = take_leading(text, "=!~");
-        take_leading(text, " ");
+    for (take_run(text, " "); !text.empty();) {
+        const auto name = take_run(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789");
+        take_run(text, " ");
+        const auto relation = take_run(text, "=!~");
+        take_run(text, " ");
         const auto value = take_matcher_value(text);
-        const bool separated = take_leading(text, ", ").find(',') != std::string_view::npos || text.empty();
+        const bool separated = take_run(text, ", ").find(',') != std::string_view::npos || text.empty();
         const bool known = relation == "=" || relation == "!=" || relation == "=~" || relation == "!~";
         if (name.empty() || name == "__name__" || !known || !value || !separated) return failure(invalid);
         matchers.append(matchers.empty() ? "" : ",").append(name).append(relation).append(*value);
