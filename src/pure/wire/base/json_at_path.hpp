@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,21 @@ inline const nlohmann::json* at_path(const nlohmann::json& root,
         value = &*member;
     }
     return value->is_null() ? nullptr : value;
+}
+
+// The same with null, which iterates as an empty list, for an absent value.
+inline const nlohmann::json& value_at(const nlohmann::json& root,
+                                      std::initializer_list<std::string_view> names) {
+    static const nlohmann::json none;
+    const nlohmann::json* found = at_path(root, names);
+    return found != nullptr ? *found : none;
+}
+
+// Empty unless the value is an array.
+inline std::span<const nlohmann::json> items_at(const nlohmann::json& root,
+                                                std::initializer_list<std::string_view> names) {
+    const auto* items = value_at(root, names).get_ptr<const nlohmann::json::array_t*>();
+    return items != nullptr ? std::span{*items} : std::span<const nlohmann::json>{};
 }
 
 inline std::optional<std::string> text_at(const nlohmann::json& root,

@@ -16,11 +16,11 @@ constexpr const char* own_deletion_cost_key = "dynaplan/pod-deletion-cost";
 
 // Selectors can overlap. A Deployment names its ReplicaSets after itself and the template hash.
 bool belongs_to_deployment(const json& pod, const std::string& deployment) {
-    const json* owners = at_path(pod, {"metadata", "ownerReferences"});
+    const json& owners = value_at(pod, {"metadata", "ownerReferences"});
     const auto hash = text_at(pod, {"metadata", "labels", "pod-template-hash"});
-    if (owners == nullptr || !hash) return false;
+    if (!hash) return false;
     const std::string replica_set = deployment + '-' + *hash;
-    return std::any_of(owners->begin(), owners->end(), [&](const json& owner) {
+    return std::any_of(owners.begin(), owners.end(), [&](const json& owner) {
         return text_at(owner, {"kind"}) == "ReplicaSet" && text_at(owner, {"name"}) == replica_set;
     });
 }
@@ -44,9 +44,7 @@ DeletionCostPlan plan_deletion_costs(const WorkloadAddress& deployment, std::str
                                      const std::vector<std::string>& remove) {
     DeletionCostPlan plan{{}, remove};
     const json list = json_of(pod_list);
-    const json* pods = at_path(list, {"items"});
-    if (pods == nullptr) return plan;
-    for (const json& pod : *pods) {
+    for (const json& pod : value_at(list, {"items"})) {
         const auto name = text_at(pod, {"metadata", "name"});
         if (!name || !belongs_to_deployment(pod, deployment.name)) continue;
         if (text_at(pod, {"metadata", "deletionTimestamp"})) {

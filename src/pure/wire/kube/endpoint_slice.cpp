@@ -12,19 +12,17 @@ namespace {
 bool is_port_number(std::int64_t number) { return number > 0 && number <= 65'535; }
 
 bool endpoint_condition(const nlohmann::json& endpoint, std::string_view name, bool fallback) {
-    const nlohmann::json* value = at_path(endpoint, {"conditions", name});
-    return value != nullptr && value->is_boolean() ? value->get<bool>() : fallback;
+    const nlohmann::json& value = value_at(endpoint, {"conditions", name});
+    return value.is_boolean() ? value.get<bool>() : fallback;
 }
 
 std::optional<EndpointSlice::Endpoint> parse_slice_endpoint(const nlohmann::json& endpoint) {
     // With publishNotReadyAddresses, `ready` is always true and only `serving` follows the pod.
     const bool serving = endpoint_condition(endpoint, "serving", endpoint_condition(endpoint, "ready", true));
     const bool terminating = endpoint_condition(endpoint, "terminating", false);
-    const nlohmann::json* addresses = at_path(endpoint, {"addresses"});
-    if (addresses == nullptr || !addresses->is_array() || addresses->empty() ||
-        !addresses->front().is_string())
-        return std::nullopt;
-    return EndpointSlice::Endpoint{addresses->front().get<std::string>(),
+    const auto addresses = items_at(endpoint, {"addresses"});
+    if (addresses.empty() || !addresses.front().is_string()) return std::nullopt;
+    return EndpointSlice::Endpoint{addresses.front().get<std::string>(),
                                    text_at(endpoint, {"targetRef", "name"}), terminating, serving};
 }
 
@@ -56,17 +54,13 @@ std::string port_problem(const EndpointSlice& slice, const std::optional<std::st
 EndpointSlice parse_endpoint_slice(std::string_view text) {
     const nlohmann::json object = json_of(text);
     EndpointSlice slice;
-    if (const nlohmann::json* ports = at_path(object, {"ports"})) {
-        for (const nlohmann::json& port : *ports) {
-            const std::int64_t number = count_at(port, {"port"}).value_or(0);
-            if (is_port_number(number) && text_at(port, {"protocol"}).value_or("TCP") == "TCP")
-                slice.ports[text_at(port, {"name"}).value_or("")] = number;
-        }
+    for (const nlohmann::json& port : value_at(object, {"ports"})) {
+        const std::int64_t number = count_at(port, {"port"}).value_or(0);
+        if (is_port_number(number) && text_at(port, {"protocol"}).value_or("TCP") == "TCP")
+            slice.ports[text_at(port, {"name"}).value_or("")] = number;
     }
-    if (const nlohmann::json* endpoints = at_path(object, {"endpoints"})) {
-        for (const nlohmann::json& item : *endpoints) {
-            if (auto endpoint = parse_slice_endpoint(item)) slice.endpoints.push_back(std::move(*endpoint));
-        }
+    for (const nlohmann::json& item : value_at(object, {"endpoints"})) {
+        if (auto endpoint = parse_slice_endpoint(item)) slice.endpoints.push_back(std::move(*endpoint));
     }
     return slice;
 }

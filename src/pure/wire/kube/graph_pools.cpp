@@ -16,8 +16,7 @@ using nlohmann::json;
 constexpr std::int64_t nodes_standard = 2;  // of a pool that only says that it spans several
 
 // A text, or a list of texts; what is not text is left out.
-void read_arguments(const json* args, GraphPool& pool) {
-    if (args == nullptr) return;
+void read_arguments(const json& args, GraphPool& pool) {
     const auto take = [&](const json& one) {
         if (!one.is_string()) return true;
         auto more = shell_words(one.get_ref<const std::string&>());
@@ -25,44 +24,41 @@ void read_arguments(const json* args, GraphPool& pool) {
         std::move(more->begin(), more->end(), std::back_inserter(pool.arguments));
         return true;
     };
-    const bool sound = args->is_array() ? std::all_of(args->begin(), args->end(), take) : take(*args);
+    const bool sound = args.is_array() ? std::all_of(args.begin(), args.end(), take) : take(args);
     if (sound) return;
     pool.arguments.clear();
     pool.arguments_broken = true;
 }
 
-void read_command_line(const json* container, GraphPool& pool) {
-    if (container == nullptr) return;
-    read_arguments(at_path(*container, {"command"}), pool);
+void read_command_line(const json& container, GraphPool& pool) {
+    read_arguments(value_at(container, {"command"}), pool);
     pool.arguments_broken = false;  // an unreadable command does not hide the args
-    read_arguments(at_path(*container, {"args"}), pool);
+    read_arguments(value_at(container, {"args"}), pool);
 }
 
 // A limit that is there decides, whatever it says; else the request.
-std::optional<std::string> gpus_in(const json* owner, std::string_view resource) {
-    if (owner == nullptr) return std::nullopt;
-    const json* value = at_path(*owner, {"resources", "limits", resource});
-    if (value == nullptr) value = at_path(*owner, {"resources", "requests", resource});
+std::optional<std::string> gpus_in(const json& owner, std::string_view resource) {
+    const json* value = at_path(owner, {"resources", "limits", resource});
+    if (value == nullptr) value = at_path(owner, {"resources", "requests", resource});
     if (value == nullptr) return std::nullopt;
     return value->is_string() ? value->get<std::string>() : value->dump();
 }
 
-const json* named_item(const json* list, std::string_view name) {
-    if (list == nullptr || !list->is_array()) return nullptr;
-    const auto found = std::find_if(list->begin(), list->end(),
-                                    [&](const json& item) { return text_at(item, {"name"}) == name; });
-    return found == list->end() ? nullptr : &*found;
+const json& named_item(std::span<const json> items, std::string_view name) {
+    static const json none;
+    const auto found =
+        std::ranges::find_if(items, [&](const json& item) { return text_at(item, {"name"}) == name; });
+    return found == items.end() ? none : *found;
 }
 
 // The pod template of a multinode role, or else the component's.
-const json* pod_template(const json& component, std::string_view pod_role) {
-    const json* role = named_item(at_path(component, {"roles"}), pod_role);
-    const json* own = role != nullptr ? at_path(*role, {"podTemplate"}) : nullptr;
-    return own != nullptr ? own : at_path(component, {"podTemplate"});
+const json& pod_template(const json& component, std::string_view pod_role) {
+    const json& own = value_at(named_item(items_at(component, {"roles"}), pod_role), {"podTemplate"});
+    return own.is_null() ? value_at(component, {"podTemplate"}) : own;
 }
 
-const json* main_container(const json* pod) {
-    return pod == nullptr ? nullptr : named_item(at_path(*pod, {"spec", "containers"}), "main");
+const json& main_container(const json& pod) {
+    return named_item(items_at(pod, {"spec", "containers"}), "main");
 }
 
 // What both shapes say in the same words.
@@ -73,24 +69,22 @@ void read_counts(const json& spec, GraphPool& pool) {
         std::max<std::int64_t>(1, count_at(spec, {"multinode", "nodeCount"}).value_or(nodes_standard));
 }
 
-void read_status(const json* status, GraphPool& pool) {
-    if (status == nullptr || !status->is_object()) return;
+void read_status(const json& status, GraphPool& pool) {
+    if (!status.is_object()) return;
     pool.has_status = true;
-    pool.updated = count_at(*status, {"updatedReplicas"}).value_or(0);
-    const auto available = count_at(*status, {"availableReplicas"});
-    pool.serving = available ? *available : count_at(*status, {"readyReplicas"}).value_or(0);
-    pool.runtime_namespace = text_at(*status, {"runtimeNamespace"});
-    pool.component_kind = text_at(*status, {"componentKind"}).value_or("");
-    pool.gpus_per_engine = count_at(*status, {"gpusPerEngine"});
-    pool.gpus_per_replica = count_at(*status, {"gpusPerReplica"});
-    pool.gpu_power_limit = count_at(*status, {"gpuPowerLimitWatts"});
+    pool.updated = count_at(status, {"updatedReplicas"}).value_or(0);
+    const auto available = count_at(status, {"availableReplicas"});
+    pool.serving = available ? *available : count_at(status, {"readyReplicas"}).value_or(0);
+    pool.runtime_namespace = text_at(status, {"runtimeNamespace"});
+    pool.component_kind = text_at(status, {"componentKind"}).value_or("");
+    pool.gpus_per_engine = count_at(status, {"gpusPerEngine"});
+    pool.gpus_per_replica = count_at(status, {"gpusPerReplica"});
+    pool.gpu_power_limit = count_at(status, {"gpuPowerLimitWatts"});
     for (const auto& [field, key] : {std::pair{&pool.served_model, "servedModelName"},
                                      std::pair{&pool.runtime_component, "runtimeComponentName"}}) {
-        if (auto text = text_at(*status, {key}); text && !text->empty()) *field = std::move(text);
+        if (auto text = text_at(status, {key}); text && !text->empty()) *field = std::move(text);
     }
-    const json* names = at_path(*status, {"componentNames"});
-    if (names == nullptr || !names->is_array()) return;
-    for (const json& name : *names) {
+    for (const json& name : items_at(status, {"componentNames"})) {
         if (name.is_string()) pool.component_names.push_back(name.get<std::string>());
     }
 }
@@ -101,12 +95,12 @@ GraphPool service_pool(const std::string& name, const json& service, const json&
     pool.kind = text_at(service, {"componentType"}).value_or("");
     pool.role = text_at(service, {"subComponentType"}).value_or("");
     read_counts(service, pool);
-    pool.gpus = gpus_in(&service, "gpu");
+    pool.gpus = gpus_in(service, "gpu");
     pool.power_annotation = text_at(service, {"extraPodMetadata", "annotations", power_limit_annotation});
     if (!pool.power_annotation)
         pool.power_annotation = text_at(service, {"annotations", power_limit_annotation});
-    read_command_line(at_path(service, {"extraPodSpec", "mainContainer"}), pool);
-    read_status(at_path(graph, {"status", "services", name}), pool);
+    read_command_line(value_at(service, {"extraPodSpec", "mainContainer"}), pool);
+    read_status(value_at(graph, {"status", "services", name}), pool);
     return pool;
 }
 
@@ -118,14 +112,13 @@ std::optional<GraphPool> component_pool(const json& component, const json& graph
     pool.kind = text_at(component, {"type"}).value_or("");
     pool.role = pool.kind;
     read_counts(component, pool);
-    const json* leader = pod_template(component, "leader");
-    const json* follower = pod_template(component, "worker");
+    const json& leader = pod_template(component, "leader");
+    const json& follower = pod_template(component, "worker");
     pool.gpus = gpus_in(main_container(leader), "nvidia.com/gpu");
-    if (follower != leader) pool.follower_gpus = gpus_in(main_container(follower), "nvidia.com/gpu");
-    if (leader != nullptr)
-        pool.power_annotation = text_at(*leader, {"metadata", "annotations", power_limit_annotation});
+    if (&follower != &leader) pool.follower_gpus = gpus_in(main_container(follower), "nvidia.com/gpu");
+    pool.power_annotation = text_at(leader, {"metadata", "annotations", power_limit_annotation});
     read_command_line(main_container(leader), pool);
-    read_status(at_path(graph, {"status", "components", pool.name}), pool);
+    read_status(value_at(graph, {"status", "components", pool.name}), pool);
     return pool;
 }
 
@@ -133,11 +126,10 @@ void read_operator_words(const json& value, WorkerGraph& graph) {
     graph.generation = count_at(value, {"metadata", "generation"});
     graph.observed_generation = count_at(value, {"status", "observedGeneration"});
     graph.rollout = text_at(value, {"status", "rollingUpdate", "phase"}).value_or("");
-    const json* conditions = at_path(value, {"status", "conditions"});
-    if (conditions == nullptr || !conditions->is_array()) return;
-    graph.ready_condition = std::any_of(conditions->begin(), conditions->end(), [](const json& condition) {
-        return text_at(condition, {"type"}) == "Ready" && text_at(condition, {"status"}) == "True";
-    });
+    graph.ready_condition =
+        std::ranges::any_of(items_at(value, {"status", "conditions"}), [](const json& condition) {
+            return text_at(condition, {"type"}) == "Ready" && text_at(condition, {"status"}) == "True";
+        });
 }
 
 }  // namespace

@@ -57,8 +57,6 @@ bool is_ours(const json& object) {
     return labelled;
 }
 
-bool is_true(const json* value) { return value != nullptr && value->is_boolean() && value->get<bool>(); }
-
 }  // namespace
 
 Result<KubeEntries> parse_kube_entries(std::string_view object) {
@@ -78,14 +76,12 @@ Result<KubeEntries> parse_kube_entries(std::string_view object) {
 std::vector<std::string> ready_pods(std::string_view endpoint_slice) {
     const json slice = json_of(endpoint_slice);
     std::vector<std::string> pods;
-    if (!slice.is_object() || !is_ours(slice)) return pods;
-    const json* endpoints = at_path(slice, {"endpoints"});
-    if (endpoints == nullptr || !endpoints->is_array()) return pods;
-    for (const json& endpoint : *endpoints) {
+    if (!is_ours(slice)) return pods;
+    for (const json& endpoint : items_at(slice, {"endpoints"})) {
         // Nothing said counts as ready, as Kubernetes defines it.
-        const json* ready = at_path(endpoint, {"conditions", "ready"});
+        const json& ready = value_at(endpoint, {"conditions", "ready"});
         auto pod = text_at(endpoint, {"targetRef", "name"});
-        if (pod && (ready == nullptr || is_true(ready))) pods.push_back(std::move(*pod));
+        if (pod && (ready.is_null() || ready == true)) pods.push_back(std::move(*pod));
     }
     return pods;
 }
@@ -93,13 +89,11 @@ std::vector<std::string> ready_pods(std::string_view endpoint_slice) {
 std::vector<std::string> ready_containers(std::string_view pod_object) {
     const json pod = json_of(pod_object);
     std::vector<std::string> names;
-    if (!pod.is_object() || !is_ours(pod)) return names;
     const auto pod_name = text_at(pod, {"metadata", "name"});
-    const json* containers = at_path(pod, {"status", "containerStatuses"});
-    if (!pod_name || containers == nullptr || !containers->is_array()) return names;
-    for (const json& container : *containers) {
+    if (!pod_name || !is_ours(pod)) return names;
+    for (const json& container : items_at(pod, {"status", "containerStatuses"})) {
         const auto name = text_at(container, {"name"});
-        if (!name || !is_true(at_path(container, {"ready"}))) continue;
+        if (!name || value_at(container, {"ready"}) != true) continue;
         names.push_back(*name == "main" ? *pod_name : *pod_name + '-' + *name);
     }
     return names;

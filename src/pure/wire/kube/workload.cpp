@@ -13,13 +13,6 @@ namespace {
 
 using nlohmann::json;
 
-// Null, which iterates as an empty list, if the member is absent.
-const json& members_at(const json& root, std::initializer_list<std::string_view> names) {
-    static const json none;
-    const json* found = at_path(root, names);
-    return found != nullptr ? *found : none;
-}
-
 std::string api_group(const std::string& group_version) {
     const std::size_t slash = group_version.find('/');
     return slash == std::string::npos ? "" : group_version.substr(0, slash);
@@ -28,10 +21,10 @@ std::string api_group(const std::string& group_version) {
 // The sum over all containers. An invalid quantity is returned as written, for the error message.
 std::optional<std::string> template_gpus(const json& pod) {
     std::optional<std::int64_t> total;
-    for (const json& container : members_at(pod, {"spec", "containers"})) {
+    for (const json& container : value_at(pod, {"spec", "containers"})) {
         std::map<std::string, std::string> quantities;
         for (const char* bound : {"requests", "limits"}) {
-            for (const auto& [name, value] : members_at(container, {"resources", bound}).items()) {
+            for (const auto& [name, value] : value_at(container, {"resources", bound}).items()) {
                 if (value.is_primitive() && (name.ends_with("/gpu") || name.starts_with("nvidia.com/mig-")))
                     quantities[name] = value.is_string() ? value.get<std::string>() : value.dump();
             }
@@ -86,9 +79,9 @@ std::vector<std::string> discovery_paths(std::string_view group_list, std::strin
     std::vector<std::string> paths;
     if (qualifier.empty() || qualifier == "v1.") paths.emplace_back("/api/v1");
     const json list = json_of(group_list);
-    for (const json& group : members_at(list, {"groups"})) {
+    for (const json& group : value_at(list, {"groups"})) {
         const std::string name = text_at(group, {"name"}).value_or("");
-        for (const json& entry : members_at(group, {"versions"})) {
+        for (const json& entry : value_at(group, {"versions"})) {
             const std::string version = text_at(entry, {"version"}).value_or("");
             if (qualifier.empty() || qualifier == name || qualifier == (version + '.').append(name))
                 paths.push_back("/apis/" + path_segment(name) + '/' + path_segment(version));
@@ -100,11 +93,11 @@ std::vector<std::string> discovery_paths(std::string_view group_list, std::strin
 std::optional<ApiResource> find_api_resource(std::string_view resource_list, std::string_view type) {
     const std::string wanted = ascii_lower(type.substr(0, type.find('.')));
     const json list = json_of(resource_list);
-    const json& resources = members_at(list, {"resources"});
+    const json& resources = value_at(list, {"resources"});
     for (const json& resource : resources) {
         const std::string plural = text_at(resource, {"name"}).value_or("");
         const std::string kind = text_at(resource, {"kind"}).value_or("");
-        const json& short_names = members_at(resource, {"shortNames"});
+        const json& short_names = value_at(resource, {"shortNames"});
         const bool matches = plural == wanted || ascii_lower(kind) == wanted ||
                              text_at(resource, {"singularName"}) == wanted ||
                              std::count(short_names.begin(), short_names.end(), json(wanted)) > 0;
@@ -113,7 +106,7 @@ std::optional<ApiResource> find_api_resource(std::string_view resource_list, std
             return text_at(other, {"name"}) == plural + "/scale";
         });
         return ApiResource{text_at(list, {"groupVersion"}).value_or(""), plural, kind,
-                           members_at(resource, {"namespaced"}) == json(true), scalable};
+                           value_at(resource, {"namespaced"}) == json(true), scalable};
     }
     return std::nullopt;
 }
@@ -138,7 +131,7 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
     pool.scale = ScaleSubresource{address.path() + "/scale", address.resource.plural + "/scale"};
     pool.replicas = count_at(counts, {"spec", "replicas"}).value_or(0);  // 0 is omitted
     read_workload_templates(whole, pool);
-    read_workload_status(address.resource, members_at(whole, {"status"}), pool);
+    read_workload_status(address.resource, value_at(whole, {"status"}), pool);
     const auto observed = count_at(whole, {"status", "observedGeneration"});
     workload.status_current = !observed || observed >= count_at(whole, {"metadata", "generation"});
     workload.pod_selector = text_at(counts, {"status", "selector"}).value_or("");
@@ -148,8 +141,8 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
 std::vector<std::string> autoscalers_of(const WorkloadAddress& address, std::string_view autoscaler_list) {
     const json list = json_of(autoscaler_list);
     std::vector<std::string> names;
-    for (const json& item : members_at(list, {"items"})) {
-        const json& target = members_at(item, {"spec", "scaleTargetRef"});
+    for (const json& item : value_at(list, {"items"})) {
+        const json& target = value_at(item, {"spec", "scaleTargetRef"});
         if (text_at(target, {"kind"}) == address.resource.kind && text_at(target, {"name"}) == address.name &&
             api_group(text_at(target, {"apiVersion"}).value_or("")) ==
                 api_group(address.resource.group_version))

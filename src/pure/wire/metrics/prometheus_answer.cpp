@@ -24,22 +24,12 @@ std::optional<double> value_of(const json& value) {
 
 // {"metric": {label: value, ...}, "value": [<unix time>, "<number>"]}
 std::optional<PrometheusSeries> series_of(const json& element) {
-    const json* labels = at_path(element, {"metric"});
-    const json* sample = at_path(element, {"value"});
-    if (labels == nullptr || !labels->is_object() || sample == nullptr || !sample->is_array()) {
-        return std::nullopt;
-    }
-    if (sample->size() != 2 || !(*sample)[0].is_number()) return std::nullopt;
-    PrometheusSeries series;
-    series.at = (*sample)[0].get<double>();
-    const auto value = value_of((*sample)[1]);
+    auto labels = result_labels(value_at(element, {"metric"}));
+    const auto sample = items_at(element, {"value"});
+    if (!labels || sample.size() != 2 || !sample[0].is_number()) return std::nullopt;
+    const auto value = value_of(sample[1]);
     if (!value) return std::nullopt;
-    series.value = *value;
-    for (const auto& [name, text] : labels->items()) {
-        if (!text.is_string()) return std::nullopt;
-        series.labels.emplace(name, text.get_ref<const std::string&>());
-    }
-    return series;
+    return PrometheusSeries{std::move(*labels), sample[0].get<double>(), *value};
 }
 
 // What the answer says of its own failure; empty for a success, and where it does not say.

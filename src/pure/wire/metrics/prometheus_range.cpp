@@ -31,17 +31,12 @@ bool names_query_limit(std::string_view message) {
 
 std::optional<RangeSeries> range_series_of(const nlohmann::json& element) {
     constexpr double max_time = 1e11;
-    const nlohmann::json* labels = at_path(element, {"metric"});
-    const nlohmann::json* values = at_path(element, {"values"});
-    if (labels == nullptr || !labels->is_object() || values == nullptr || !values->is_array())
-        return std::nullopt;
-    RangeSeries series;
-    for (const auto& [name, text] : labels->items()) {
-        if (!text.is_string()) return std::nullopt;
-        series.labels.emplace(name, text.get_ref<const std::string&>());
-    }
+    auto labels = result_labels(value_at(element, {"metric"}));
+    const nlohmann::json& values = value_at(element, {"values"});
+    if (!labels || !values.is_array()) return std::nullopt;
+    RangeSeries series{std::move(*labels)};
     double previous = -max_time;
-    for (const nlohmann::json& point : *values) {
+    for (const nlohmann::json& point : values) {
         if (!point.is_array() || point.size() != 2 || !point[0].is_number() || !point[1].is_string())
             return std::nullopt;
         const auto at = point[0].get<double>();

@@ -2,6 +2,8 @@
 // Only for .cpp files, because it includes nlohmann.
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "wire/base/json_nearest.hpp"
+#include "wire/metrics/metric_labels.hpp"
 
 namespace dynaplan::wire {
 
@@ -35,6 +38,13 @@ inline std::vector<std::string> server_warnings(const nlohmann::json& body) {
         }
     }
     return all;
+}
+
+// Empty unless the `metric` of a result is an object of strings.
+inline std::optional<MetricLabels> result_labels(const nlohmann::json& metric) {
+    const auto is_text = [](const nlohmann::json& value) { return value.is_string(); };
+    if (!metric.is_object() || !std::all_of(metric.begin(), metric.end(), is_text)) return std::nullopt;
+    return metric.get<MetricLabels>();
 }
 
 }  // namespace dynaplan::wire
