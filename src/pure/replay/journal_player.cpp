@@ -182,14 +182,8 @@ JournalPlayer::Status JournalPlayer::damaged(std::string what) {
 }
 
 JournalPlayer::Status JournalPlayer::diverge(std::size_t offset, std::string recorded, std::string replayed) {
-    Divergence d;
-    d.offset = offset;
-    d.at = last_at_;
-    d.event_offset = event_offset_;
-    if (has_event_) wire::append_event_json(d.event, event_);
-    d.recorded = std::move(recorded);
-    d.replayed = std::move(replayed);
-    divergence_ = std::move(d);
+    divergence_ = Divergence{offset, last_at_, event_offset_, {}, std::move(recorded), std::move(replayed)};
+    if (has_event_) wire::append_event_json(divergence_->event, event_);
     return Status::diverged;
 }
 

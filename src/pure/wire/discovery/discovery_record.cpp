@@ -76,23 +76,17 @@ std::optional<std::vector<std::string>> texts_of(const json* list) {
 std::optional<ChannelTransport> transport_of(const json& value) {
     using Kind = ChannelTransport::Kind;
     const auto kind = text_at(value, {"transport", "kind"});
-    ChannelTransport out;
-    if (kind == "Nats") return out;
+    if (kind == "Nats") return ChannelTransport{};
     if (kind == "Zmq") {
         const auto endpoint = text_at(value, {"transport", "config", "endpoint"});
         if (!endpoint) return std::nullopt;
-        out.kind = Kind::zmq;
-        out.endpoint = *endpoint;
-        return out;
+        return ChannelTransport{Kind::zmq, *endpoint, {}, {}};
     }
     if (kind != "ZmqBroker") return std::nullopt;
     auto xsub = texts_of(at_path(value, {"transport", "config", "xsub_endpoints"}));
     auto xpub = texts_of(at_path(value, {"transport", "config", "xpub_endpoints"}));
     if (!xsub || !xpub) return std::nullopt;
-    out.kind = Kind::zmq_broker;
-    out.xsub_endpoints = std::move(*xsub);
-    out.xpub_endpoints = std::move(*xpub);
-    return out;
+    return ChannelTransport{Kind::zmq_broker, {}, std::move(*xsub), std::move(*xpub)};
 }
 
 std::optional<DiscoveryRecord> channel_of(const json& value) {

@@ -31,37 +31,22 @@ std::string object_of_pool(std::string_view graph, std::string_view pool) {
 }
 
 KubeCall read_graph(const GraphAddress& graph) {
-    KubeCall call;
-    call.path = path_of(graph, "dynamographdeployments", graph.name);
-    call.resource = "dynamographdeployments";
-    return call;
+    const std::string resource = "dynamographdeployments";
+    return {"GET", path_of(graph, resource, graph.name), {}, {}, "get", resource};
 }
 
 KubeCall scale_adapter(const GraphAddress& graph, std::string_view pool, Replicas replicas) {
-    KubeCall call;
-    call.method = "PATCH";
-    call.path =
-        path_of(graph, "dynamographdeploymentscalingadapters", object_of_pool(graph.name, pool)) + "/scale";
-    call.content_type = merge_patch;
-    call.verb = "patch";
-    call.resource = "dynamographdeploymentscalingadapters/scale";
-    JsonWriter w{call.body};
-    w.begin_object()
-        .key("spec")
-        .begin_object()
-        .member("replicas", replicas.count())
-        .end_object()
-        .end_object();
-    return call;
+    const std::string adapters = "dynamographdeploymentscalingadapters";
+    const std::string path = path_of(graph, adapters, object_of_pool(graph.name, pool)) + "/scale";
+    const std::string body = R"({"spec":{"replicas":)" + std::to_string(replicas.count()) + "}}";
+    return {"PATCH", path, std::string{merge_patch}, body, "patch", adapters + "/scale"};
 }
 
 KubeCall scale_graph(const GraphAddress& graph, std::string_view pool, std::optional<std::size_t> place,
                      Replicas replicas) {
-    KubeCall call;
+    KubeCall call = read_graph(graph);
     call.method = "PATCH";
-    call.path = path_of(graph, "dynamographdeployments", graph.name);
     call.verb = "patch";
-    call.resource = "dynamographdeployments";
     JsonWriter w{call.body};
     if (!place) {
         call.content_type = merge_patch;
