@@ -1,10 +1,7 @@
 #include "wire/metrics/engine_reader.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
-
-#include "wire/metrics/engine_window.hpp"
 
 namespace dynaplan::wire {
 
@@ -81,93 +78,73 @@ std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape&
 
 }  // namespace
 
-struct EngineReader::State {
-    EngineReaderOptions options;
-    EnginePage last{};
-    Seconds last_at{0.0};
-    std::optional<EnginePage> before_reset{};
-    std::optional<Seconds> reset_at{};
-    std::optional<Seconds> unstable_until{};
-    std::int64_t pages = 0;
-    std::map<std::int64_t, EngineWindow> windows{};
-    OutcomeReader outcomes{};
-
-    void add_reports(const EnginePage& page, Seconds at, EngineScrape& out) {
-        out.outcome = outcomes.read(last, page, out.role);
-        for (const auto& [rank, now] : page.ranks) {
-            const auto kv_capacity = out.capabilities.max_kv_tokens.value_or(
-                options.capabilities[out.role].max_kv_tokens.value_or(0));
-            WindowInput in{.engine = *page.engine,
-                           .before = last.ranks[rank],
-                           .now = now,
-                           .increase = {},
-                           .elapsed = std::max(0.0, (at - last_at).count()),
-                           .prefills = options.aggregated || out.role == Role::prefill,
-                           .decodes = out.role == Role::decode,
-                           .kv_capacity = static_cast<double>(kv_capacity),
-                           .input_length = options.input_length};
-            add_increase(in.increase, in.before, now, 1.0);
-            add_increase(in.increase, last.shared, page.shared, 1.0 / static_cast<double>(page.ranks.size()));
-            // A prefill engine of SGLang counts each first token as ITL.
-            if (out.role == Role::prefill) in.increase.set(Quantity::itl_count, 0.0);
-            std::optional<WindowWork> work = windows[rank].advance(in);
-            if (windows[rank].rounded()) {
-                out.outcome->itl.reset();
-                out.notices.push_back(
-                    "the counters of " + options.worker_id + " have only " +
-                    std::to_string(page.engine->digits) +
-                    " digits and have lost their precision, so its pass time is a mean over "
-                    "minutes; restart the engine to restore it");
-            }
-            if (!work) continue;
-            work->mean.counter_id = pages;
-            out.reports.push_back({out.role, Fpm{1, options.worker_id, rank, work->mean}, work->totals});
+void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape& out) {
+    out.outcome = outcomes_.read(last_, page, out.role);
+    for (const auto& [rank, now] : page.ranks) {
+        const auto kv_capacity = out.capabilities.max_kv_tokens.value_or(
+            options_.capabilities[out.role].max_kv_tokens.value_or(0));
+        WindowInput in{.engine = *page.engine,
+                       .before = last_.ranks[rank],
+                       .now = now,
+                       .increase = {},
+                       .elapsed = std::max(0.0, (at - last_at_).count()),
+                       .prefills = options_.aggregated || out.role == Role::prefill,
+                       .decodes = out.role == Role::decode,
+                       .kv_capacity = static_cast<double>(kv_capacity),
+                       .input_length = options_.input_length};
+        add_increase(in.increase, in.before, now, 1.0);
+        add_increase(in.increase, last_.shared, page.shared, 1.0 / static_cast<double>(page.ranks.size()));
+        // A prefill engine of SGLang counts each first token as ITL.
+        if (out.role == Role::prefill) in.increase.set(Quantity::itl_count, 0.0);
+        std::optional<WindowWork> work = windows_[rank].advance(in);
+        if (windows_[rank].rounded()) {
+            out.outcome->itl.reset();
+            out.notices.push_back("the counters of " + options_.worker_id + " have only " +
+                                  std::to_string(page.engine->digits) +
+                                  " digits and have lost their precision, so its pass time is a mean over "
+                                  "minutes; restart the engine to restore it");
         }
+        if (!work) continue;
+        work->mean.counter_id = pages_;
+        out.reports.push_back({out.role, Fpm{1, options_.worker_id, rank, work->mean}, work->totals});
     }
-};
-
-EngineReader::EngineReader(EngineReaderOptions options)
-    : state_{std::make_unique<State>(State{std::move(options)})} {}
-EngineReader::~EngineReader() = default;
-EngineReader::EngineReader(EngineReader&&) noexcept = default;
-EngineReader& EngineReader::operator=(EngineReader&&) noexcept = default;
+}
 
 Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     Result<EnginePage> page = parse_engine_page(text);
     if (!page) return tl::unexpected{page.error()};
-    State& s = *state_;
-    if (page->role && (s.options.aggregated || (s.options.role && s.options.role != page->role)))
+    if (page->role && (options_.aggregated || (options_.role && options_.role != page->role)))
         return failure("the engine reports the role " + std::string{to_string(page->role.value_or(Role{}))} +
                        "; correct mode or the role of its scrape target");
     EngineScrape out;
     out.engine = page->engine->name;
     out.model = page->model;
-    out.role = s.options.role.value_or(page->role.value_or(Role::decode));
-    out.role_known = s.options.role || page->role;
+    out.role = options_.role.value_or(page->role.value_or(Role::decode));
+    out.role_known = options_.role || page->role;
     for (const auto& rank : page->ranks) out.ranks.push_back(rank.first);
-    out.capabilities = capabilities_on(page->ranks.begin()->second, s.options.capabilities[out.role]);
-    out.notices = notices_for(*page, out, s.options);
+    out.capabilities = capabilities_on(page->ranks.begin()->second, options_.capabilities[out.role]);
+    out.notices = notices_for(*page, out, options_);
     out.asleep = page->total(Quantity::awake) == 0.0;
-    out.reset = s.pages > 0 && restarted(s.last, *page);
+    out.reset = pages_ > 0 && restarted(last_, *page);
     if (out.reset) {
-        if (s.reset_at > at - resets_apart) s.unstable_until = at + resets_apart;
-        s.reset_at = at;
-        s.before_reset = s.last;
-        s.windows.clear();
+        if (reset_at_ > at - resets_apart) unstable_until_ = at + resets_apart;
+        reset_at_ = at;
+        before_reset_ = last_;
+        windows_.clear();
     }
     // Counters that return to their level before a reset were only missing. Their jump is not new work.
-    const bool returned = s.before_reset && !restarted(*s.before_reset, *page);
-    if (returned) s.before_reset.reset();
-    if (s.unstable_until > at) {
-        out.notices.push_back("the counters of " + s.options.worker_id +
+    const bool returned = before_reset_ && !restarted(*before_reset_, *page);
+    if (returned) before_reset_.reset();
+    if (unstable_until_ > at) {
+        out.notices.push_back("the counters of " + options_.worker_id +
                               " reset repeatedly, so its load is unknown; if it is a load balancer, scrape "
                               "each replica directly");
-    } else if (s.pages > 0 && !out.reset && !returned) {
-        s.add_reports(*page, at, out);
+    } else if (pages_ > 0 && !out.reset && !returned) {
+        add_reports(*page, at, out);
     }
-    ++s.pages;
-    s.last = std::move(*page);
-    s.last_at = at;
+    ++pages_;
+    last_ = std::move(*page);
+    last_at_ = at;
     return out;
 }
 

@@ -2,15 +2,17 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/event.hpp"
 #include "core/result.hpp"
 #include "wire/metrics/engine_outcomes.hpp"
+#include "wire/metrics/engine_window.hpp"
 
 namespace dynaplan::wire {
 
@@ -40,17 +42,23 @@ struct EngineScrape {
 
 class EngineReader {
 public:
-    explicit EngineReader(EngineReaderOptions);
-    ~EngineReader();
-    EngineReader(EngineReader&&) noexcept;
-    EngineReader& operator=(EngineReader&&) noexcept;
+    explicit EngineReader(EngineReaderOptions options) : options_{std::move(options)} {}
 
     // `at` is the time of the response on a monotonic clock. A page that fails does not change the reader.
     [[nodiscard]] Result<EngineScrape> read(std::string_view page, Seconds at);
 
 private:
-    struct State;
-    std::unique_ptr<State> state_;
+    void add_reports(const EnginePage&, Seconds at, EngineScrape& out);
+
+    EngineReaderOptions options_;
+    EnginePage last_;
+    Seconds last_at_{0.0};
+    std::optional<EnginePage> before_reset_;
+    std::optional<Seconds> reset_at_;
+    std::optional<Seconds> unstable_until_;
+    std::int64_t pages_ = 0;
+    std::map<std::int64_t, EngineWindow> windows_;
+    OutcomeReader outcomes_;
 };
 
 }  // namespace dynaplan::wire

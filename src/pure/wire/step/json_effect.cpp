@@ -239,23 +239,15 @@ void append_role_why_json(std::string& out, const RoleWhy& why) { FieldWriter{ou
 void append_measured_json(std::string& out, const MeasuredOutcomes& m) { FieldWriter{out}.write(m); }
 void append_holds_json(std::string& out, const std::vector<Hold>& holds) { FieldWriter{out}.write(holds); }
 
-struct EffectLineReader::Impl {
-    DomParser parser;
-    std::string why;
-};
-
-EffectLineReader::EffectLineReader() : impl_{std::make_unique<Impl>()} {}
+EffectLineReader::EffectLineReader() : parser_{std::make_unique<DomParser>()} {}
 EffectLineReader::~EffectLineReader() = default;
 EffectLineReader::EffectLineReader(EffectLineReader&&) noexcept = default;
 EffectLineReader& EffectLineReader::operator=(EffectLineReader&&) noexcept = default;
 
-const std::string& EffectLineReader::why() const { return impl_->why; }
-
 Result<Effect> EffectLineReader::read(std::string_view line) {
-    impl_->why.clear();
+    why_.clear();
     simdjson::dom::object root;
-    if (impl_->parser.parse(line).get(root) != simdjson::SUCCESS)
-        return failure("effect is not a JSON object");
+    if (parser_->parse(line).get(root) != simdjson::SUCCESS) return failure("effect is not a JSON object");
     FieldReader field{root};
     Effect effect;
     std::string_view name;
@@ -263,8 +255,7 @@ Result<Effect> EffectLineReader::read(std::string_view line) {
     const auto* const form = std::ranges::find(effect_forms, name, &EffectForm::name);
     if (form != effect_forms.end()) form->read(field, effect.body);
     if (form == effect_forms.end() || !field.finish().empty()) return failure("unknown effect");
-    if (const auto why = name == "scale_to" ? field.take("why") : std::nullopt)
-        impl_->why = simdjson::minify(*why);
+    if (const auto why = name == "scale_to" ? field.take("why") : std::nullopt) why_ = simdjson::minify(*why);
     return effect;
 }
 

@@ -14,6 +14,8 @@
 
 namespace dynaplan::wire {
 
+class DomParser;
+
 // Reads lines one after the other and keeps its buffers. One thread at a time.
 class EffectLineReader {
 public:
@@ -26,11 +28,11 @@ public:
     // for what is no JSON object, and for an effect without a name that is known here or without a time.
     [[nodiscard]] Result<Effect> read(std::string_view line);
     // JSON of the last scale_to's explanation; empty when the last effect had none.
-    [[nodiscard]] const std::string& why() const;
+    [[nodiscard]] const std::string& why() const { return why_; }
 
 private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    std::unique_ptr<DomParser> parser_;
+    std::string why_;
 };
 
 }  // namespace dynaplan::wire

@@ -359,11 +359,7 @@ Result<const EventForm*> form_of(simdjson::dom::object object) {
 
 }  // namespace
 
-struct StepLineParser::Impl {
-    DomParser parser;
-};
-
-StepLineParser::StepLineParser() : impl_{std::make_unique<Impl>()} {}
+StepLineParser::StepLineParser() : parser_{std::make_unique<DomParser>()} {}
 StepLineParser::~StepLineParser() = default;
 StepLineParser::StepLineParser(StepLineParser&&) noexcept = default;
 StepLineParser& StepLineParser::operator=(StepLineParser&&) noexcept = default;
@@ -375,7 +371,7 @@ Result<StepLine> StepLineParser::parse(std::string_view line, Event& out) {
     }
     if (line.find_first_not_of(" \t\r\n") == std::string_view::npos) return failure("the line is empty");
     element root;
-    if (const auto error = impl_->parser.parse(line).get(root); error != simdjson::SUCCESS) {
+    if (const auto error = parser_->parse(line).get(root); error != simdjson::SUCCESS) {
         return failure("invalid JSON: " + std::string{simdjson::error_message(error)});
     }
     simdjson::dom::object object;

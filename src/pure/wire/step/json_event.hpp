@@ -29,6 +29,8 @@ struct StepLine {
     std::optional<FpmError> fpm_refused;  // wire/fpm/fpm_admit.hpp's rules included
 };
 
+class DomParser;
+
 // Reads lines one after the other. Keeps its buffers: a line that follows one of its kind allocates nothing
 // when its texts fit into what `out` holds already. One thread at a time.
 class StepLineParser {
@@ -43,8 +45,7 @@ public:
     [[nodiscard]] Result<StepLine> parse(std::string_view line, Event& out);
 
 private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    std::unique_ptr<DomParser> parser_;
 };
 
 // Appends the event as one line, without newline, keys in the order of proto/step.md. Reading it back gives

@@ -171,18 +171,14 @@ std::string explain_trace_line(TraceLineError error, std::string_view line) {
     return std::string{line};
 }
 
-struct TraceLineParser::Parser {
-    DomParser dom;
-};
-
-TraceLineParser::TraceLineParser() : parser_{std::make_unique<Parser>()} {}
+TraceLineParser::TraceLineParser() : parser_{std::make_unique<DomParser>()} {}
 TraceLineParser::~TraceLineParser() = default;
 TraceLineParser::TraceLineParser(TraceLineParser&&) noexcept = default;
 TraceLineParser& TraceLineParser::operator=(TraceLineParser&&) noexcept = default;
 
 TraceLineResult TraceLineParser::parse(std::string_view line, TraceRecord& out) {
     dom::element root;
-    if (parser_->dom.parse(line).get(root) != simdjson::SUCCESS) return refused(Cause::bad_json);
+    if (parser_->parse(line).get(root) != simdjson::SUCCESS) return refused(Cause::bad_json);
     return read_line(root, out);
 }
 

@@ -54,6 +54,8 @@ std::string explain_trace_line(TraceLineError error, std::string_view line);
 
 using TraceLineResult = tl::expected<void, TraceLineError>;
 
+class DomParser;
+
 // Reads lines one at a time and keeps its buffers: 400,000 lines a second and more, no allocation once the
 // strings have grown. Not shared between threads.
 //
@@ -70,8 +72,7 @@ public:
     TraceLineResult parse(std::string_view line, TraceRecord& out);
 
 private:
-    struct Parser;
-    std::unique_ptr<Parser> parser_;
+    std::unique_ptr<DomParser> parser_;
 };
 
 }  // namespace dynaplan::wire

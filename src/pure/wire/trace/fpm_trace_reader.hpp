@@ -13,19 +13,18 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "wire/trace/fpm_trace.hpp"
-#include "wire/trace/trace_damage.hpp"
+#include "wire/trace/trace_lines.hpp"
 
 namespace dynaplan::wire {
 
 struct TraceCounts {
     std::uint64_t records = 0;
-    std::uint64_t damages = 0;  // the first damages_kept of them are kept with their offsets
+    std::uint64_t damages = 0;  // the first few of them are kept with their offsets
 };
 
 class TraceReader {
@@ -37,30 +36,33 @@ public:
         need_more,  // feed more bytes, or call finish()
         end,        // everything was read
     };
-    static constexpr std::size_t damages_kept = 16;
 
-    explicit TraceReader(TraceReaderLimits limits = {});
-    ~TraceReader();
-    TraceReader(TraceReader&&) noexcept;
-    TraceReader& operator=(TraceReader&&) noexcept;
+    explicit TraceReader(TraceReaderLimits limits = {}) : lines_{limits} {}
 
-    void feed(std::string_view bytes);  // copies them
-    void finish();                      // there are no more
+    void feed(std::string_view bytes) { lines_.feed(bytes); }  // copies them
+    void finish() { lines_.finish(); }                         // there are no more
     Step next();
 
     // Valid until the next call of next() or feed().
-    [[nodiscard]] const TraceRecord& record() const;
-    [[nodiscard]] TraceRecord& record();  // the caller may take its strings
-    [[nodiscard]] std::string_view text() const;
-    [[nodiscard]] TraceLineError error() const;
-    [[nodiscard]] std::uint64_t line_number() const;  // from 1, empty lines counted
+    [[nodiscard]] const TraceRecord& record() const { return record_; }
+    [[nodiscard]] TraceRecord& record() { return record_; }  // the caller may take its strings
+    [[nodiscard]] std::string_view text() const { return text_; }
+    [[nodiscard]] TraceLineError error() const { return error_; }
+    [[nodiscard]] std::uint64_t line_number() const {
+        return lines_.number();
+    }  // from 1, empty lines counted
 
-    [[nodiscard]] const TraceCounts& counts() const;
-    [[nodiscard]] const std::vector<TraceDamage>& damage() const;  // empty: the file was sound
+    [[nodiscard]] TraceCounts counts() const { return {records_, lines_.damages()}; }
+    // Empty if the file was sound.
+    [[nodiscard]] const std::vector<TraceDamage>& damage() const { return lines_.damage(); }
 
 private:
-    struct State;
-    std::unique_ptr<State> state_;
+    TraceLines lines_;
+    TraceLineParser parser_;
+    TraceRecord record_;
+    std::string_view text_;
+    TraceLineError error_;
+    std::uint64_t records_ = 0;
 };
 
 }  // namespace dynaplan::wire

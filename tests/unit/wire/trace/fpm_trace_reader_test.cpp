@@ -187,7 +187,7 @@ TEST_CASE("trace reader: garbage with a thousand false headers stays cheap and k
     for (int i = 0; i < 1000; ++i) bytes += std::string{"\x1f\x8b\x08\0\0\0\0\0\0\xff", 10} + "garbage";
     const Story story = read(bytes + gzip_member(lines(2, 2)));
     CHECK(story.counters == Counters{1, 2});
-    CHECK(story.damage.size() == TraceReader::damages_kept);
+    CHECK(story.damage.size() == TraceLines::damages_kept);
     CHECK(story.counts.damages == 1000);
 }
 
