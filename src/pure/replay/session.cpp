@@ -36,8 +36,8 @@ ScheduleSet Session::refreshed(ScheduleSet set) {
     return refresh_(std::move(set), now_);
 }
 
-void Session::run_before(TimePoint limit, bool inclusive, std::vector<Moment>& out) {
-    for (TimePoint due = next_wake(); due < limit || (inclusive && due == limit); due = next_wake()) {
+void Session::run_before(TimePoint limit, std::vector<Moment>& out) {
+    for (TimePoint due = next_wake(); due < limit; due = next_wake()) {
         now_ = std::max(now_, due);
         if (refresh_at_ <= due) {
             ScheduleSet set = refreshed(planner_.schedule());
@@ -48,11 +48,6 @@ void Session::run_before(TimePoint limit, bool inclusive, std::vector<Moment>& o
             to_core(Event{now_, TickDue{}}, out);
         }
     }
-}
-
-void Session::advance(TimePoint until, std::vector<Moment>& out) {
-    if (started_) run_before(until, true, out);
-    now_ = std::max(now_, until);
 }
 
 void Session::begin_segment(std::string& journal, const wire::JournalHeader& header, TimePoint first) {
@@ -83,7 +78,7 @@ Result<void> Session::run(const Event& event) {
 }
 
 Result<void> Session::feed(const Event& event, std::vector<Moment>& out) {
-    if (started_) run_before(event.at, false, out);
+    if (started_) run_before(event.at, out);
     started_ = true;
     now_ = std::max(now_, event.at);
     if (auto first = std::exchange(first_schedule_, std::nullopt))

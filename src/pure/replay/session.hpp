@@ -67,8 +67,6 @@ public:
 
     // Appends to `out`. An error (a decision that was never published, say) leaves the core as it was.
     Result<void> feed(const Event&, std::vector<Moment>& out);
-    // Wake-ups due at or before `until`.
-    void advance(TimePoint until, std::vector<Moment>& out);
     // The fast way for an FPM that causes nothing: true when it was taken and returned no effect and no
     // wake-up was due before it, so that there is no Moment to hand out.
     bool feed_quietly(const Event&, std::vector<Moment>& out);
@@ -84,7 +82,7 @@ public:
     [[nodiscard]] std::string save_coordinator();
 
 private:
-    void run_before(TimePoint, bool inclusive, std::vector<Moment>& out);
+    void run_before(TimePoint, std::vector<Moment>& out);
     void to_core(const Event&, std::vector<Moment>& out);
     [[nodiscard]] ScheduleSet refreshed(ScheduleSet);
     void from_coordinator(decision::Events, std::vector<Moment>& out);

@@ -25,13 +25,6 @@ std::string word_of(const FieldValue& v) {
     return text != nullptr ? *text : std::string{};
 }
 
-void set_capability(Capabilities& c, std::string_view name, const FieldValue& v) {
-    if (name == "max_num_batched_tokens") c.max_num_batched_tokens = count_of(v);
-    if (name == "max_num_seqs") c.max_num_seqs = count_of(v);
-    if (name == "context_length") c.context_length = count_of(v);
-    if (name == "max_kv_tokens") c.max_kv_tokens = count_of(v);
-}
-
 void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     const std::optional<double> number = number_of(v);
     const auto millis = [&] { return number ? std::optional{Millis{*number}} : std::nullopt; };
@@ -60,8 +53,8 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
         }
     }
     for (const Role role : all_roles) {
-        const std::string section = "capabilities." + std::string{to_string(role)} + ".";
-        if (name.starts_with(section)) set_capability(s.capabilities[role], name.substr(section.size()), v);
+        if (name == "capabilities." + std::string{to_string(role)} + ".max_kv_tokens")
+            s.capabilities[role].max_kv_tokens = count_of(v);
     }
 }
 

@@ -32,7 +32,7 @@ struct RunSettings {
     std::optional<double> forecast_quantile;
     Seconds load_interval{5.0};
     Seconds throughput_interval{180.0};
-    PerRole<Capabilities> capabilities;  // num_gpu: *_engine_num_gpu
+    PerRole<Capabilities> capabilities;  // only max_kv_tokens, and num_gpu from *_engine_num_gpu
 
     void set(std::span<const NamedValue>);
 };
