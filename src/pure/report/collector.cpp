@@ -19,10 +19,8 @@ Seconds silence_of(Pace pace, const RunSettings& s) {
     return std::max(silence_least, intervals_bridged * interval);
 }
 
-std::optional<double> number_of(const std::optional<Millis>& v) {
-    return v ? std::optional{v->count()} : std::nullopt;
-}
-std::optional<double> number_of(const std::optional<Replicas>& v) {
+template <class T>
+std::optional<double> number_of(const std::optional<T>& v) {
     return v ? std::optional{static_cast<double>(v->count())} : std::nullopt;
 }
 
@@ -160,9 +158,7 @@ void Collector::take(const DiagnosticsReport& report, TimePoint at) {
     }
     line(Measure::target_ttft).add(at, number_of(settings_.ttft));
     line(Measure::target_itl).add(at, number_of(settings_.itl));
-    const auto& budget = settings_.budget;
-    line(Measure::gpu_budget)
-        .add(at, budget ? std::optional{static_cast<double>(budget->count())} : std::nullopt);
+    line(Measure::gpu_budget).add(at, number_of(settings_.budget));
     average_engines(at);
     take_outcomes(report, at);
     if (report.ran_load) take_load(report, at);

@@ -102,23 +102,21 @@ Seconds Curve::width(Seconds width_least) const {
     return Seconds{width};
 }
 
+std::vector<Curve::Bucket> Curve::merged(Seconds width_least) const {
+    std::vector<Bucket> buckets = buckets_;
+    for (double width = width_; width < width_least.count();) coarsen(buckets, width);
+    return buckets;
+}
+
 std::vector<Point> Curve::points(Seconds width_least) const {
     std::vector<Point> out;
-    if (width_ >= width_least.count()) {
-        for (const Bucket& b : buckets_) append(out, b);
-        return out;
-    }
-    std::vector<Bucket> merged = buckets_;
-    for (double width = width_; width < width_least.count();) coarsen(merged, width);
-    for (const Bucket& b : merged) append(out, b);
+    for (const Bucket& b : merged(width_least)) append(out, b);
     return out;
 }
 
 bool Curve::thinned(Seconds width_least) const {
-    std::vector<Bucket> merged = buckets_;
-    for (double width = width_; width < width_least.count();) coarsen(merged, width);
-    return std::any_of(merged.begin(), merged.end(),
-                       [](const Bucket& b) { return b.samples > 4 && b.low.value < b.high.value; });
+    return std::ranges::any_of(merged(width_least),
+                               [](const Bucket& b) { return b.samples > 4 && b.low.value < b.high.value; });
 }
 
 }  // namespace dynaplan::report

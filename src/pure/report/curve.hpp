@@ -67,6 +67,7 @@ private:
     static constexpr double width_first = 0.0625;  // seconds; a power of two, so that buckets merge in pairs
 
     Bucket& bucket_at(double t);
+    [[nodiscard]] std::vector<Bucket> merged(Seconds width_least) const;
     static void merge(Bucket& into, const Bucket& later);
     static void coarsen(std::vector<Bucket>&, double& width);
     static void append(std::vector<Point>&, const Bucket&);

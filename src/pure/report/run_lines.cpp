@@ -53,7 +53,8 @@ void write_decision(JsonWriter& w, const DecisionEntry& d) {
 // One table, row by row.
 class Csv {
 public:
-    explicit Csv(std::string_view names) : text_{std::string{names} + "\r\n"} {}
+    Csv(const RunPicture& run, std::string_view names)
+        : unix_offset_{run.unix_offset}, text_{std::string{names} + "\r\n"} {}
 
     Csv& cell(std::string_view text) {
         separate();
@@ -71,12 +72,7 @@ public:
         text_ += '"';
         return *this;
     }
-    Csv& number(double value) {
-        separate();
-        wire::append_json_number(text_, value);
-        return *this;
-    }
-    Csv& number(std::int64_t value) {
+    Csv& number(auto value) {
         separate();
         wire::append_json_number(text_, value);
         return *this;
@@ -84,6 +80,11 @@ public:
     template <class T>
     Csv& number(const std::optional<T>& value) {
         return value ? number(*value) : cell("");
+    }
+    // Two cells: seconds and the date.
+    Csv& time_cells(TimePoint at) {
+        const double t = seconds_of(at);
+        return number(t).cell(unix_offset_ ? date_text(t + *unix_offset_) : std::string{});
     }
     void end_row() {
         text_ += "\r\n";
@@ -95,71 +96,62 @@ private:
     void separate() {
         if (std::exchange(begun_, true)) text_ += ',';
     }
+    std::optional<double> unix_offset_;
     std::string text_;
     bool begun_ = false;
 };
 
-class Tables {
-public:
-    explicit Tables(const RunPicture& run) : run_{run} {}
+std::string lines_csv(const RunPicture& run) {
+    Csv csv{run, "t,utc,name,role,unit,value"};
+    each_line(run.collector, [&](const MeasureInfo& m, std::optional<Role> role, const Curve& curve) {
+        for (const Point& p : curve.points()) {
+            csv.time_cells(at_seconds(p.t)).cell(m.name).cell(role ? to_string(*role) : "");
+            csv.cell(m.unit).number(p.value).end_row();
+        }
+    });
+    return csv.take();
+}
 
-    std::string lines() {
-        Csv csv{"t,utc,name,role,unit,value"};
-        each_line(run_.collector, [&](const MeasureInfo& m, std::optional<Role> role, const Curve& curve) {
-            for (const Point& p : curve.points()) {
-                time_cells(csv, at_seconds(p.t)).cell(m.name).cell(role ? to_string(*role) : "");
-                csv.cell(m.unit).number(p.value).end_row();
-            }
-        });
-        return csv.take();
-    }
-    std::string engine_lines() {
-        Csv csv{"t,utc,name,role,worker_id,dp_rank,unit,value"};
-        each_engine_line(run_.collector, [&](std::string_view name, const EngineCurves& e, const Curve& c) {
-            for (const Point& p : c.points()) {
-                time_cells(csv, at_seconds(p.t)).cell(name).cell(to_string(e.role)).cell(e.engine.worker_id);
-                csv.number(e.engine.dp_rank).cell("tokens").number(p.value).end_row();
-            }
-        });
-        return csv.take();
-    }
-    std::string decisions() {
-        Csv csv{
+std::string engine_lines_csv(const RunPicture& run) {
+    Csv csv{run, "t,utc,name,role,worker_id,dp_rank,unit,value"};
+    each_engine_line(run.collector, [&](std::string_view name, const EngineCurves& e, const Curve& c) {
+        for (const Point& p : c.points()) {
+            csv.time_cells(at_seconds(p.t)).cell(name).cell(to_string(e.role)).cell(e.engine.worker_id);
+            csv.number(e.engine.dp_rank).cell("tokens").number(p.value).end_row();
+        }
+    });
+    return csv.take();
+}
+
+std::string decisions_csv(const RunPicture& run) {
+    Csv csv{run,
             "t,utc,reason,ready_prefill,target_prefill,ready_decode,target_decode,times,advised,decision_id,"
             "refused,outcome,outcome_t,reached_t,why"};
-        for (const DecisionEntry& d : run_.collector.decisions().entries()) {
-            time_cells(csv, d.at).cell(to_string(d.reason));
-            for (const Role role : all_roles)
-                csv.number(wire::count_of(d.ready[role])).number(wire::count_of(d.target[role]));
-            csv.number(d.times).cell(d.advised ? "true" : "false").number(d.decision_id);
-            csv.cell(d.refused ? to_string(*d.refused) : "").cell(d.outcome ? to_string(*d.outcome) : "");
-            for (const auto& at : {d.outcome_at, d.reached_at})
-                csv.number(at ? std::optional{seconds_of(*at)} : std::nullopt);
-            csv.cell(d.why).end_row();
-        }
-        return csv.take();
+    for (const DecisionEntry& d : run.collector.decisions().entries()) {
+        csv.time_cells(d.at).cell(to_string(d.reason));
+        for (const Role role : all_roles)
+            csv.number(wire::count_of(d.ready[role])).number(wire::count_of(d.target[role]));
+        csv.number(d.times).cell(d.advised ? "true" : "false").number(d.decision_id);
+        csv.cell(d.refused ? to_string(*d.refused) : "").cell(d.outcome ? to_string(*d.outcome) : "");
+        for (const auto& at : {d.outcome_at, d.reached_at})
+            csv.number(at ? std::optional{seconds_of(*at)} : std::nullopt);
+        csv.cell(d.why).end_row();
     }
-    std::string spans() {
-        Csv csv{"from,from_utc,to,to_utc,speaker,role,reason,ticks,joined,deadline"};
-        for (const SpanRow& row : run_.collector.spans().rows()) {
-            for (const Span& s : row.spans) {
-                time_cells(csv, s.from);
-                time_cells(csv, s.to).cell(to_string(row.speaker)).cell(row.role ? to_string(*row.role) : "");
-                csv.cell(to_string(row.reason)).number(s.ticks).number(s.joined);
-                csv.number(s.deadline ? std::optional{seconds_of(*s.deadline)} : std::nullopt).end_row();
-            }
-        }
-        return csv.take();
-    }
+    return csv.take();
+}
 
-private:
-    Csv& time_cells(Csv& csv, TimePoint at) {
-        const double t = seconds_of(at);
-        return csv.number(t).cell(run_.unix_offset ? date_text(t + *run_.unix_offset) : std::string{});
+std::string spans_csv(const RunPicture& run) {
+    Csv csv{run, "from,from_utc,to,to_utc,speaker,role,reason,ticks,joined,deadline"};
+    for (const SpanRow& row : run.collector.spans().rows()) {
+        for (const Span& s : row.spans) {
+            csv.time_cells(s.from);
+            csv.time_cells(s.to).cell(to_string(row.speaker)).cell(row.role ? to_string(*row.role) : "");
+            csv.cell(to_string(row.reason)).number(s.ticks).number(s.joined);
+            csv.number(s.deadline ? std::optional{seconds_of(*s.deadline)} : std::nullopt).end_row();
+        }
     }
-
-    const RunPicture& run_;
-};
+    return csv.take();
+}
 
 }  // namespace
 
@@ -210,12 +202,11 @@ std::string json_lines(const RunPicture& run) {
 }
 
 std::vector<Table> csv_tables(const RunPicture& run) {
-    Tables tables{run};
     std::vector<Table> all;
-    all.push_back({"lines", tables.lines()});
-    all.push_back({"engine_lines", tables.engine_lines()});
-    all.push_back({"decisions", tables.decisions()});
-    all.push_back({"spans", tables.spans()});
+    all.push_back({"lines", lines_csv(run)});
+    all.push_back({"engine_lines", engine_lines_csv(run)});
+    all.push_back({"decisions", decisions_csv(run)});
+    all.push_back({"spans", spans_csv(run)});
     return all;
 }
 

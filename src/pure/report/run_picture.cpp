@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 
 #include "wire/base/date_time.hpp"
 
@@ -14,22 +15,10 @@ std::vector<const EngineCurves*> engines_shown(const Collector& collector, Role 
         if (engine.role == role && !(engine.*value).empty()) shown.push_back(&engine);
     }
     if (shown.size() <= most) return shown;
-    std::vector<double> peaks;
-    for (const EngineCurves* engine : shown) peaks.push_back((engine->*value).highest());
-    const auto limit = peaks.begin() + static_cast<std::ptrdiff_t>(most);
-    std::nth_element(peaks.begin(), limit, peaks.end(), std::greater<>{});
-    // Those above the limit, then as many at it as there is room for.
-    std::size_t room = most - static_cast<std::size_t>(
-                                  std::count_if(shown.begin(), shown.end(), [&](const EngineCurves* engine) {
-                                      return (engine->*value).highest() > *limit;
-                                  }));
-    std::erase_if(shown, [&](const EngineCurves* engine) {
-        const double peak = (engine->*value).highest();
-        if (peak > *limit) return false;
-        if (peak < *limit || room == 0) return true;
-        --room;
-        return false;
-    });
+    std::ranges::stable_sort(shown, std::greater{},
+                             [value](const EngineCurves* e) { return (e->*value).highest(); });
+    shown.resize(most);
+    std::ranges::sort(shown);  // they point into one vector
     return shown;
 }
 
