@@ -85,13 +85,10 @@ std::vector<std::string> complete(PlannerConfig& config, const TraceFacts& facts
             field = value;
             put_in += (put_in.empty() ? "" : ", ") + text;
         };
-        if (seen.max_num_batched_tokens) {
-            fill(c.max_num_batched_tokens, seen.max_num_batched_tokens,
-                 "max_num_batched_tokens " + std::to_string(*seen.max_num_batched_tokens));
-        }
-        if (seen.max_kv_tokens) {
-            fill(c.max_kv_tokens, seen.max_kv_tokens, "max_kv_tokens " + std::to_string(*seen.max_kv_tokens));
-        }
+        fill(c.max_num_batched_tokens, seen.max_num_batched_tokens,
+             "max_num_batched_tokens " + std::to_string(seen.max_num_batched_tokens.value_or(0)));
+        fill(c.max_kv_tokens, seen.max_kv_tokens,
+             "max_kv_tokens " + std::to_string(seen.max_kv_tokens.value_or(0)));
         std::optional<std::int64_t>& gpus =
             role == Role::prefill ? config.prefill_engine_num_gpu : config.decode_engine_num_gpu;
         fill(gpus, std::optional<std::int64_t>{1}, "1 GPU");

@@ -57,26 +57,6 @@ Result<std::string> unpack(zip_t* archive, std::uint64_t index, std::uint64_t si
     return bytes;
 }
 
-struct Member {
-    std::string name;
-    std::uint64_t size = 0;
-};
-
-Result<Member> member_at(zip_t* archive, std::uint64_t index) {
-    zip_stat_t about;
-    zip_stat_init(&about);
-    constexpr zip_uint64_t needed = ZIP_STAT_NAME | ZIP_STAT_SIZE;
-    if (zip_stat_index(archive, index, 0, &about) != 0 || (about.valid & needed) != needed)
-        return failure("member " + std::to_string(index) + " has no name or no size");
-    return Member{about.name, about.size};
-}
-
-Result<NamedArray> read_member(zip_t* archive, std::uint64_t index, const Member& member) {
-    const auto bytes = unpack(archive, index, member.size);
-    if (!bytes) return tl::unexpected{bytes.error()};
-    return read_npy(*bytes);
-}
-
 }  // namespace
 
 Result<std::vector<NamedArray>> read_npz(std::string_view bytes, const NpzLimits& limits) {
@@ -90,20 +70,24 @@ Result<std::vector<NamedArray>> read_npz(std::string_view bytes, const NpzLimits
     std::vector<NamedArray> arrays;
     std::uint64_t total = 0;
     for (std::uint64_t i = 0; i < members; ++i) {
-        const auto member = member_at(archive->get(), i);
-        if (!member) return tl::unexpected{member.error()};
+        zip_stat_t about;
+        zip_stat_init(&about);
+        constexpr zip_uint64_t needed = ZIP_STAT_NAME | ZIP_STAT_SIZE;
+        if (zip_stat_index(archive->get(), i, 0, &about) != 0 || (about.valid & needed) != needed)
+            return failure("member " + std::to_string(i) + " has no name or no size");
+        const std::string member = about.name;
         const auto refused = [&](const std::string& what) {
-            return failure("member " + in_quotes(member->name) + ' ' + what);
+            return failure("member " + in_quotes(member) + ' ' + what);
         };
         constexpr std::string_view ending = ".npy";
-        if (!member->name.ends_with(ending)) return refused("is not an NPY array");
-        std::string name = member->name.substr(0, member->name.size() - ending.size());
+        if (!member.ends_with(ending)) return refused("is not an NPY array");
+        std::string name = member.substr(0, member.size() - ending.size());
         if (find_array(arrays, name) != nullptr) return refused("is duplicated");
-        if (member->size > limits.member_bytes || total + member->size > limits.total_bytes)
-            return refused("decompresses to " + std::to_string(member->size) +
+        if (about.size > limits.member_bytes || total + about.size > limits.total_bytes)
+            return refused("decompresses to " + std::to_string(about.size) +
                            " bytes, which exceeds the profile size limit");
-        total += member->size;
-        auto array = read_member(archive->get(), i, *member);
+        total += about.size;
+        auto array = unpack(archive->get(), i, about.size).and_then(read_npy);
         if (!array) return refused(array.error().message);
         array->name = std::move(name);
         arrays.push_back(std::move(*array));

@@ -18,10 +18,7 @@ std::optional<std::vector<double>> numbers_of(const NamedArray& array) {
     if (const auto* doubles = std::get_if<std::vector<double>>(&array.values)) return *doubles;
     const auto* integers = std::get_if<std::vector<std::int64_t>>(&array.values);
     if (integers == nullptr) return std::nullopt;
-    std::vector<double> values;
-    values.reserve(integers->size());
-    for (const std::int64_t value : *integers) values.push_back(static_cast<double>(value));
-    return values;
+    return std::vector<double>(integers->begin(), integers->end());
 }
 
 void fill(ProfileColumn& column, std::span<const NamedArray> arrays, std::size_t row) {

@@ -1,6 +1,7 @@
 #include "wire/trace/trace_text_source.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynaplan::wire {
 
@@ -44,17 +45,10 @@ void TraceTextSource::feed(std::string_view bytes) {
     bytes_.append(bytes);
 }
 
-std::optional<TraceDamage> TraceTextSource::take_damage() {
-    const std::optional<TraceDamage> found = damage_;
-    damage_.reset();
-    return found;
-}
+std::optional<TraceDamage> TraceTextSource::take_damage() { return std::exchange(damage_, std::nullopt); }
 
 TraceTextSource::Got TraceTextSource::read(std::string& text) {
-    if (line_broken_) {
-        line_broken_ = false;
-        return Got::line_broken;
-    }
+    if (std::exchange(line_broken_, false)) return Got::line_broken;
     if (form_ == Form::unknown && !find_form()) return Got::need_more;
     return form_ == Form::plain ? read_plain(text) : read_gzip(text);
 }
@@ -111,10 +105,7 @@ std::optional<TraceTextSource::Got> TraceTextSource::inflate(std::string& text) 
     text_bytes_ += progress.produced;
     after_inflate(progress.status);
     if (progress.produced > 0) return Got::text;
-    if (line_broken_) {
-        line_broken_ = false;
-        return Got::line_broken;
-    }
+    if (std::exchange(line_broken_, false)) return Got::line_broken;
     return std::nullopt;
 }
 
