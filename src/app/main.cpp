@@ -10,10 +10,7 @@
 
 #include "app/cli/command_config.hpp"
 #include "app/cli/commands.hpp"
-#include "app/cli/decisions/command_control.hpp"
-#include "app/cli/decisions/command_decisions.hpp"
 #include "app/cli/help.hpp"
-#include "app/cli/simulate/command_simulate.hpp"
 #include "app/cli/usage_error.hpp"
 #include "app/version.hpp"
 
@@ -74,7 +71,7 @@ int main(int argc, char** argv) {
         std::reverse(words.begin(), words.end());  // CLI11 takes them from the back
         app.parse(words);
     } catch (const CLI::ParseError& e) {
-        return app.exit(e) == 0 ? 0 : usage_exit_code;
+        return app.exit(e) == 0 ? 0 : exit_code::usage;
     } catch (const std::bad_alloc&) {
         std::fputs("dynaplan: out of memory\n", stderr);
         return 1;

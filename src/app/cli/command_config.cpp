@@ -24,11 +24,6 @@ bool refused(const Loaded& loaded, Printed& printed) {
     return !loaded.ok();
 }
 
-void write(const Printed& printed) {
-    std::fwrite(printed.out.data(), 1, printed.out.size(), stdout);
-    std::fwrite(printed.err.data(), 1, printed.err.size(), stderr);
-}
-
 // What CLI11 fills; shared with the callbacks, which outlive this function.
 struct Arguments {
     ConfigFlags flags;
@@ -72,11 +67,6 @@ int run_config_show(const ConfigRequest& request, bool json, Printed& printed) {
     return exit_code::done;
 }
 
-int run_config_schema(Printed& printed) {
-    printed.out += config_schema();
-    return exit_code::done;
-}
-
 void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_preflight) {
     CLI::App* config = app.add_subcommand("config", "Validate or print the configuration");
     config->require_subcommand(1);
@@ -86,10 +76,12 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
         "  dynaplan config show planner.yaml --set policy.trigger=tick\n"
         "  dynaplan config schema > planner.schema.json");
 
-    const auto run = [&exit_code](auto command) {
+    const auto run = [&exit_code](const Arguments& a, auto command) {
         Printed printed;
+        print_lines(a.flags.warnings(), "warning: ", printed.err);
         exit_code = command(printed);
-        write(printed);
+        std::fwrite(printed.out.data(), 1, printed.out.size(), stdout);
+        std::fwrite(printed.err.data(), 1, printed.err.size(), stderr);
     };
 
     CLI::App* check = config->add_subcommand("check", "Validate a configuration and list all errors");
@@ -99,8 +91,7 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
                     "Also fail if this host lacks variables, credentials or files that serve requires");
     check->callback([=] {
         if (!check_arguments->file && !check_arguments->flags.has_config()) throw CLI::RequiredError("FILE");
-        run([&](Printed& p) {
-            print_lines(check_arguments->flags.warnings(), "warning: ", p.err);
+        run(*check_arguments, [&](Printed& p) {
             return run_config_check(request_of(*check_arguments), p, run_preflight,
                                     check_arguments->strict ? PreflightMode::strict : PreflightMode::check);
         });
@@ -112,14 +103,13 @@ void add_config_command(CLI::App& app, int& exit_code, PreflightFunction run_pre
     add_file(*show, *show_arguments);
     show->add_flag("--json", show_arguments->json, "Print JSON");
     show->callback([=] {
-        run([&](Printed& p) {
-            print_lines(show_arguments->flags.warnings(), "warning: ", p.err);
+        run(*show_arguments, [&](Printed& p) {
             return run_config_show(request_of(*show_arguments), show_arguments->json, p);
         });
     });
 
     CLI::App* schema = config->add_subcommand("schema", "Print the JSON Schema of the configuration");
-    schema->callback([=] { run([](Printed& p) { return run_config_schema(p); }); });
+    schema->callback([] { print_output(config_schema()); });
 }
 
 }  // namespace dynaplan::app

@@ -24,7 +24,6 @@ using PreflightFunction = decltype(&preflight);
 int run_config_check(const ConfigRequest&, Printed&, PreflightFunction = nullptr,
                      PreflightMode = PreflightMode::check);
 int run_config_show(const ConfigRequest&, bool json, Printed&);
-int run_config_schema(Printed&);
 
 // Registers the command; its callback prints and sets the exit code.
 void add_config_command(CLI::App&, int& exit_code, PreflightFunction);

@@ -12,6 +12,8 @@ class App;
 namespace dynaplan::app {
 
 // Each registers a command, whose callback sets the exit code.
+void add_control_command(CLI::App&, int& exit_code);
+void add_decisions_command(CLI::App&, int& exit_code);
 void add_forecast_command(CLI::App&, int& exit_code);
 void add_profile_command(CLI::App&, int& exit_code);
 void add_publish_command(CLI::App&, int& exit_code);
@@ -19,6 +21,7 @@ void add_record_command(CLI::App&, int& exit_code);
 void add_replay_command(CLI::App&, int& exit_code);
 void add_report_command(CLI::App&, int& exit_code);
 void add_serve_command(CLI::App&, int& exit_code);
+void add_simulate_command(CLI::App&, int& exit_code);
 void add_step_command(CLI::App&, int& exit_code);
 
 namespace exit_code {

@@ -10,6 +10,7 @@
 #include <sstream>
 #include <vector>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/usage_error.hpp"
 
 namespace dynaplan::app {
@@ -114,7 +115,7 @@ int print_command_help(const CLI::App& program, const std::vector<std::string>& 
             command->get_subcommands([&name](const CLI::App* c) { return c->check_name(name); });
         if (found.empty()) {
             std::fputs(unknown_command_message(*command, name).c_str(), stderr);
-            return usage_exit_code;
+            return exit_code::usage;
         }
         command = found.front();
     }

@@ -10,8 +10,6 @@ class Error;
 
 namespace dynaplan::app {
 
-inline constexpr int usage_exit_code = 2;
-
 // For example "dynaplan decisions watch".
 std::string command_path(const CLI::App& command);
 

@@ -1,5 +1,4 @@
-#include "app/cli/decisions/command_control.hpp"
-
+// `dynaplan control`: what a running planner's operators may change, and why it does what it does.
 #include <CLI/CLI.hpp>
 
 #include <cstdio>
@@ -10,6 +9,7 @@
 #include <boost/asio/io_context.hpp>
 #include <nlohmann/json.hpp>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_decisions_http.hpp"
 #include "app/cli/decisions/command_decisions_place.hpp"
 #include "app/config/config_value.hpp"
@@ -23,10 +23,6 @@ namespace {
 
 using nlohmann::ordered_json;
 
-constexpr int done = 0;
-constexpr int failed = 1;
-constexpr int wrong_usage = 2;
-
 struct Options {
     PlaceOptions place;
     std::vector<std::string> changes;  // FIELD=VALUE
@@ -36,10 +32,7 @@ struct Options {
     std::optional<std::string> remove_schedule;
 };
 
-int refuse(int code, const std::string& why) {
-    std::fprintf(stderr, "control: %s\n", why.c_str());
-    return code;
-}
+int refuse(int code, const std::string& why) { return tell_failure("control", why, code); }
 
 // A value as JSON where it is some, else as a text: 400, true, null, disagg.
 ordered_json value_of(const std::string& text) {
@@ -104,17 +97,17 @@ int run(const Options& options) {
     for (const std::string& change : options.changes) {
         const std::size_t equals = change.find('=');
         if (equals == 0 || equals == std::string::npos)
-            return refuse(wrong_usage, "'" + change + "': expected FIELD=VALUE, for example ttft=400");
+            return refuse(exit_code::usage, "'" + change + "': expected FIELD=VALUE, for example ttft=400");
         changes[change.substr(0, equals)] = value_of(change.substr(equals + 1));
         warn_about_unit(change.substr(0, equals), change.substr(equals + 1));
     }
     const auto place = planner_place(options.place);
-    if (!place) return refuse(wrong_usage, place.error().message);
+    if (!place) return refuse(exit_code::usage, place.error().message);
     boost::asio::io_context loop{1};
     net::HttpClientOptions http;
     http.base_url = place->url;
     auto client = net::HttpClient::create(loop, std::move(http));
-    if (!client) return refuse(wrong_usage, "--url: " + client.error().message);
+    if (!client) return refuse(exit_code::usage, "--url: " + client.error().message);
     if (place->token) client->set_bearer(place->token());
 
     net::ClientRequest request;
@@ -128,11 +121,11 @@ int run(const Options& options) {
         request.body = changes.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
     }
     const std::string url = place->url + request.target;
-    int code = failed;
+    int code = exit_code::failed;
     client->request(std::move(request), [&](const Result<net::HttpResponse>& answer) {
         loop.stop();
         if (!answer) {
-            code = refuse(failed, answer.error().message + ": is `dynaplan serve` running there?");
+            code = refuse(exit_code::failed, answer.error().message + ": is `dynaplan serve` running there?");
             return;
         }
         const ordered_json body = ordered_json::parse(answer->body, nullptr, false);
@@ -141,14 +134,13 @@ int run(const Options& options) {
                                         ? body["error"].get<std::string>()
                                         : url + " returned HTTP " + std::to_string(answer->status) +
                                               "; check that --url is the planner's http.listen address";
-            code = refuse(failed, why + (answer->status == 401 ? "; use --token-file" : ""));
+            code = refuse(exit_code::failed, why + (answer->status == 401 ? "; use --token-file" : ""));
             return;
         }
-        const std::string text = options.explain ? explanation_text(body)
-                                 : schedules     ? schedules_text(body)
-                                                 : settings_text(body);
-        std::fwrite(text.data(), 1, text.size(), stdout);
-        code = done;
+        print_output(options.explain ? explanation_text(body)
+                     : schedules     ? schedules_text(body)
+                                     : settings_text(body));
+        code = exit_code::done;
     });
     loop.run();
     return code;

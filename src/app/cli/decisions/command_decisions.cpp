@@ -1,9 +1,7 @@
-#include "app/cli/decisions/command_decisions.hpp"
-
+// `dynaplan decisions`: what an external scheduler does with decisions, from a shell.
 #include <CLI/CLI.hpp>
 
 #include <csignal>
-#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,7 +9,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 
-#include "app/cli/decisions/command_decisions_exit.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_decisions_follow.hpp"
 #include "app/cli/decisions/command_decisions_once.hpp"
 #include "app/cli/decisions/command_decisions_place.hpp"
@@ -48,7 +46,10 @@ public:
     using Work = std::function<void(Session&)>;
     int run(const Options& options, const Work& work) {
         auto source = open_source(loop_, options.place);
-        if (!source) return refuse(source.error().message);
+        if (!source) {
+            tell_lines("", {source.error().message});
+            return exit_code::usage;
+        }
         source_ = std::move(*source);
         struct sigaction now {};
         // Started with nohup it outlives its terminal; else the command must not do so alone.
@@ -68,14 +69,10 @@ public:
     std::function<void(int)> on_signal;  // empty: the run ends at once
 
 private:
-    static int refuse(const std::string& problems) {
-        std::fprintf(stderr, "%s\n", problems.c_str());
-        return decisions_exit::wrong_usage;
-    }
     void await_signal() {
         signals_.async_wait([this](const boost::system::error_code& error, int signal) {
             if (error) return;
-            if (!on_signal) return finish(decisions_exit::interrupted);
+            if (!on_signal) return finish(exit_code::interrupted);
             await_signal();
             on_signal(signal);
         });
@@ -84,7 +81,7 @@ private:
     boost::asio::io_context loop_{1};
     boost::asio::signal_set signals_{loop_, SIGINT, SIGTERM};
     std::unique_ptr<DecisionSource> source_;
-    int exit_code_ = decisions_exit::failed;
+    int exit_code_ = exit_code::failed;
 };
 
 int run_follow(const Options& options, bool once) {

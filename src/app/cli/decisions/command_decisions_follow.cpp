@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "app/adapters/jitter.hpp"
-#include "app/cli/decisions/command_decisions_exit.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_decisions_text.hpp"
 
 namespace dynaplan::app {
@@ -73,7 +73,7 @@ void Follow::start(Done done) {
 void Follow::arm_timeout() {
     bound_.expires_at(deadline_ + answer_grace);
     bound_.async_wait([this](const boost::system::error_code& error) {
-        if (!error && !command_.running() && !acknowledging_) finish(decisions_exit::time_over);
+        if (!error && !command_.running() && !acknowledging_) finish(exit_code::timed_out);
     });
 }
 
@@ -108,7 +108,7 @@ void Follow::poll() {
             check_ids_ = true;
             return pause(next.error(), [this] { poll(); });
         }
-        if (!*next && remaining() == milliseconds{0}) return finish(decisions_exit::time_over);
+        if (!*next && remaining() == milliseconds{0}) return finish(exit_code::timed_out);
         if (!*next && Clock::now() - asked < std::min(wait, poll_least))
             return pause({Trouble::Kind::unavailable, "long poll returned immediately"}, [this] { poll(); });
         answered();
@@ -194,7 +194,7 @@ void Follow::command_ended(const SeenDecision& decision, const ShellCommand::End
     if (signal_ != 0) {
         // Whether it did its work cannot be told: whoever follows next is given the decision again.
         say(number(decision.id) + " stays open: its command was interrupted and " + end.how);
-        return finish(decisions_exit::interrupted);
+        return finish(exit_code::interrupted);
     }
     if (!end.succeeded) {
         any_failed_ = true;
@@ -237,9 +237,9 @@ void Follow::acknowledge(const SeenDecision& decision, bool completed) {
 void Follow::handled() {
     ++handled_;
     if (options_.count && handled_ >= *options_.count)
-        return finish(any_failed_ ? decisions_exit::failed : decisions_exit::done);
-    if (signal_ != 0) return finish(signal_ == SIGINT ? decisions_exit::interrupted : decisions_exit::done);
-    if (remaining() == milliseconds{0}) return finish(decisions_exit::time_over);
+        return finish(any_failed_ ? exit_code::failed : exit_code::done);
+    if (signal_ != 0) return finish(signal_ == SIGINT ? exit_code::interrupted : exit_code::done);
+    if (remaining() == milliseconds{0}) return finish(exit_code::timed_out);
     poll();
 }
 
@@ -253,7 +253,7 @@ void Follow::pause(const Trouble& trouble, std::function<void()> again) {
     const auto left = remaining();
     // An acknowledgement is not given up because the time to wait for decisions is over.
     if (left && !acknowledging_) {
-        if (*left == milliseconds{0}) return finish(decisions_exit::time_over);
+        if (*left == milliseconds{0}) return finish(exit_code::timed_out);
         delay = std::min(delay, *left);
     }
     pause_.expires_after(delay);
@@ -273,21 +273,20 @@ void Follow::interrupt(int signal) {
     const bool again = std::exchange(signal_, signal) != 0;
     if (command_.running()) return command_.pass_on(again ? SIGKILL : signal);
     if (!acknowledging_ || again) {
-        return finish(signal == SIGINT || acknowledging_ ? decisions_exit::interrupted
-                                                         : decisions_exit::done);
+        return finish(signal == SIGINT || acknowledging_ ? exit_code::interrupted : exit_code::done);
     }
     // The work is done: the planner should hear of it if it can.
     bound_.expires_after(answer_grace);
     bound_.async_wait([this](const boost::system::error_code& error) {
         if (error || !acknowledging_) return;
         say("no response to the acknowledgement: the decision stays open");
-        finish(decisions_exit::interrupted);
+        finish(exit_code::interrupted);
     });
 }
 
 void Follow::fail(const std::string& why) {
     say(why);
-    finish(decisions_exit::failed);
+    finish(exit_code::failed);
 }
 
 void Follow::finish(int exit_code) {

@@ -6,7 +6,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-#include "app/cli/decisions/command_decisions_exit.hpp"
+#include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_decisions_text.hpp"
 
 namespace dynaplan::app {
@@ -20,11 +20,11 @@ constexpr milliseconds attempt_pause{250};
 
 int told(const std::string& why) {
     say(why);
-    return decisions_exit::failed;
+    return exit_code::failed;
 }
 
 int shown(const SeenDecision& decision, bool json) {
-    return print(decision, json) ? decisions_exit::done : told("failed to write to standard output");
+    return print(decision, json) ? exit_code::done : told("failed to write to standard output");
 }
 
 class Settling : public std::enable_shared_from_this<Settling> {
@@ -55,7 +55,7 @@ private:
         const auto left = std::chrono::ceil<milliseconds>(deadline_ - Clock::now());
         if (left <= milliseconds{0}) {
             say(trouble.message);
-            return done_(decisions_exit::time_over);
+            return done_(exit_code::timed_out);
         }
         timer_.expires_after(std::min(left, attempt_pause));
         timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
@@ -78,9 +78,9 @@ void show_decisions(DecisionSource& source, const ShowOptions& options, OnceDone
     if (options.all) {
         return source.all([json, done = std::move(done)](const Answer<std::vector<SeenDecision>>& all) {
             if (!all) return done(told(all.error().message));
-            int code = decisions_exit::done;
+            int code = exit_code::done;
             for (const SeenDecision& decision : *all) {
-                if (code == decisions_exit::done) code = shown(decision, json);
+                if (code == exit_code::done) code = shown(decision, json);
             }
             done(code);
         });

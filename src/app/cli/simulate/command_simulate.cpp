@@ -1,5 +1,4 @@
-#include "app/cli/simulate/command_simulate.hpp"
-
+// `dynaplan simulate [WORKLOAD]`: policies against a simulated fleet that serves your own traffic.
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
@@ -11,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/cli/simulate/fleet_flags.hpp"
 #include "app/cli/simulate/simulate_json.hpp"
@@ -23,11 +23,6 @@ namespace dynaplan::app {
 
 namespace {
 
-constexpr int done = 0;
-constexpr int failed = 1;
-constexpr int wrong_usage = 2;
-constexpr int stopped = 130;
-
 struct Arguments {
     ConfigFlags flags;
     FleetFlags fleet;
@@ -39,11 +34,6 @@ struct Arguments {
     std::optional<std::string> html;
 };
 
-int complain(int code, const std::string& message) {
-    std::fprintf(stderr, "simulate: %s\n", message.c_str());
-    return code;
-}
-
 Result<void> write_page(const std::string& path, const std::string& page) {
     auto file = OutputFile::create(path);
     if (!file) return tl::unexpected{file.error()};
@@ -53,27 +43,25 @@ Result<void> write_page(const std::string& path, const std::string& page) {
 
 int run(Arguments& a, const CLI::App& command) {
     for (const CLI::Option* option : command.parse_order()) a.request.flags.insert(option->get_name());
-    for (const std::string& warning : a.flags.warnings())
-        std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    tell_lines("warning: ", a.flags.warnings());
     a.request.config = a.flags.request(process_environment(), true);
     auto fleet = a.fleet.options();
-    if (!fleet) return complain(wrong_usage, fleet.error().message);
+    if (!fleet) return tell_failure("simulate", fleet.error().message, exit_code::usage);
     a.request.fleet = std::move(*fleet);
     a.request.seed = a.run.seed;
     a.run.baselines = !a.no_baselines;
     a.request.with_reference = !a.no_baselines;
     for (const std::string& text : a.policies) {
         auto policy = parse_policy(text);
-        if (!policy) return complain(wrong_usage, policy.error().message);
+        if (!policy) return tell_failure("simulate", policy.error().message, exit_code::usage);
         a.request.policies.push_back(std::move(*policy));
     }
     watch_interrupt();
     const auto simulation = make_simulation(a.request);
-    if (interrupted()) return stopped;
-    if (!simulation) return complain(wrong_usage, simulation.error().message);
-    for (const std::string& line : simulation->assumptions) std::fprintf(stderr, "%s\n", line.c_str());
-    for (const std::string& warning : simulation->remarks.warnings)
-        std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    if (interrupted()) return exit_code::interrupted;
+    if (!simulation) return tell_failure("simulate", simulation.error().message, exit_code::usage);
+    tell_lines("", simulation->assumptions);
+    tell_lines("warning: ", simulation->remarks.warnings);
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
     if (requests > 1e6 && a.run.baselines) {
         std::fprintf(stderr,
@@ -83,7 +71,7 @@ int run(Arguments& a, const CLI::App& command) {
     }
 
     const Comparison comparison = compare(simulation->contestants, a.run);
-    if (comparison.interrupted) return stopped;
+    if (comparison.interrupted) return exit_code::interrupted;
     const sim::Scores& scores = comparison.policies.front().outcomes.front().card.requests;
     // `cut` includes requests that arrive outside the scored period.
     if (const auto cut = std::min(scores.cut, scores.arrived); cut > 0) {
@@ -93,11 +81,10 @@ int run(Arguments& a, const CLI::App& command) {
     const std::string summary = summary_json(*simulation, a.run, comparison);
     if (a.html) {
         const auto written = write_page(*a.html, simulation_page(summary, comparison));
-        if (!written) return complain(failed, written.error().message);
+        if (!written) return tell_failure("simulate", written.error().message);
     }
-    const std::string answer = a.json ? summary : summary_text(summary);
-    std::fwrite(answer.data(), 1, answer.size(), stdout);
-    return done;
+    print_output(a.json ? summary : summary_text(summary));
+    return exit_code::done;
 }
 
 void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
