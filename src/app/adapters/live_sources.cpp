@@ -6,6 +6,7 @@
 
 #include <sys/resource.h>
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <boost/asio/steady_timer.hpp>
 #include <zmq.hpp>
@@ -83,9 +84,7 @@ public:
     void set_namespaces(const std::vector<std::string>& names) override {
         if (names == namespaces_) return;
         namespaces_ = names;
-        std::string list;
-        for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
-        spdlog::info("kubernetes: workers register in {} now", list);
+        spdlog::info("kubernetes: workers register in {} now", fmt::join(names, ", "));
         if (roster_) roster_->set_namespaces(names);
         if (file_) file_->scope_changed();
         if (etcd_) etcd_->scope_changed();

@@ -10,6 +10,7 @@
 #include "app/adapters/watched_file.hpp"
 #include "app/config/target_file.hpp"
 #include "core/algorithm_choice.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -23,9 +24,7 @@ std::string classic_policy_cause(const PlannerConfig& planner) {
 
 Result<std::string> scrape_token(const Result<std::string>& file_content, const std::string& section) {
     if (!file_content) return failure(section + ".token_file: " + file_content.error().message);
-    std::string token = *file_content;
-    token.erase(0, token.find_first_not_of(" \t\r\n"));
-    token.erase(token.find_last_not_of(" \t\r\n") + 1);
+    std::string token{trim_blanks(*file_content)};
     if (token.empty() || token.find_first_of("\r\n") != std::string::npos)
         return failure(section + ".token_file: the file must contain one line with the token");
     return token;

@@ -8,18 +8,12 @@
 
 #include "app/config/config_node.hpp"
 #include "app/config/config_words.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string lower_extension(const std::string& path) {
-    std::string ext = fs::path{path}.extension().string();
-    std::ranges::transform(
-        ext, ext.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-    return ext;
-}
 
 Result<std::string> read_file(const std::string& path) {
     std::ifstream in{path, std::ios::binary};
@@ -142,10 +136,10 @@ Result<Document> read_document(const std::string& value) {
         return failure(value + ": is encoded as " + std::string{encoding} + "; save it as UTF-8");
     const std::string body = plain_text(*text);
     if (body.find('\0') != std::string_view::npos) return failure(value + ": is not a text file");
-    if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) {
+    if (trim_blanks(body).empty()) {
         return failure(value + ": is empty; write {} for all defaults");
     }
-    return checked(value, body, parse(lower_extension(value), body));
+    return checked(value, body, parse(ascii_lower(fs::path{value}.extension().string()), body));
 }
 
 }  // namespace dynaplan::app

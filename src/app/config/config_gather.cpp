@@ -5,6 +5,7 @@
 
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -137,10 +138,8 @@ Node node_of_text(const Row& row, const std::string& text) {
         const auto to = std::min(text.find(separator, from), text.size());
         std::string part = text.substr(from, to - from);
         from = to + 1;
-        if (node.kind == Kind::list) {  // blanks around a comma are how people write lists
-            part.erase(0, std::min(part.find_first_not_of(" \t"), part.size()));
-            part.erase(part.find_last_not_of(" \t") + 1);
-        }
+        // Blanks around a comma are how people write lists.
+        if (node.kind == Kind::list) part = std::string{trim_blanks(part, " \t")};
         if (part.empty()) continue;
         Node item;
         if (node.kind == Kind::map) {
@@ -160,11 +159,7 @@ std::optional<FieldValue> lenient_environment(const Row& row, const std::string&
     const std::string_view variable = row.environment();
     if (variable == "PROMETHEUS_SSL_VERIFY" || variable == "NATS_TLS_INSECURE" ||
         variable == "DYN_ZMQ_BROKER_ENABLED") {
-        std::string word{text.substr(std::min(text.find_first_not_of(" \t"), text.size()))};
-        word.erase(word.find_last_not_of(" \t") + 1);
-        std::ranges::transform(word, word.begin(), [](char c) {
-            return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-        });
+        const std::string word = ascii_lower(trim_blanks(text, " \t"));
         return FieldValue{word == "1" || word == "true" || word == "yes" || word == "on"};
     }
     if (variable == "ETCD_LEASE_TTL") {

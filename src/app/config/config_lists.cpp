@@ -1,7 +1,6 @@
 #include "app/config/config_lists.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -9,6 +8,7 @@
 #include "app/config/config_words.hpp"
 #include "app/config/target_file.hpp"
 #include "core/fields/config_field_row.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -357,12 +357,9 @@ EntryShape entry_shape(const ListField& f) {
 std::optional<HostPort> host_port(const std::string& listen) {
     const auto colon = listen.rfind(':');
     if (colon == std::string::npos || colon == 0) return std::nullopt;
-    HostPort out{listen.substr(0, colon), 0};
-    const char* first = listen.data() + colon + 1;
-    const char* last = listen.data() + listen.size();
-    const auto [end, error] = std::from_chars(first, last, out.port);
-    if (error != std::errc{} || end != last || out.port < 0 || out.port > 65535) return std::nullopt;
-    return out;
+    const auto port = parse_exact<std::int64_t>(std::string_view{listen}.substr(colon + 1));
+    if (!port || *port < 0 || *port > 65535) return std::nullopt;
+    return HostPort{listen.substr(0, colon), *port};
 }
 
 bool is_loopback(const std::string& host) {

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/text.hpp"
+
 namespace dynaplan::app {
 
 using Kind = Origin::Kind;
@@ -35,8 +37,7 @@ void check_traffic_login(const AppConfig& config, std::vector<Problem>& problems
         problems.push_back({"traffic.username", "must not contain a colon"});
     const auto refuse = [&](const std::string& message) { problems.push_back({"traffic.headers", message}); };
     for (const auto& [name, value] : traffic.headers) {
-        std::string lower = name;
-        for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+        const std::string lower = ascii_lower(name);
         if (!is_header_name(name)) {
             refuse("has an invalid header name; use a map, or NAME=VALUE");
         } else if (std::ranges::any_of(

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "app/config/config_words.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 
@@ -17,8 +18,7 @@ bool is_object_name(std::string_view text) {
 }
 
 bool names_a_deployment(const std::string& workload) {
-    std::string kind = workload.substr(0, workload.find_first_of("./"));
-    for (char& c : kind) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string kind = ascii_lower(workload.substr(0, workload.find_first_of("./")));
     return kind == "deploy" || kind == "deployment" || kind == "deployments";
 }
 

@@ -6,6 +6,7 @@
 #include "app/config/config_app.hpp"
 #include "app/config/config_node.hpp"
 #include "app/config/config_words.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -22,8 +23,7 @@ std::string_view pop_line(std::string_view& text) {
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     // A '#' within a word starts no comment: it may be part of a password.
     line = line.substr(0, line.starts_with('#') ? 0 : std::min(line.find(" #"), line.find("\t#")));
-    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
-    return line.substr(0, line.find_last_not_of(" \t") + 1);
+    return trim_blanks(line, " \t");
 }
 
 Result<void> add_target(TargetLine target, TargetLines& out) {
@@ -47,10 +47,8 @@ struct GroupLabels {
 // In lower case and without spaces, so that "Decode " is not taken for a role that is meant for something
 // else.
 std::string letters_of(std::string_view text) {
-    std::string letters;
-    for (const char c : text) {
-        if (c != ' ') letters += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    }
+    std::string letters = ascii_lower(text);
+    std::erase(letters, ' ');
     return letters;
 }
 

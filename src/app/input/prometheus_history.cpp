@@ -11,6 +11,7 @@
 
 #include "app/config/config_app.hpp"
 #include "app/input/files.hpp"
+#include "core/text.hpp"
 #include "net/base64.hpp"
 #include "net/http/url.hpp"
 #include "port/posix_disk.hpp"
@@ -186,8 +187,7 @@ Result<RequestFiles> query_history(const HistoryRequest& request, traffic::Histo
 }  // namespace
 
 bool is_http_url(std::string_view source) {
-    std::string scheme{source.substr(0, 8)};
-    for (char& c : scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string scheme = ascii_lower(source.substr(0, 8));
     return scheme.starts_with("http://") || scheme == "https://";
 }
 

@@ -16,6 +16,7 @@
 #include "app/input/prometheus_history.hpp"
 #include "app/input/traffic_history.hpp"
 #include "core/event.hpp"
+#include "core/plural.hpp"
 #include "port/disk.hpp"
 #include "wire/base/gzip.hpp"
 #include "wire/trace/traffic_windows.hpp"
@@ -120,10 +121,8 @@ Result<std::vector<Traffic>> read_runtime_trace(const std::optional<std::string>
     const std::int64_t count =
         static_cast<std::int64_t>(traffic->windows.size()) + (traffic->requests_cut > 0.0 ? 1 : 0);
     if (count < windows_needed(config)) {
-        return failure("spans " + std::to_string(count) +
-                       (count == 1 ? " throughput interval" : " throughput intervals") +
-                       ", but the predictor needs " + std::to_string(windows_needed(config)) +
-                       "; use a longer trace or cold_start");
+        return failure("spans " + pluralized(count, "throughput interval") + ", but the predictor needs " +
+                       std::to_string(windows_needed(config)) + "; use a longer trace or cold_start");
     }
     return std::move(traffic->windows);
 }

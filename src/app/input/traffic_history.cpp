@@ -5,17 +5,16 @@
 #include <utility>
 
 #include "app/input/trace_files.hpp"
+#include "core/plural.hpp"
 
 namespace dynaplan::app {
 
 std::string TrafficHistory::summary() const {
     const Seconds window = traffic.windows.empty() ? Seconds{0.0} : traffic.windows.front().duration;
     const auto requests = [](double n) { return fmt::format("{:.0f} request{}", n, n == 1.0 ? "" : "s"); };
-    std::string text = fmt::format("{} window{} of {:g} s, {}, from {}", traffic.windows.size(),
-                                   traffic.windows.size() == 1 ? "" : "s", window.count(),
-                                   requests(traffic.requests), files.front().path);
-    if (files.size() > 1)
-        text += fmt::format(" and {} more file{}", files.size() - 1, files.size() == 2 ? "" : "s");
+    std::string text = fmt::format("{} of {:g} s, {}, from {}", pluralized(traffic.windows.size(), "window"),
+                                   window.count(), requests(traffic.requests), files.front().path);
+    if (files.size() > 1) text += " and " + pluralized(files.size() - 1, "more file");
     text += fmt::format(" ({})", origin);
     if (traffic.requests_cut > 0.0)
         text += "; dropped a partial last window with " + requests(traffic.requests_cut);

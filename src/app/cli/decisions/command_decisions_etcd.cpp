@@ -1,11 +1,11 @@
 #include "app/cli/decisions/command_decisions_etcd.hpp"
 
-#include <charconv>
 #include <utility>
 
 #include <boost/asio/steady_timer.hpp>
 
 #include "connector/etcd/etcd_keys.hpp"
+#include "core/text.hpp"
 #include "net/etcd/etcd_client.hpp"
 
 namespace dynaplan::app {
@@ -16,13 +16,6 @@ using std::chrono::milliseconds;
 
 // Attempts to raise the acknowledged number while others write it too.
 constexpr int raise_attempts = 5;
-
-std::optional<std::int64_t> number_of(const std::string& text) {
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
 
 // What stands under the root at one revision.
 struct Picture {
@@ -117,7 +110,7 @@ private:
         Picture picture;
         picture.revision = listing.revision;
         for (const net::EtcdPair& pair : listing.pairs) {
-            const auto number = number_of(pair.value);
+            const auto number = parse_exact<std::int64_t>(pair.value);
             if (pair.key == keys_.acknowledged) {
                 picture.acknowledged = number.value_or(-1);
                 picture.acknowledged_revision = pair.mod_revision;

@@ -1,5 +1,6 @@
 #include "app/cli/decisions/command_decisions_place.hpp"
 
+#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
 #include <sstream>
@@ -11,6 +12,7 @@
 #include "app/cli/decisions/command_decisions_http.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 
@@ -23,10 +25,9 @@ Result<std::string> token_of(const std::string& path) {
     if (!file) return failure("token file: " + file.error().message);
     const auto text = file->read_all(token_max);
     if (!text) return failure("token file: " + text.error().message);
-    constexpr const char* white = " \t\r\n";
-    const auto first = text->find_first_not_of(white);
-    if (first == std::string::npos) return failure("token file: " + path + ": contains no token");
-    return text->substr(first, text->find_last_not_of(white) - first + 1);
+    const std::string_view token = trim_blanks(*text);
+    if (token.empty()) return failure("token file: " + path + ": contains no token");
+    return std::string{token};
 }
 
 // Where a planner that listens there can be reached from its own machine.
@@ -58,9 +59,7 @@ Result<AppConfig> config_of(const PlaceOptions& options) {
     request.deployment = options.deployment;
     request.environment = options.config ? process_environment() : etcd_environment();
     LoadedConfig loaded = load_config(request);
-    std::string problems;
-    for (const std::string& problem : loaded.problems) problems += (problems.empty() ? "" : "\n") + problem;
-    if (!loaded.ok()) return failure(problems);
+    if (!loaded.ok()) return failure(fmt::format("{}", fmt::join(loaded.problems, "\n")));
     return std::move(loaded.config);
 }
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <filesystem>
 #include <memory>
@@ -16,6 +15,7 @@
 #include "app/input/warm_up.hpp"
 #include "app/version.hpp"
 #include "core/plural.hpp"
+#include "core/text.hpp"
 #include "schedule/calendar.hpp"
 #include "wire/base/date_time.hpp"
 
@@ -296,11 +296,9 @@ std::vector<std::string> replay_input_paths(ReplayJob& job) {
 // As a recording counts, or a date.
 std::optional<TimePoint> time_of(const std::string& text) {
     if (const auto date = wire::read_date_time(text)) return date;
-    double seconds = 0.0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
-    if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(seconds))
-        return std::nullopt;
-    return at_seconds(seconds);
+    const auto seconds = parse_exact<double>(text);
+    if (!seconds || !std::isfinite(*seconds)) return std::nullopt;
+    return at_seconds(*seconds);
 }
 
 int run_replay(ReplayOptions options) {

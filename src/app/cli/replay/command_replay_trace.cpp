@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/input/request_files.hpp"
@@ -58,12 +60,6 @@ std::string no_fpms_message(ReplayJob& job, const replay::Recording& recording) 
     return "nothing to replay: no valid FPMs; for a request trace, use dynaplan simulate";
 }
 
-std::string names_of(const std::vector<std::string>& components) {
-    std::string names;
-    for (const std::string& c : components) names += (names.empty() ? "'" : ", '") + c + "'";
-    return names;
-}
-
 // What a configuration would say, as the value of --config: flags and environment keep their precedence.
 std::string inferred_config(Mode mode) {
     std::string text;
@@ -92,8 +88,8 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
     if (given) job.roles.set_mode(loaded->config.planner.mode);
     replay::TraceFacts facts = facts_of(recording, job.roles);
     if (!facts.unknown_components.empty()) {
-        const std::string unknown = "unknown role for component " + names_of(facts.unknown_components) +
-                                    ": use --role COMPONENT=ROLE";
+        const std::string unknown = fmt::format("unknown role for component '{}': use --role COMPONENT=ROLE",
+                                                fmt::join(facts.unknown_components, "', '"));
         if (facts.role.prefill.engines + facts.role.decode.engines == 0) {
             job.refuse(unknown);
             return std::nullopt;

@@ -1,6 +1,5 @@
 #include "app/cli/simulate/fleet_flags.hpp"
 
-#include <charconv>
 #include <cstddef>
 #include <optional>
 #include <sstream>
@@ -8,6 +7,8 @@
 #include <system_error>
 
 #include <CLI/CLI.hpp>
+
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 
@@ -30,19 +31,12 @@ std::optional<sim::Fault::Kind> fault_named(std::string_view name) {
     return std::nullopt;
 }
 
-template <class Number>
-bool read_number(const std::string& text, Number& to) {
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, to);
-    return error == std::errc{} && stopped == end;
-}
-
 bool read_skew(const std::string& text, sim::RouterSkew& to) {
     const std::size_t comma = text.find(',');
-    double from = 0.0;
-    if (comma != std::string::npos && !read_number(text.substr(comma + 1), from)) return false;
-    to.from = Seconds{from};
-    return read_number(text.substr(0, comma), to.share) && to.share >= 0.0 && to.share <= 1.0 && from >= 0.0;
+    to.share = parse_exact<double>(text.substr(0, comma)).value_or(-1.0);
+    to.from = Seconds{
+        comma == std::string::npos ? 0.0 : parse_exact<double>(text.substr(comma + 1)).value_or(-1.0)};
+    return to.share >= 0.0 && to.share <= 1.0 && to.from.count() >= 0.0;
 }
 
 // "KIND,ROLE,REPLICA,FROM[,UNTIL]", times in seconds.
@@ -57,17 +51,16 @@ Result<sim::Fault> parse_fault(const std::string& text) {
     if (words.size() != without_end && words.size() != without_end + 1) return refused;
     const auto kind = fault_named(words[0]);
     sim::Fault fault;
-    double from = 0.0;
-    double until = fault.until.count();
     const auto role = role_from(words[1]);
-    if (!kind || !role || !read_number(words[2], fault.replica) || !read_number(words[3], from) ||
-        (words.size() > without_end && !read_number(words[4], until))) {
-        return refused;
-    }
+    const auto replica = parse_exact<decltype(fault.replica)>(words[2]);
+    const auto from = parse_exact<double>(words[3]);
+    const auto until = words.size() > without_end ? parse_exact<double>(words[4]) : fault.until.count();
+    if (!kind || !role || !replica || !from || !until) return refused;
     fault.kind = *kind;
     fault.role = *role;
-    fault.from = Seconds{from};
-    fault.until = Seconds{until};
+    fault.replica = *replica;
+    fault.from = Seconds{*from};
+    fault.until = Seconds{*until};
     return fault;
 }
 
