@@ -186,7 +186,7 @@ void read_workers(const AppConfig& c, const wire::WorkerGraph& graph, const std:
         wire::WorkerInfo info;
         for (const std::string& name : names) {
             if (!info.card)
-                info = wire::resolve_worker_info({role, backend_word(c.deployment.backend), facts.era, name},
+                info = wire::resolve_worker_info({role, enum_word(c.deployment.backend), facts.era, name},
                                                  graph, workers);
         }
         if (info.card) facts.capabilities[role] = wire::capabilities(*info.card, facts.era);
@@ -231,7 +231,7 @@ wire::WantedPools wanted_pools(const AppConfig& c, wire::Era era) {
     wire::WantedPools wanted;
     for (const Role role : all_roles) {
         wanted.needed[role] = has_role(c.planner.mode, role);
-        const auto names = wire::backend_names(backend_word(c.deployment.backend), role, era);
+        const auto names = wire::backend_names(enum_word(c.deployment.backend), role, era);
         if (names) wanted.fallback_name[role] = names->service;
     }
     return wanted;

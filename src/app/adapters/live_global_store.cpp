@@ -98,7 +98,7 @@ Result<std::unique_ptr<LiveStore>> put_behind_global_planner(boost::asio::io_con
     options.caller = {d.dynamo_namespace, d.graph_name, d.pod_namespace};
     options.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(config.global_planner.timeout);
     for (const Role role : all_roles) {
-        if (const auto names = wire::backend_names(backend_word(d.backend), role, wire::Era::april))
+        if (const auto names = wire::backend_names(enum_word(d.backend), role, wire::Era::april))
             options.component_names[role] = std::string{names->service};
     }
     auto live = std::make_unique<LiveGlobalStore>(

@@ -62,7 +62,7 @@ public:
     [[nodiscard]] std::string bus() const override { return std::string{to_string(kind_)}; }
     [[nodiscard]] runtime::DiscoveryView discovery() const override {
         runtime::DiscoveryView view;
-        view.backend = discovery_word(config_.discovery.backend);
+        view.backend = enum_word(config_.discovery.backend);
         if (roster_) {
             discovery::RosterState state = roster_->state();
             view.workers = state.workers;

@@ -7,16 +7,6 @@
 
 namespace dynaplan::app {
 
-std::string_view backend_word(Backend backend) {
-    switch (backend) {
-        case Backend::vllm: return "vllm";
-        case Backend::sglang: return "sglang";
-        case Backend::trtllm: return "trtllm";
-        case Backend::mocker: return "mocker";
-    }
-    return "";
-}
-
 namespace {
 
 std::vector<bus::WantedEndpoint> wanted(const discovery::Scope& scope) {
@@ -43,24 +33,8 @@ BusKind bus_kind(const AppConfig& c) {
 }
 
 std::string_view to_string(BusKind kind) {
-    switch (kind) {
-        case BusKind::engine_hop: return "zmq engine";
-        case BusKind::event_direct: return "zmq event";
-        case BusKind::event_broker: return "zmq broker";
-        case BusKind::nats: return "nats";
-    }
-    return "";
-}
-
-std::string_view discovery_word(DiscoveryBackend backend) {
-    switch (backend) {
-        case DiscoveryBackend::engines: return "engines";
-        case DiscoveryBackend::static_list: return "static";
-        case DiscoveryBackend::file: return "file";
-        case DiscoveryBackend::etcd: return "etcd";
-        case DiscoveryBackend::kubernetes: return "kubernetes";
-    }
-    return "";
+    constexpr std::array words{"zmq engine", "zmq event", "zmq broker", "nats"};
+    return words.at(static_cast<std::size_t>(kind));
 }
 
 std::vector<bus::HopEndpoint> hop_endpoints(const AppConfig& c) {
@@ -113,7 +87,7 @@ Result<bus::NatsPlane> nats_plane(const AppConfig& c) {
 Result<discovery::Scope> discovery_scope(const AppConfig& c) {
     const DeploymentConfig& d = c.deployment;
     auto scope = discovery::default_scope(d.worker_namespace.value_or(d.dynamo_namespace),
-                                          backend_word(d.backend), c.planner.mode);
+                                          enum_word(d.backend), c.planner.mode);
     if (!scope) return failure("namespace: " + scope.error().message);
     for (const Role role : all_roles) {
         const auto& written = c.discovery.components[role];

@@ -26,8 +26,6 @@ enum class BusKind : std::uint8_t {
 };
 BusKind bus_kind(const AppConfig&);
 std::string_view to_string(BusKind);  // for people: "zmq engine", "zmq event", "zmq broker", "nats"
-std::string_view discovery_word(DiscoveryBackend);
-std::string_view backend_word(Backend);  // "vllm", ...
 
 // A mode with one role gives it to whatever names none.
 std::optional<Role> role_of(std::optional<Role> written, Mode mode);

@@ -3,10 +3,12 @@
 // gets its own.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/config.hpp"
@@ -14,8 +16,16 @@
 
 namespace dynaplan::app {
 
+// An enum of the configuration has enum_words(): its values as they are written, in its order.
+template <class E>
+std::string_view enum_word(E value) {
+    return enum_words(value)[static_cast<std::size_t>(value)];
+}
+
 enum class DeployedBy : std::uint8_t { kubernetes, virtual_connector, global_planner };
+constexpr auto enum_words(DeployedBy) { return std::array{"kubernetes", "virtual", "global-planner"}; }
 enum class Backend : std::uint8_t { vllm, sglang, trtllm, mocker };
+constexpr auto enum_words(Backend) { return std::array{"vllm", "sglang", "trtllm", "mocker"}; }
 
 // Dynamo's fields about the deployment.
 struct DeploymentConfig {
@@ -34,6 +44,7 @@ struct DeploymentConfig {
 };
 
 enum class TrafficMetrics : std::uint8_t { frontend, router };
+constexpr auto enum_words(TrafficMetrics) { return std::array{"frontend", "router"}; }
 
 // Where traffic is read, and where our metrics are shown.
 struct MetricsConfig {
@@ -66,6 +77,7 @@ struct TrafficConfig {
 };
 
 enum class GatewayPreset : std::uint8_t { none, haproxy, envoy, llm_d };
+constexpr auto enum_words(GatewayPreset) { return std::array{"none", "haproxy", "envoy", "llm-d"}; }
 // A gateway in front of the engines. At most one of scrape_urls, prometheus_url and push is set.
 struct GatewayConfig {
     GatewayPreset preset = GatewayPreset::none;
@@ -98,7 +110,9 @@ struct ReportConfig {
 };
 
 enum class Transport : std::uint8_t { zmq, nats };
+constexpr auto enum_words(Transport) { return std::array{"zmq", "nats"}; }
 enum class Plane : std::uint8_t { engine, event };
+constexpr auto enum_words(Plane) { return std::array{"engine", "event"}; }
 
 struct BusEndpoint {
     std::string url;
@@ -157,6 +171,9 @@ struct ListedWorker {
     bool operator==(const ListedWorker&) const = default;
 };
 enum class DiscoveryBackend : std::uint8_t { engines, static_list, file, etcd, kubernetes };
+constexpr auto enum_words(DiscoveryBackend) {
+    return std::array{"engines", "static", "file", "etcd", "kubernetes"};
+}
 struct DiscoveryConfig {
     DiscoveryBackend backend = DiscoveryBackend::engines;
     std::optional<std::string> path;  // root of the file backend
@@ -166,6 +183,7 @@ struct DiscoveryConfig {
 };
 
 enum class StoreKind : std::uint8_t { file, memory, etcd };
+constexpr auto enum_words(StoreKind) { return std::array{"file", "memory", "etcd"}; }
 enum class TimeoutFrom : std::uint8_t { publication, first_refusal };
 struct DecisionsConfig {
     StoreKind store = StoreKind::file;
@@ -187,7 +205,9 @@ struct EtcdConfig {
 };
 
 enum class GraphVersion : std::uint8_t { automatic, v1alpha1, v1beta1 };
+constexpr auto enum_words(GraphVersion) { return std::array{"auto", "v1alpha1", "v1beta1"}; }
 enum class WorkerUnit : std::uint8_t { pod, container };
+constexpr auto enum_words(WorkerUnit) { return std::array{"pod", "container"}; }
 // For environment kubernetes, and for the discovery backend of that name.
 struct KubernetesConfig {
     std::optional<std::string> graph;  // empty: DeploymentConfig::graph_name
@@ -252,7 +272,9 @@ struct ScaleRequestsConfig {
 };
 
 enum class LogFormat : std::uint8_t { text, json };
+constexpr auto enum_words(LogFormat) { return std::array{"text", "json"}; }
 enum class LogLevel : std::uint8_t { info, warning, error };
+constexpr auto enum_words(LogLevel) { return std::array{"info", "warning", "error"}; }
 struct LogConfig {
     LogFormat format = LogFormat::text;
     LogLevel level = LogLevel::info;  // and worse

@@ -4,48 +4,10 @@
 #include "core/fields/config_field_row.hpp"
 
 namespace dynaplan::fields {
-
-template <>
-struct Names<app::DeployedBy> {
-    static constexpr std::array<std::string_view, 3> list{"kubernetes", "virtual", "global-planner"};
-};
-template <>
-struct Names<app::Backend> {
-    static constexpr std::array<std::string_view, 4> list{"vllm", "sglang", "trtllm", "mocker"};
-};
-template <>
-struct Names<app::TrafficMetrics> {
-    static constexpr std::array<std::string_view, 2> list{"frontend", "router"};
-};
-template <>
-struct Names<app::Transport> {
-    static constexpr std::array<std::string_view, 2> list{"zmq", "nats"};
-};
-template <>
-struct Names<app::Plane> {
-    static constexpr std::array<std::string_view, 2> list{"engine", "event"};
-};
-template <>
-struct Names<app::DiscoveryBackend> {
-    static constexpr std::array<std::string_view, 5> list{"engines", "static", "file", "etcd", "kubernetes"};
-};
-template <>
-struct Names<app::StoreKind> {
-    static constexpr std::array<std::string_view, 3> list{"file", "memory", "etcd"};
-};
-template <>
-struct Names<app::LogFormat> {
-    static constexpr std::array<std::string_view, 2> list{"text", "json"};
-};
-template <>
-struct Names<app::LogLevel> {
-    static constexpr std::array<std::string_view, 3> list{"info", "warning", "error"};
-};
 template <>
 struct Names<app::TimeoutFrom> {
     static constexpr std::array<std::string_view, 2> list{"publication", "first_refusal"};
 };
-
 }  // namespace dynaplan::fields
 
 namespace dynaplan::app {

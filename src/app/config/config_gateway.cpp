@@ -6,15 +6,6 @@
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field_row.hpp"
 
-namespace dynaplan::fields {
-
-template <>
-struct Names<app::GatewayPreset> {
-    static constexpr std::array<std::string_view, 4> list{"none", "haproxy", "envoy", "llm-d"};
-};
-
-}  // namespace dynaplan::fields
-
 namespace dynaplan::app {
 namespace {
 

@@ -2,19 +2,6 @@
 #include "app/config/config_table.hpp"
 #include "core/fields/config_field_row.hpp"
 
-namespace dynaplan::fields {
-
-template <>
-struct Names<app::GraphVersion> {
-    static constexpr std::array<std::string_view, 3> list{"auto", "v1alpha1", "v1beta1"};
-};
-template <>
-struct Names<app::WorkerUnit> {
-    static constexpr std::array<std::string_view, 2> list{"pod", "container"};
-};
-
-}  // namespace dynaplan::fields
-
 namespace dynaplan::app {
 namespace {
 

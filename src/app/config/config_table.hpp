@@ -10,7 +10,13 @@
 #include <vector>
 
 #include "app/config/config_app.hpp"
-#include "core/fields/config_field.hpp"
+#include "core/fields/config_field_row.hpp"
+
+template <class E>
+requires requires(E value) { enum_words(value); }
+struct dynaplan::fields::Names<E> {
+    static constexpr auto list = enum_words(E{});
+};
 
 namespace dynaplan::app {
 
