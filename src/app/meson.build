@@ -28,7 +28,7 @@ app_serve_src = files(
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
-  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/serve_parts.cpp', 'serve/served_deployment.cpp',
+  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
   input: app_serve_src)

@@ -12,7 +12,9 @@
 #include <vector>
 
 #include "core/config.hpp"
+#include "decision/coordinator.hpp"
 #include "schedule/entry.hpp"
+#include "wire/trace/request_options.hpp"
 
 namespace dynaplan::app {
 
@@ -184,14 +186,15 @@ struct DiscoveryConfig {
 
 enum class StoreKind : std::uint8_t { file, memory, etcd };
 constexpr auto enum_words(StoreKind) { return std::array{"file", "memory", "etcd"}; }
-enum class TimeoutFrom : std::uint8_t { publication, first_refusal };
 struct DecisionsConfig {
     StoreKind store = StoreKind::file;
     std::string path = "decisions";
     Seconds timeout{1800.0};
-    TimeoutFrom timeout_from = TimeoutFrom::publication;
+    decision::TimeoutFrom timeout_from = decision::TimeoutFrom::publication;
     Seconds check_interval{10.0};
     bool attach_lease = false;  // etcd: the planner's keys end with its lease
+
+    [[nodiscard]] decision::CoordinatorConfig coordinator() const { return {timeout_from, timeout}; }
 };
 
 struct EtcdConfig {
@@ -281,15 +284,7 @@ struct LogConfig {
 };
 
 // Overrides for reading load_predictor_warmup_trace. Unset values are detected.
-struct WarmupConfig {
-    std::optional<std::string> columns;
-    std::optional<std::string> time_unit;
-    std::optional<std::string> separator;
-    std::optional<std::string> decimal;
-    std::optional<std::string> date_order;
-    std::optional<std::int64_t> header_line;
-    std::optional<double> row_seconds;
-    bool keep_outliers = false;
+struct WarmupConfig : wire::RequestTraceOptions {
     // For a Prometheus URL.
     std::optional<std::string> period;
     std::optional<std::string> selector;

@@ -5,7 +5,7 @@
 
 namespace dynaplan::fields {
 template <>
-struct Names<app::TimeoutFrom> {
+struct Names<decision::TimeoutFrom> {
     static constexpr std::array<std::string_view, 2> list{"publication", "first_refusal"};
 };
 }  // namespace dynaplan::fields

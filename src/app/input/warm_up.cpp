@@ -76,16 +76,10 @@ Result<WarmUp> read_warm_up(const AppConfig& config, const HistoryReader& read_h
                   : wire::WindowRules{};
     const bool is_url = is_http_url(trace);
     const WarmupConfig& given = config.warmup;
-    const wire::RequestTraceOptions options{.columns = given.columns,
-                                            .time_unit = given.time_unit,
-                                            .separator = given.separator,
-                                            .decimal = given.decimal,
-                                            .date_order = given.date_order,
-                                            .header_line = given.header_line,
-                                            .row_seconds = given.row_seconds,
-                                            .keep_outliers = given.keep_outliers || (reference && !is_url),
-                                            .skip_bad_rows = !is_url,
-                                            .from_config = true};
+    wire::RequestTraceOptions options = static_cast<const wire::RequestTraceOptions&>(given);
+    options.keep_outliers = given.keep_outliers || (reference && !is_url);
+    options.skip_bad_rows = !is_url;
+    options.from_config = true;
     if (const auto valid = options.validate(); !valid) return tl::unexpected{valid.error()};
     const Seconds interval = planner.throughput_adjustment_interval;
     const HistoryRequest request{trace, {given.period, given.selector}, options, interval};

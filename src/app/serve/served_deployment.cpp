@@ -11,7 +11,6 @@
 #include <boost/asio/post.hpp>
 
 #include "app/input/warm_up.hpp"
-#include "app/serve/serve_parts.hpp"
 #include "app/version.hpp"
 #include "app/watch/live_log.hpp"
 #include "observe/report_page.hpp"
@@ -19,6 +18,30 @@
 namespace dynaplan::app {
 
 namespace {
+
+// What another process has written into the store of a planner that leads, for the log; empty where `seen` is
+// what was known.
+std::string foreign_change(const decision::StoredState& known, const decision::StoredState& seen) {
+    const auto text = [](const decision::StoredState& s) {
+        const auto count = [](const std::optional<Replicas>& n) {
+            return n ? std::to_string(n->count()) : "unset";
+        };
+        return "decision " + (s.current ? std::to_string(*s.current) : "unset") + ", prefill " +
+               count(s.prefill) + ", decode " + count(s.decode);
+    };
+    const bool same =
+        known.revision == seen.revision && known.prefill == seen.prefill && known.decode == seen.decode;
+    if (same) return {};
+    return "another process has written to the store: " + text(seen) + " (before: " + text(known) +
+           "); using the stored values";
+}
+
+// The last forecast, as a global planner is told it; empty while there is none.
+std::optional<PredictedLoad> predicted_load(const runtime::TickValues& found) {
+    if (!found.predicted_num_req) return std::nullopt;
+    return PredictedLoad{*found.predicted_num_req, found.predicted_isl.value_or(0.0),
+                         found.predicted_osl.value_or(0.0)};
+}
 
 // Who holds the store, as others read it.
 std::string identity() {
@@ -60,7 +83,7 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     decision::DecisionStore& decisions = kubernetes_ ? kubernetes_->store() : store_->store();
     const TimePoint begun = clock_->now();
     restored.planner.resume(begun);
-    service_.emplace(std::move(restored.planner), coordinator_config(config_),
+    service_.emplace(std::move(restored.planner), config_.decisions.coordinator(),
                      runtime::Service::Parts{*clock_, decisions, bus_counts_});
     news_.emplace(*service_, bus_counts_);
     auto opened = open_journal(loaded_, *service_, poster());

@@ -24,7 +24,6 @@
 #include "app/config/config_describe.hpp"
 #include "app/input/files.hpp"
 #include "app/serve/serve_clock.hpp"
-#include "app/serve/serve_parts.hpp"
 #include "app/version.hpp"
 #include "app/watch/live_log.hpp"
 #include "core/plural.hpp"
@@ -96,7 +95,7 @@ public:
           options_{options},
           file_{std::move(file)},
           service_{plan::Planner{loaded.config.planner},
-                   coordinator_config(loaded.config),
+                   loaded.config.decisions.coordinator(),
                    {clock_, store_, counts_}} {}
 
     Result<void> open() {

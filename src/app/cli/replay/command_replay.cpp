@@ -216,12 +216,6 @@ std::optional<LoadedConfig> load_for(ReplayJob& job, const ConfigRequest& reques
     return loaded;
 }
 
-decision::CoordinatorConfig coordinator_of(const AppConfig& config) {
-    return {config.decisions.timeout_from == TimeoutFrom::publication ? decision::TimeoutFrom::publication
-                                                                      : decision::TimeoutFrom::first_refusal,
-            config.decisions.timeout};
-}
-
 void follow_schedules(replay::Session& session, const AppConfig& config, ScheduleSet first) {
     if (config.schedules.empty() && first.ranges.empty()) return;
     session.follow_schedule(

@@ -96,7 +96,6 @@ struct ReplayJob {
 // Loads the configuration that the flags ask for; prints its problems and sets usage_error when it is wrong.
 std::optional<LoadedConfig> load_for(ReplayJob&, const ConfigRequest&);
 ConfigRequest request_for(const ReplayJob&, bool traffic_source);
-decision::CoordinatorConfig coordinator_of(const AppConfig&);
 // Applies the configured schedules, and the one-off events and clock offset of `first`.
 void follow_schedules(replay::Session&, const AppConfig&, ScheduleSet first = {});
 // What a new planner begins with. An error is one of the configuration.

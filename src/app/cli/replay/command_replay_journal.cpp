@@ -163,7 +163,7 @@ private:
         }
         if (!choose_config(job_, loaded_, *recorded)) return false;
         session_ = std::make_unique<replay::Session>(loaded_.config.planner, job_.assume,
-                                                     coordinator_of(loaded_.config));
+                                                     loaded_.config.decisions.coordinator());
         const auto warm = [this](const WarmUp& past) { return past.give_to(session_->planner()); };
         if (const auto given = warm_up_for(job_, loaded_).and_then(warm); !given) {
             job_.refuse(given.error().message);

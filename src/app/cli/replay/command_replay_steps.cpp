@@ -26,7 +26,7 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
         auto warm_up = warm_up_for(job, *loaded);
         if (!warm_up) return tl::unexpected{warm_up.error()};
         past = std::move(*warm_up);
-        return replay::ScenarioConfig{loaded->config.planner, coordinator_of(loaded->config)};
+        return replay::ScenarioConfig{loaded->config.planner, loaded->config.decisions.coordinator()};
     };
     const auto begin = [&](replay::Session& session, TimePoint first) {
         if (const auto given = past.give_to(session.planner()); !given) job.problem(given.error().message);

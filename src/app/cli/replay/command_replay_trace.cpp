@@ -192,7 +192,7 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
         job.problem(
             "nothing to replay: no FPMs match the roles of the configured mode; check mode and --role");
     } else {
-        replay::Session session{config, job.assume, coordinator_of(loaded->config)};
+        replay::Session session{config, job.assume, loaded->config.decisions.coordinator()};
         follow_schedules(session, loaded->config, {{}, Millis{static_cast<double>(timeline.origin_ms())}});
         if (const auto given = past->give_to(session.planner()); !given)
             return job.refuse(given.error().message);

@@ -61,7 +61,7 @@ int run_step(const ConfigFlags& flags) {
     tell_lines("warning: ", warm_up->warnings);
     std::signal(SIGPIPE, SIG_IGN);  // a peer that is gone is an error of write()
 
-    replay::StepFilter filter{loaded.config.planner, coordinator_of(loaded.config)};
+    replay::StepFilter filter{loaded.config.planner, loaded.config.decisions.coordinator()};
     follow_schedules(filter.session(), loaded.config);
     if (const auto given = warm_up->give_to(filter.session().planner()); !given)
         return tell_failure("step", given.error().message, exit_code::usage);
