@@ -6,7 +6,6 @@
 
 #include "connector/etcd/etcd_keys.hpp"
 #include "core/text.hpp"
-#include "net/etcd/etcd_client.hpp"
 
 namespace dynaplan::app {
 
@@ -48,39 +47,33 @@ public:
         : client_{std::move(client)}, timer_{loop}, keys_{name_space} {}
 
     void standing(Done<Standing> done) override {
-        read([done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
-            done(Standing{true, picture->newest()});
-        });
+        read(done, [done](const Picture& picture) { done(Standing{true, picture.newest()}); });
     }
 
     void next(DecisionId after, milliseconds wait, Done<std::optional<SeenDecision>> done) override {
         timer_.expires_after(wait);
-        look(after, std::move(done));
+        look(after, done);
     }
 
     void all(Done<std::vector<SeenDecision>> done) override {
-        read([done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
+        read(done, [done](const Picture& picture) {
             std::vector<SeenDecision> seen;
-            if (auto newest = picture->newest()) seen.push_back(std::move(*newest));
+            if (auto newest = picture.newest()) seen.push_back(std::move(*newest));
             done(std::move(seen));
         });
     }
 
     void find(DecisionId id, Done<std::optional<SeenDecision>> done) override {
-        read([id, done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
-            done(picture->id == id ? picture->newest() : std::nullopt);
+        read(done, [id, done](const Picture& picture) {
+            done(picture.id == id ? picture.newest() : std::nullopt);
         });
     }
 
     [[nodiscard]] bool knows_failure() const override { return false; }
 
     void settle(DecisionId id, bool completed, Done<SeenDecision> done) override {
-        if (completed) return raise(id, raise_attempts, std::move(done));
-        read([done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
+        if (completed) return raise(id, raise_attempts, done);
+        read(done, [done](const Picture&) {
             done(tl::unexpected{Trouble{Trouble::Kind::refused,
                                         "etcd cannot record a failed decision, so it stays open until the "
                                         "planner's timeout; use --url http://HOST:9086 instead of --etcd"}});
@@ -94,15 +87,17 @@ public:
     }
 
 private:
-    using OnPicture = std::function<void(Answer<Picture>)>;
-
-    void read(OnPicture done) {
-        client_.list(net::etcd_prefix(keys_.planner), [this, turn = turn_, done = std::move(done)](
-                                                          const net::EtcdResult<net::EtcdListing>& listing) {
-            if (turn != turn_) return;
-            if (!listing) return done(tl::unexpected{trouble(listing.error())});
-            done(picture_of(*listing));
-        });
+    // Trouble goes to `done`, a picture to `use`.
+    template <class T>
+    void read(const Done<T>& done, const std::function<void(const Picture&)>& use) {
+        client_.list(net::etcd_prefix(keys_.planner),
+                     [this, turn = turn_, done, use](const net::EtcdResult<net::EtcdListing>& listing) {
+                         if (turn != turn_) return;
+                         if (!listing) return done(tl::unexpected{trouble(listing.error())});
+                         const Answer<Picture> picture = picture_of(*listing);
+                         if (!picture) return done(tl::unexpected{picture.error()});
+                         use(*picture);
+                     });
     }
 
     // As the existing clients have it: a count or an id that is no number makes the whole reading useless.
@@ -146,13 +141,12 @@ private:
     }
 
     // Reads first, then watches from there: what is written between is not missed. Only decision_id matters.
-    void look(DecisionId after, Done<std::optional<SeenDecision>> done) {
-        read([this, after, done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
-            if (picture->id >= 0 && picture->id != after) return done(picture->newest());
+    void look(DecisionId after, const Done<std::optional<SeenDecision>>& done) {
+        read(done, [this, after, done](const Picture& picture) {
+            if (picture.id >= 0 && picture.id != after) return done(picture.newest());
             if (timer_.expiry() <= std::chrono::steady_clock::now())
                 return done(std::optional<SeenDecision>{});
-            watch(after, picture->revision + 1, done);
+            watch(after, picture.revision + 1, done);
         });
     }
 
@@ -180,14 +174,13 @@ private:
     }
 
     // Puts the id when the stored one is smaller; the guard is the revision of what was read.
-    void raise(DecisionId id, int attempts, Done<SeenDecision> done) {
-        read([this, id, attempts, done = std::move(done)](const Answer<Picture>& picture) {
-            if (!picture) return done(tl::unexpected{picture.error()});
-            if (id < 0 || id > picture->id) {
+    void raise(DecisionId id, int attempts, const Done<SeenDecision>& done) {
+        read(done, [this, id, attempts, done](const Picture& picture) {
+            if (id < 0 || id > picture.id) {
                 return done(tl::unexpected{Trouble{
                     Trouble::Kind::refused, "decision " + std::to_string(id) + " was never published"}});
             }
-            if (picture->acknowledged >= id) return done(settled(*picture, id));
+            if (picture.acknowledged >= id) return done(settled(picture, id));
             if (attempts == 0) {
                 return done(
                     tl::unexpected{Trouble{Trouble::Kind::unavailable,
@@ -195,8 +188,7 @@ private:
             }
             const std::string& key = keys_.acknowledged;
             net::EtcdTransaction transaction;
-            transaction.compare.push_back(
-                {key, net::EtcdField::mod_revision, picture->acknowledged_revision});
+            transaction.compare.push_back({key, net::EtcdField::mod_revision, picture.acknowledged_revision});
             transaction.success.push_back(net::EtcdPut{key, std::to_string(id)});
             client_.transact(transaction, [this, turn = turn_, id, attempts,
                                            done](const net::EtcdResult<net::EtcdTransactionAnswer>& answer) {
@@ -224,11 +216,9 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<DecisionSource>> open_etcd_source(boost::asio::io_context& loop,
-                                                         const EtcdPlace& place) {
-    auto client = net::EtcdClient::create(loop, place.options);
-    if (!client) return failure("--etcd: " + client.error().message);
-    return std::make_unique<EtcdSource>(loop, std::move(*client), place.name_space);
+std::unique_ptr<DecisionSource> etcd_source(boost::asio::io_context& loop, net::EtcdClient client,
+                                            const std::string& name_space) {
+    return std::make_unique<EtcdSource>(loop, std::move(client), name_space);
 }
 
 }  // namespace dynaplan::app

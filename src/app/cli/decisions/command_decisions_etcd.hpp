@@ -14,17 +14,11 @@
 #include <boost/asio/io_context.hpp>
 
 #include "app/cli/decisions/command_decisions_source.hpp"
-#include "core/result.hpp"
-#include "net/etcd/etcd_options.hpp"
+#include "net/etcd/etcd_client.hpp"
 
 namespace dynaplan::app {
 
-struct EtcdPlace {
-    net::EtcdOptions options;
-    std::string name_space = "dynamo";
-};
-
-// Fails for endpoints or certificates that cannot be used.
-Result<std::unique_ptr<DecisionSource>> open_etcd_source(boost::asio::io_context&, const EtcdPlace&);
+std::unique_ptr<DecisionSource> etcd_source(boost::asio::io_context&, net::EtcdClient,
+                                            const std::string& name_space);
 
 }  // namespace dynaplan::app

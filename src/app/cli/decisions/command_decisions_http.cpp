@@ -55,10 +55,50 @@ std::optional<SeenDecision> decision_of(const ordered_json& object) {
     return seen;
 }
 
-ordered_json parsed(const std::string& body) { return ordered_json::parse(body, nullptr, false); }
+// A response that is not trouble.
+struct Got {
+    unsigned status = 0;
+    ordered_json body;
+    std::string what;  // the request, for messages
 
-Trouble strange(const std::string& what) {
-    return {Trouble::Kind::refused, what + ": not a Dynaplan response; check --url"};
+    [[nodiscard]] tl::unexpected<Trouble> strange() const {
+        return tl::unexpected{
+            Trouble{Trouble::Kind::refused, what + ": not a Dynaplan response; check --url"}};
+    }
+};
+
+Answer<Standing> standing_of(const Got& got, bool has_token) {
+    const ordered_json& state = got.body;
+    if (!state.is_object() || !state.contains("leader") || !state.contains("decision")) return got.strange();
+    const auto store = state.find("store");
+    const bool read = store != state.end() && store->is_object() && text_of(*store, "state") == "ok";
+    return Standing{state["leader"] == true && read, decision_of(state["decision"]),
+                    !has_token && state.value("token_needed", false)};
+}
+
+Answer<std::vector<SeenDecision>> all_decisions(const Got& got) {
+    const ordered_json& list = got.body;
+    if (!list.is_object() || !list.contains("decisions") || !list["decisions"].is_array())
+        return got.strange();
+    std::vector<SeenDecision> seen;
+    for (const ordered_json& item : list["decisions"]) {
+        auto decision = decision_of(item);
+        if (!decision) return got.strange();
+        seen.push_back(std::move(*decision));
+    }
+    return seen;
+}
+
+Answer<SeenDecision> one_decision(const Got& got) {
+    if (auto decision = decision_of(got.body)) return std::move(*decision);
+    return got.strange();
+}
+
+// None where the status is `empty`.
+template <unsigned empty>
+Answer<std::optional<SeenDecision>> decision_unless(const Got& got) {
+    if (got.status == empty) return std::optional<SeenDecision>{};
+    return one_decision(got).map([](const SeenDecision& decision) { return std::optional{decision}; });
 }
 
 class HttpSource final : public DecisionSource {
@@ -67,56 +107,28 @@ public:
         : client_{std::move(client)}, url_{std::move(url)}, token_{std::move(token)} {}
 
     void standing(Done<Standing> done) override {
-        ask("GET", "/v1/state", {}, [this, done = std::move(done)](const Answer<Got>& got) {
-            if (!got) return done(tl::unexpected{got.error()});
-            const ordered_json state = parsed(got->response.body);
-            if (!state.is_object() || !state.contains("leader") || !state.contains("decision"))
-                return done(tl::unexpected{strange(got->what)});
-            Standing standing;
-            const auto store = state.find("store");
-            const bool read = store != state.end() && store->is_object() && text_of(*store, "state") == "ok";
-            standing.leading = state["leader"] == true && read;
-            standing.newest = decision_of(state["decision"]);
-            standing.token_missing = !token_ && state.value("token_needed", false);
-            done(std::move(standing));
-        });
+        const auto read = [this](const Got& got) { return standing_of(got, token_ != nullptr); };
+        ask("GET", "/v1/state", {}, read, std::move(done));
     }
 
     void next(DecisionId after, milliseconds wait, Done<std::optional<SeenDecision>> done) override {
         const std::string target = "/v1/decisions/next?after=" + std::to_string(after) +
                                    "&wait=" + std::to_string(wait.count()) + "ms";
-        ask("GET", target, wait, one(std::move(done), no_content));
+        ask("GET", target, wait, decision_unless<no_content>, std::move(done));
     }
 
     void all(Done<std::vector<SeenDecision>> done) override {
-        ask("GET", "/v1/decisions", {}, [done = std::move(done)](const Answer<Got>& got) {
-            if (!got) return done(tl::unexpected{got.error()});
-            const ordered_json list = parsed(got->response.body);
-            if (!list.is_object() || !list.contains("decisions") || !list["decisions"].is_array())
-                return done(tl::unexpected{strange(got->what)});
-            std::vector<SeenDecision> seen;
-            for (const ordered_json& item : list["decisions"]) {
-                auto decision = decision_of(item);
-                if (!decision) return done(tl::unexpected{strange(got->what)});
-                seen.push_back(std::move(*decision));
-            }
-            done(std::move(seen));
-        });
+        ask("GET", "/v1/decisions", {}, all_decisions, std::move(done));
     }
 
     void find(DecisionId id, Done<std::optional<SeenDecision>> done) override {
-        ask("GET", "/v1/decisions/" + std::to_string(id), {}, one(std::move(done), not_found));
+        ask("GET", "/v1/decisions/" + std::to_string(id), {}, decision_unless<not_found>, std::move(done));
     }
 
     void settle(DecisionId id, bool completed, Done<SeenDecision> done) override {
         const std::string target =
             "/v1/decisions/" + std::to_string(id) + (completed ? "/complete" : "/fail");
-        ask("POST", target, {}, [done = std::move(done)](const Answer<Got>& got) {
-            if (!got) return done(tl::unexpected{got.error()});
-            auto decision = decision_of(parsed(got->response.body));
-            if (!decision) return done(tl::unexpected{strange(got->what)});
-            done(std::move(*decision));
-        });
+        ask("POST", target, {}, one_decision, std::move(done));
     }
 
     void stop() override { client_.cancel(call_); }
@@ -125,24 +137,10 @@ private:
     static constexpr unsigned no_content = 204;
     static constexpr unsigned not_found = 404;
 
-    struct Got {
-        net::HttpResponse response;
-        std::string what;  // the request, for messages
-    };
-    using OnGot = std::function<void(Answer<Got>)>;
-
-    // A decision, or none where the status is `empty`.
-    static OnGot one(Done<std::optional<SeenDecision>> done, unsigned empty) {
-        return [done = std::move(done), empty](const Answer<Got>& got) {
-            if (!got) return done(tl::unexpected{got.error()});
-            if (got->response.status == empty) return done(std::optional<SeenDecision>{});
-            auto decision = decision_of(parsed(got->response.body));
-            if (!decision) return done(tl::unexpected{strange(got->what)});
-            done(std::move(decision));
-        };
-    }
-
-    void ask(const std::string& method, const std::string& target, milliseconds wait, OnGot done) {
+    // `read` makes the answer of a Got.
+    template <class Read, class T>
+    void ask(const std::string& method, const std::string& target, milliseconds wait, Read read,
+             Done<T> done) {
         net::ClientRequest request;
         request.method = method;
         request.target = target;
@@ -150,14 +148,15 @@ private:
         request.repeatable = true;
         if (token_) client_.set_bearer(token_());
         const std::string what = method + " " + url_ + target.substr(0, target.find('?'));
-        call_ = client_.request(std::move(request), [what, given = token_ != nullptr, done = std::move(done)](
-                                                        Result<net::HttpResponse> response) {
-            done(judged(what, given, std::move(response)));
+        call_ = client_.request(std::move(request), [what, given = token_ != nullptr, read,
+                                                     done](const Result<net::HttpResponse>& response) {
+            done(judged(what, given, response).and_then(read));
         });
     }
 
     // `given`: with a token. 2xx, and 404 of Dynaplan's own, are answers; the rest is trouble.
-    static Answer<Got> judged(const std::string& what, bool given, Result<net::HttpResponse> response) {
+    static Answer<Got> judged(const std::string& what, bool given,
+                              const Result<net::HttpResponse>& response) {
         using Kind = Trouble::Kind;
         if (!response) {
             return tl::unexpected{
@@ -166,10 +165,10 @@ private:
                                                "--config to specify its http.listen address"}};
         }
         const unsigned status = response->status;
-        const ordered_json body = parsed(response->body);
+        ordered_json body = ordered_json::parse(response->body, nullptr, false);
         const std::string error = body.is_object() ? text_of(body, "error") : std::string{};
         if (status / 100 == 2 || (status == not_found && error.starts_with("decision ")))
-            return Got{std::move(*response), what};
+            return Got{status, std::move(body), what};
         std::string message = what + ": " + std::to_string(status) + (error.empty() ? "" : ", ") + error;
         if (status == 401 || status == 403)
             return tl::unexpected{

@@ -63,24 +63,6 @@ Result<AppConfig> config_of(const PlaceOptions& options) {
     return std::move(loaded.config);
 }
 
-std::vector<std::string> split(const std::string& list) {
-    std::vector<std::string> parts;
-    std::istringstream text{list};
-    for (std::string part; std::getline(text, part, ',');)
-        if (!part.empty()) parts.push_back(part);
-    return parts;
-}
-
-Result<EtcdPlace> etcd_place_of(const PlaceOptions& options, const AppConfig& config) {
-    EtcdPlace place;
-    place.options = etcd_options(config);
-    place.options.endpoints = split(*options.etcd);
-    if (place.options.endpoints.empty())
-        return failure("--etcd: an address is required, for example http://127.0.0.1:2379");
-    place.name_space = options.name_space.value_or(config.deployment.dynamo_namespace);
-    return place;
-}
-
 Result<HttpPlace> http_place_of(const PlaceOptions& options, const HttpConfig& http) {
     HttpPlace place;
     if (options.url) {
@@ -140,9 +122,17 @@ Result<std::unique_ptr<DecisionSource>> open_source(boost::asio::io_context& loo
     const auto config = config_of(options);
     if (!config) return tl::unexpected{config.error()};
     if (options.etcd) {
-        const auto place = etcd_place_of(options, *config);
-        if (!place) return tl::unexpected{place.error()};
-        return open_etcd_source(loop, *place);
+        net::EtcdOptions etcd = etcd_options(*config);
+        etcd.endpoints.clear();
+        std::istringstream list{*options.etcd};
+        for (std::string part; std::getline(list, part, ',');)
+            if (!part.empty()) etcd.endpoints.push_back(part);
+        if (etcd.endpoints.empty())
+            return failure("--etcd: an address is required, for example http://127.0.0.1:2379");
+        auto client = net::EtcdClient::create(loop, std::move(etcd));
+        if (!client) return failure("--etcd: " + client.error().message);
+        return etcd_source(loop, std::move(*client),
+                           options.name_space.value_or(config->deployment.dynamo_namespace));
     }
     const auto place = http_place_of(options, config->http);
     if (!place) return tl::unexpected{place.error()};
