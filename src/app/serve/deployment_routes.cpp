@@ -14,12 +14,9 @@ namespace {
 
 constexpr std::string_view below = "/deployments/";
 
-net::HttpResponse json(unsigned status, std::string body) {
-    net::HttpResponse response;
-    response.status = status;
-    response.body = std::move(body);
-    return response;
-}
+using net::HttpRequest;
+using net::Reply;
+using net::RouteParameters;
 
 void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
     w.key("missing").begin_array();
@@ -36,9 +33,6 @@ DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thr
       deployments_{deployments},
       budget_{budget.shared()},
       journal_{budget.journal()} {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
     all_.add("GET", "/v1/deployments",
              [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
     for (net::Router* router : {&all_, &dashboard_}) {
@@ -57,9 +51,6 @@ DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thr
 }
 
 void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& access) {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
     all_.add("GET", "/v1/min-endpoints", [&budget](HttpRequest, const RouteParameters&, Reply reply) {
         reply.answer(runtime::budgets_response(budget.budgets()));
     });
@@ -74,13 +65,8 @@ void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& acces
 }
 
 void DeploymentRoutes::add_health(net::Router& router) {
-    using net::HttpRequest;
-    using net::Reply;
-    using net::RouteParameters;
     router.add("GET", "/healthz", [](HttpRequest, const RouteParameters&, Reply reply) {
-        net::HttpResponse response = json(200, "ok\n");
-        response.content_type = "text/plain; charset=utf-8";
-        reply.answer(std::move(response));
+        reply.answer({200, "text/plain; charset=utf-8", "ok\n"});
     });
     router.add("GET", "/readyz",
                [this](HttpRequest, const RouteParameters&, Reply reply) { ready(std::move(reply)); });
@@ -109,10 +95,7 @@ void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest 
         return;
     }
     if (name.size() == rest.size()) {  // the page's own links are relative to the folder
-        net::HttpResponse moved = json(308, "");
-        moved.headers.push_back({"Location", request.path + "/"});
-        reply.answer(std::move(moved));
-        return;
+        return reply.answer({308, "application/json", "", {{"Location", request.path + "/"}}});
     }
     request.path.erase(0, below.size() + name.size());
     ((*found)->api().*api)(std::move(request), std::move(reply));
@@ -154,7 +137,7 @@ void DeploymentRoutes::list(net::Reply reply) const {
         w.end_object();
     }
     w.end_array().end_object();
-    reply.answer(json(200, std::move(body)));
+    reply.answer({200, "application/json", std::move(body)});
 }
 
 void DeploymentRoutes::ready(net::Reply reply) const {
@@ -169,7 +152,7 @@ void DeploymentRoutes::ready(net::Reply reply) const {
         w.end_object();
     }
     w.end_object().end_object();
-    reply.answer(json(all ? 200 : 503, std::move(body)));
+    reply.answer({all ? 200U : 503U, "application/json", std::move(body)});
 }
 
 // Counted on the loop, written as text beside it, as one deployment's are.
@@ -190,10 +173,7 @@ void DeploymentRoutes::metrics(net::Reply reply) {
     boost::asio::post(texts_, [&io = io_, values, waiting] {
         const auto text = std::make_shared<const std::string>(values->text());
         boost::asio::post(io, [text, waiting] {
-            net::HttpResponse response;
-            response.content_type = "text/plain; version=0.0.4; charset=utf-8";
-            response.shared_body = text;
-            waiting->answer(std::move(response));
+            waiting->answer({200, "text/plain; version=0.0.4; charset=utf-8", "", {}, text});
         });
     });
 }
@@ -207,9 +187,7 @@ void DeploymentRoutes::index(net::Reply reply) const {
         page.append(d->name()).append("</a></li>");
     }
     page += "</ul><p><a href=\"v1/deployments\">GPU allocation</a></p></html>\n";
-    net::HttpResponse response = json(200, std::move(page));
-    response.content_type = "text/html; charset=utf-8";
-    reply.answer(std::move(response));
+    reply.answer({200, "text/html; charset=utf-8", std::move(page)});
 }
 
 }  // namespace dynaplan::app
