@@ -306,12 +306,6 @@ void DeploymentFacts::give_to(LoadedConfig& loaded) const {
 }
 
 DeploymentRead read_deployment(const LoadedConfig& given, const Environment& environment) {
-    if (!graph_name(given.config)) {
-        return refused(
-            "environment kubernetes needs the name of the DynamoGraphDeployment in DYN_PARENT_DGD_K8S_NAME "
-            "or kubernetes.graph; to use an external scheduler, set environment: virtual",
-            true);
-    }
     const auto access = kube_access(given.config.kubernetes, environment);
     if (!access) return refused(access.error().message, true);
     boost::asio::io_context io{1};

@@ -51,7 +51,7 @@ struct DeploymentRead {
     std::vector<std::string> remarks;   // for the log
 };
 // Asks the API server, and waits for one that does not answer for kubernetes.start_timeout_s. Blocks: before
-// the loop runs.
+// the loop runs. The preflight check has made sure that the graph has a name.
 DeploymentRead read_deployment(const LoadedConfig&, const Environment&);
 
 // Everything that the graph says, or lacks, as far as the configuration does not help out. Pure.
