@@ -136,6 +136,7 @@ Result<std::string_view> InputFile::read() {
     if (!std::exchange(first_, false)) {
         if (const auto filled = fill(); !filled) return tl::unexpected{filled.error()};
     }
+    done_ += piece_.size();
     return std::string_view{piece_};
 }
 

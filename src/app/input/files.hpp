@@ -44,7 +44,13 @@ public:
     [[nodiscard]] std::string_view head() const { return head_; }
     // The next piece; empty at the end.
     Result<std::string_view> read();
-    void close();  // nothing more is read
+    // Gives the next piece to a reader that needs more, or tells it the end.
+    Result<void> feed(auto& reader) {
+        return read().map(
+            [&](std::string_view piece) { piece.empty() ? reader.finish() : reader.feed(piece); });
+    }
+    [[nodiscard]] std::uint64_t done() const { return done_; }  // bytes read so far
+    void close();                                               // nothing more is read
     // The rest at once; refuses more than `limit` bytes.
     Result<std::string> read_all(std::uint64_t limit);
 
@@ -57,6 +63,7 @@ private:
     std::string path_;
     std::unique_ptr<std::FILE, Close> file_;
     std::uint64_t size_ = 0;
+    std::uint64_t done_ = 0;
     std::string head_;
     std::string piece_;
     bool first_ = true;    // of a pipe: piece_ holds the first one, which nobody has taken yet

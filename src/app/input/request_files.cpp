@@ -22,12 +22,11 @@ Result<void> feed_request_file(const std::string& path, wire::RequestTraceReader
     if (input->kind() == InputKind::journal)
         return failure(path + ": is a journal, not a request trace; use `dynaplan simulate --from`");
     Progress progress;
-    for (std::uint64_t done = 0; !interrupted();) {
+    while (!interrupted()) {
         const auto piece = input->read();
         if (!piece) return tl::unexpected{piece.error()};
         if (piece->empty() || !reader.feed(*piece)) return {};
-        done += piece->size();
-        progress.show("reading " + path, done, input->size());
+        progress.show("reading " + path, input->done(), input->size());
     }
     return failure(path + ": interrupted");
 }

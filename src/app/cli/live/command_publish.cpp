@@ -14,6 +14,7 @@
 #include "app/cli/live/publish_outlet.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
+#include "app/serve/serve_clock.hpp"
 #include "core/plural.hpp"
 #include "wire/fpm/fpm_encode.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
@@ -49,7 +50,7 @@ public:
         bytes_.clear();
         wire::encode_fpm(record.fpm, bytes_);
         for (;;) {
-            const auto sent = outlet_.send(record.component, bytes_, wall_ms());
+            const auto sent = outlet_.send(record.component, bytes_, clock_.wall_ms());
             if (!sent) return tl::unexpected{sent.error()};
             if (*sent) break;
             if (interrupted()) return {};  // a reader is behind: nothing is dropped
@@ -62,10 +63,6 @@ public:
     [[nodiscard]] std::uint64_t left_out() const { return left_out_; }
 
 private:
-    static std::int64_t wall_ms() {
-        const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-        return std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
-    }
     void keep_pace(std::int64_t at_ms) {
         using std::chrono::steady_clock;
         if (options_.speed <= 0.0) return;
@@ -83,6 +80,7 @@ private:
 
     Outlet& outlet_;
     const PublishOptions& options_;
+    ServeClock clock_;
     std::string bytes_;
     std::int64_t first_ms_ = 0;
     std::chrono::steady_clock::time_point started_;
@@ -91,9 +89,8 @@ private:
 };
 
 bool wait_for_readers(Outlet& outlet, const PublishOptions& options) {
-    if (!outlet.tells_readers()) return true;
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::duration<double>{options.wait_s};
-    while (outlet.readers() < options.subscribers) {
+    while (outlet.readers().value_or(options.subscribers) < options.subscribers) {
         if (interrupted() || std::chrono::steady_clock::now() >= deadline) return false;
         std::this_thread::sleep_for(look_again);
     }
@@ -110,9 +107,7 @@ Result<std::uint64_t> publish_file(const std::string& path, Sender& sender) {
     // Lines of the step protocol are not for a bus.
     for (Step step = reader.next(); step != Step::end && !interrupted(); step = reader.next()) {
         if (step == Step::need_more) {
-            const auto piece = input->read();
-            if (!piece) return failure(piece.error().message);
-            piece->empty() ? reader.finish() : reader.feed(*piece);
+            if (const auto fed = input->feed(reader); !fed) return tl::unexpected{fed.error()};
         } else if (step == Step::record) {
             if (const auto taken = sender.take(reader.record()); !taken) return tl::unexpected{taken.error()};
         } else if (step == Step::refused) {

@@ -34,7 +34,7 @@ public:
         return {};
     }
     [[nodiscard]] std::string where() const override { return publisher_->endpoint(); }
-    [[nodiscard]] int readers() override { return publisher_->subscribers(); }
+    [[nodiscard]] std::optional<int> readers() override { return publisher_->subscribers(); }
     Result<bool> send(std::string_view, std::string_view payload, std::int64_t) override {
         return publisher_->send(payload);
     }
@@ -66,8 +66,9 @@ public:
     [[nodiscard]] std::string where() const override {
         return direct_ ? direct_->endpoint() : request_.broker;
     }
-    [[nodiscard]] int readers() override { return direct_ ? direct_->subscribers() : 0; }
-    [[nodiscard]] bool tells_readers() const override { return direct_ != nullptr; }
+    [[nodiscard]] std::optional<int> readers() override {
+        return direct_ ? std::optional{direct_->subscribers()} : std::nullopt;
+    }
     Result<bool> send(std::string_view component, std::string_view payload,
                       std::int64_t published_at_ms) override {
         const auto at = static_cast<std::uint64_t>(published_at_ms);
@@ -108,8 +109,6 @@ public:
     explicit NatsOutlet(const OutletRequest& request) : request_{request} {}
 
     [[nodiscard]] std::string where() const override { return bus::shown(request_.nats.server); }
-    [[nodiscard]] int readers() override { return 0; }
-    [[nodiscard]] bool tells_readers() const override { return false; }
     Result<bool> send(std::string_view component, std::string_view payload,
                       std::int64_t published_at_ms) override {
         auto publisher = publisher_of(component);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,8 +36,7 @@ public:
     // Where readers find it, for people and scripts.
     [[nodiscard]] virtual std::string where() const = 0;
     // How many readers have subscribed by now; none where the bus does not tell.
-    [[nodiscard]] virtual int readers() = 0;
-    [[nodiscard]] virtual bool tells_readers() const { return true; }
+    [[nodiscard]] virtual std::optional<int> readers() { return std::nullopt; }
     // False: a reader is behind and nothing was sent; ask again. `component`: of the recording.
     virtual Result<bool> send(std::string_view component, std::string_view payload,
                               std::int64_t published_at_ms) = 0;

@@ -39,17 +39,13 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
     // A file of the protocol is read line by line; a line that is longer than the reader's limit is refused.
     using Got = wire::TraceLines::Got;
     wire::TraceLines lines{{.line_bytes_max = wire::step_line_bytes_max}};
-    std::uint64_t done = 0;
     for (Got got = lines.next(); got != Got::end && !interrupted(); got = lines.next()) {
         if (got == Got::need_more) {
-            const auto piece = input.read();
-            if (!piece) {
-                job.problem(piece.error().message);
+            if (const auto fed = input.feed(lines); !fed) {
+                job.problem(fed.error().message);
                 break;
             }
-            piece->empty() ? lines.finish() : lines.feed(*piece);
-            done += piece->size();
-            progress.show("replaying " + input.path(), done, input.size());
+            progress.show("replaying " + input.path(), input.done(), input.size());
         } else if (got == Got::too_long) {
             job.refusals.add("too_long", input.path(), lines.number(), "longer than 1 MiB");
         } else if (const auto taken = player.take_line(lines.text(), lines.number()); !taken) {

@@ -27,7 +27,6 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
     recording.begin_file(input.path());
     using Step = wire::TraceReader::Step;
     wire::TraceReader reader;
-    std::uint64_t done = 0;
     for (Step step = reader.next(); step != Step::end; step = reader.next()) {
         if (step == Step::record) recording.take(reader.record(), reader.line_number());
         if (step == Step::other) recording.take_line(reader.text(), reader.line_number());
@@ -36,14 +35,11 @@ void read_file(ReplayJob& job, InputFile& input, replay::Recording& recording, P
                              wire::explain_trace_line(reader.error(), reader.text()));
         if (step != Step::need_more) continue;
         if (interrupted()) break;
-        const auto piece = input.read();
-        if (!piece) {
-            job.problem(piece.error().message);
+        if (const auto fed = input.feed(reader); !fed) {
+            job.problem(fed.error().message);
             break;
         }
-        piece->empty() ? reader.finish() : reader.feed(*piece);
-        done += piece->size();
-        progress.show("reading " + input.path(), done, input.size());
+        progress.show("reading " + input.path(), input.done(), input.size());
     }
     input.close();
     job.damaged(input.path(), reader.damage(), reader.counts().damages);

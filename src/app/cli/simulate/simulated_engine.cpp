@@ -22,7 +22,6 @@ Result<void> read_trace(const std::string& path, sim::PassLearner& learner,
     if (input->kind() == InputKind::journal) return failure(path + ": is a journal; use --from");
     wire::TraceReader reader;
     Progress progress;
-    std::uint64_t bytes = 0;
     std::uint64_t invalid = 0;
     std::string first_invalid;
     for (Step step = reader.next(); step != Step::end; step = reader.next()) {
@@ -34,15 +33,8 @@ Result<void> read_trace(const std::string& path, sim::PassLearner& learner,
         }
         if (step != Step::need_more) continue;
         if (interrupted()) return failure(path + ": interrupted");
-        const auto piece = input->read();
-        if (!piece) return tl::unexpected{piece.error()};
-        if (piece->empty()) {
-            reader.finish();
-        } else {
-            reader.feed(*piece);
-        }
-        bytes += piece->size();
-        progress.show("reading " + path, bytes, input->size());
+        if (auto fed = input->feed(reader); !fed) return fed;
+        progress.show("reading " + path, input->done(), input->size());
     }
     if (reader.counts().records == 0) return failure(path + ": contains no FPM records" + first_invalid);
     for (const wire::TraceDamage& damage : reader.damage()) warnings.push_back(damage_line(path, damage));
