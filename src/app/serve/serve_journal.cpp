@@ -12,6 +12,7 @@
 
 #include "app/config/config_describe.hpp"
 #include "app/input/files.hpp"
+#include "app/input/journal_files.hpp"
 #include "app/version.hpp"
 #include "core/fields/config_field.hpp"
 #include "observe/journal/newest_checkpoint.hpp"
@@ -25,15 +26,13 @@ namespace dynaplan::app {
 
 namespace {
 
-constexpr std::uint64_t segment_most = std::uint64_t{8} << 30U;  // as `dynaplan replay` takes at most
-
 // The segment's events, played to the planner that stands at its checkpoint. What cannot be read any more is
 // the end: a killed process leaves a torn tail.
 Result<void> play(const std::string& path, plan::LoadedState& state, TimePoint& at,
                   std::string& config_json) {
     auto input = InputFile::open(path);
     if (!input) return tl::unexpected{input.error()};
-    const auto bytes = input->read_all(segment_most);
+    const auto bytes = input->read_all(journal_segment_bytes_max);
     if (!bytes) return tl::unexpected{bytes.error()};
     auto reader = wire::JournalReader::open(*bytes);
     if (!reader) return tl::unexpected{reader.error()};
