@@ -24,7 +24,4 @@ std::string config_schema();
 // Markdown tables, one per section. Ends with a newline.
 std::string config_reference();
 
-// "file planner.yaml:3", "flag --ttft", "environment PROMETHEUS_ENDPOINT", "preset dynaplan" or "default".
-std::string origin_text(const Origin&);
-
 }  // namespace dynaplan::app

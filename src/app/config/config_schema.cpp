@@ -2,20 +2,14 @@
 
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
+#include "app/config/config_value.hpp"
 
 namespace dynaplan::app {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json json_of(const FieldInfo& f, const FieldValue& written) {
-    const FieldValue v = written_form(f, written);
-    if (const auto* b = std::get_if<bool>(&v)) return *b;
-    if (const auto* i = std::get_if<std::int64_t>(&v)) return *i;
-    if (const auto* text = std::get_if<std::string>(&v)) return *text;
-    if (const auto* d = std::get_if<double>(&v)) return *d;
-    return nullptr;
-}
+Json json_of(const FieldInfo& f, const FieldValue& v) { return json_value<Json>(written_form(f, v)); }
 
 // Whole bounds are written as whole numbers.
 Json bound(double b) {

@@ -3,25 +3,25 @@
 
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
+#include "app/config/config_value.hpp"
 
 namespace dynaplan::app {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json json_of(const FieldValue& v) {
-    if (const auto* b = std::get_if<bool>(&v)) return *b;
-    if (const auto* i = std::get_if<std::int64_t>(&v)) return *i;
-    if (const auto* d = std::get_if<double>(&v)) return *d;
-    if (const auto* text = std::get_if<std::string>(&v)) return *text;
-    return nullptr;
-}
-
 std::string dumped(const Json& json, int indent = -1) {
     return json.dump(indent, ' ', false, Json::error_handler_t::replace);
 }
 
 constexpr const char* hidden = "(hidden)";
+
+// "file planner.yaml:3", "flag --ttft", "environment PROMETHEUS_ENDPOINT", "preset dynaplan" or "default".
+std::string origin_text(const Origin& o) {
+    constexpr std::array kinds{"default", "preset ", "environment ", "file ", "flag "};
+    const std::string place = o.place + (o.line > 0 ? ":" + std::to_string(o.line) : "");
+    return kinds.at(static_cast<std::size_t>(o.kind)) + (o.kind == Origin::Kind::standard ? "" : place);
+}
 
 // A field of the effective configuration.
 struct Shown {
@@ -53,7 +53,7 @@ Shown shown_of(const Row& row, const LoadedConfig& loaded) {
         const FieldValue v =
             written_form(info, row.planner != nullptr ? row.planner->get(loaded.config.planner)
                                                       : row.app->get(loaded.config));
-        s.value = json_of(v);
+        s.value = json_value<Json>(v);
         // Text is quoted, so that any YAML reader takes it as text; numbers, switches and enumerated words
         // stand bare.
         s.yaml = info.type == FieldType::text ? dumped(s.value) : text_of(v);
@@ -89,19 +89,6 @@ Json config_json(const LoadedConfig& loaded) {
 }
 
 }  // namespace
-
-std::string origin_text(const Origin& o) {
-    std::string place = o.place;
-    if (o.line > 0) place += ":" + std::to_string(o.line);
-    switch (o.kind) {
-        case Origin::Kind::standard: return "default";
-        case Origin::Kind::preset: return "preset " + place;
-        case Origin::Kind::environment: return "environment " + place;
-        case Origin::Kind::file: return "file " + place;
-        case Origin::Kind::flag: return "flag " + place;
-    }
-    return "default";
-}
 
 std::string show_config(const LoadedConfig& loaded) {
     constexpr std::size_t comment_column = 56;

@@ -18,4 +18,14 @@ Result<FieldValue> parse_single(const FieldInfo&, const Node&);
 // Dynamo's legacy flags once took seconds, so `from_flag` also suspects an ITL of a few milliseconds.
 std::string unit_warning(const FieldInfo&, const FieldValue&, bool from_flag = false);
 
+// `Json` is a type of nlohmann's, whose header only source files include.
+template <class Json>
+Json json_value(const FieldValue& value) {
+    if (const auto* b = std::get_if<bool>(&value)) return *b;
+    if (const auto* i = std::get_if<std::int64_t>(&value)) return *i;
+    if (const auto* d = std::get_if<double>(&value)) return *d;
+    if (const auto* text = std::get_if<std::string>(&value)) return *text;
+    return nullptr;
+}
+
 }  // namespace dynaplan::app

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "app/cli/simulate/simulate_verdict.hpp"
+#include "app/config/config_value.hpp"
 #include "core/plural.hpp"
 #include "core/reasons.hpp"
 #include "observe/report_page.hpp"
@@ -158,11 +159,7 @@ ordered_json inputs_of(const std::vector<Input>& inputs) {
     ordered_json out;
     for (const Input& input : inputs) {
         ordered_json& entry = out[input.name];
-        std::visit(
-            [&](const auto& value) {
-                if constexpr (!std::is_same_v<decltype(value), const std::monostate&>) entry["value"] = value;
-            },
-            input.value);
+        entry["value"] = json_value<ordered_json>(input.value);
         entry["origin"] = origins.at(static_cast<std::size_t>(input.origin));
         if (!input.from.empty()) entry["from"] = input.from;
         entry["change"] = input.change;
