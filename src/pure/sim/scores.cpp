@@ -8,14 +8,6 @@ namespace dynaplan::sim {
 
 namespace {
 
-// The value that the given part of the list does not exceed.
-Millis quantile(std::vector<Millis>& values, double part) {
-    if (values.empty()) return Millis{0.0};
-    const auto n = static_cast<std::size_t>(part * static_cast<double>(values.size() - 1));
-    std::nth_element(values.begin(), values.begin() + static_cast<std::ptrdiff_t>(n), values.end());
-    return values[n];
-}
-
 double part_of(std::int64_t met, std::int64_t all) {
     return all == 0 ? 1.0 : static_cast<double>(met) / static_cast<double>(all);
 }

@@ -2,6 +2,7 @@
 // targets turned round.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <limits>
@@ -12,6 +13,16 @@
 #include "sim/engine.hpp"
 
 namespace dynaplan::sim {
+
+// The value that the given part of the list does not exceed; zero of an empty list. Reorders the list.
+template <class T>
+T quantile(std::vector<T>& values, double part) {
+    if (values.empty()) return T{0.0};
+    const auto nth =
+        values.begin() + static_cast<std::ptrdiff_t>(part * static_cast<double>(values.size() - 1));
+    std::nth_element(values.begin(), nth, values.end());
+    return *nth;
+}
 
 struct TargetChange {
     TimePoint at{};

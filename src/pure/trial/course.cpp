@@ -9,14 +9,6 @@ namespace dynaplan::trial {
 
 namespace {
 
-// The value that 95 % of the list do not exceed.
-Millis p95(std::vector<Millis>& values) {
-    if (values.empty()) return Millis{0.0};
-    const auto n = static_cast<std::ptrdiff_t>(0.95 * static_cast<double>(values.size() - 1));
-    std::nth_element(values.begin(), values.begin() + n, values.end());
-    return values[static_cast<std::size_t>(n)];
-}
-
 Millis mean(const std::vector<Millis>& values) {
     Millis sum{0.0};
     for (const Millis v : values) sum += v;
@@ -53,8 +45,8 @@ public:
             if (std::ssize(lists.ttft) < s.known) continue;
             s.ttft = mean(lists.ttft);
             s.itl = mean(lists.itl);
-            s.ttft_p95 = p95(lists.ttft);
-            s.itl_p95 = p95(lists.itl);
+            s.ttft_p95 = sim::quantile(lists.ttft, 0.95);
+            s.itl_p95 = sim::quantile(lists.itl, 0.95);
             incomplete.erase(i);
         }
         const std::vector<TimePoint> overdue = fleet_.overdue();

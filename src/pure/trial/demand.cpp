@@ -4,6 +4,8 @@
 #include <cmath>
 #include <cstdint>
 
+#include "sim/scores.hpp"
+
 namespace dynaplan::trial {
 
 namespace {
@@ -116,9 +118,7 @@ Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arr
 Replicas Demand::quantile(Role role, double part, Replicas least) const {
     std::vector<double> values = busy_[role];
     if (values.empty()) return least;
-    const auto n = static_cast<std::ptrdiff_t>(part * static_cast<double>(values.size() - 1));
-    std::nth_element(values.begin(), values.begin() + n, values.end());
-    return std::max(least, Replicas{std::llround(std::ceil(values[static_cast<std::size_t>(n)]))});
+    return std::max(least, Replicas{std::llround(std::ceil(sim::quantile(values, part)))});
 }
 
 }  // namespace dynaplan::trial
