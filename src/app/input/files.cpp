@@ -174,16 +174,22 @@ Result<void> OutputFile::close() {
     return failure(path_ + ": failed to write: " + reason_of(errno));
 }
 
+Result<void> write_in_place(const std::string& path, std::string_view text) {
+    auto file = OutputFile::create(path);
+    if (!file) return tl::unexpected{file.error()};
+    return file->write(text).and_then([&] { return file->close(); });
+}
+
 Result<void> write_whole(const std::string& path, std::string_view text) {
     std::error_code ignored;
     const auto status = std::filesystem::status(path, ignored);
-    const bool device = std::filesystem::exists(status) && !std::filesystem::is_regular_file(status);
-    const std::string unfinished = device ? path : path + ".new";  // a pipe or a terminal stays what it is
+    // A pipe or a terminal stays what it is.
+    if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status))
+        return write_in_place(path, text);
+    const std::string unfinished = path + ".new";
     auto file = OutputFile::create(unfinished);
     if (!file) return tl::unexpected{file.error()};
-    Result<void> done = file->write(text);
-    if (done) done = file->close();
-    if (device) return done;
+    Result<void> done = file->write(text).and_then([&] { return file->close(); });
     if (done && std::rename(unfinished.c_str(), path.c_str()) != 0)
         done = failure(path + ": failed to write: " + reason_of(errno));
     if (!done) static_cast<void>(std::remove(unfinished.c_str()));

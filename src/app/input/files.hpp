@@ -30,6 +30,10 @@ enum class InputKind : std::uint8_t {
     core_scenario,  // planner-core-scenario/1
 };
 
+struct CloseFile {
+    void operator()(std::FILE* f) const { std::fclose(f); }
+};
+
 class InputFile {
 public:
     static constexpr std::size_t piece_bytes = std::size_t{1} << 20U;
@@ -55,13 +59,10 @@ public:
     Result<std::string> read_all(std::uint64_t limit);
 
 private:
-    struct Close {
-        void operator()(std::FILE* f) const { std::fclose(f); }
-    };
     Result<void> fill();
 
     std::string path_;
-    std::unique_ptr<std::FILE, Close> file_;
+    std::unique_ptr<std::FILE, CloseFile> file_;
     std::uint64_t size_ = 0;
     std::uint64_t done_ = 0;
     std::string head_;
@@ -79,13 +80,11 @@ public:
     Result<void> close();
 
 private:
-    struct Close {
-        void operator()(std::FILE* f) const { std::fclose(f); }
-    };
     std::string path_;
-    std::unique_ptr<std::FILE, Close> file_;
+    std::unique_ptr<std::FILE, CloseFile> file_;
 };
 
+Result<void> write_in_place(const std::string& path, std::string_view text);
 // Writes a whole file, under another name first: who reads it never sees half of it.
 Result<void> write_whole(const std::string& path, std::string_view text);
 

@@ -109,9 +109,7 @@ Result<void> write_page(const std::vector<ForecastTrial>& rows, const std::vecto
         data["predictors"].push_back({{"name", r.predictor}, {"about", about}, {"forecasts", r.forecasts}});
     }
     const std::string text = data.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-    auto file = OutputFile::create(*a.html);
-    if (!file) return tl::unexpected{file.error()};
-    return file->write(observe::report_page(text)).and_then([&] { return file->close(); });
+    return write_in_place(*a.html, observe::report_page(text));
 }
 
 std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {

@@ -34,13 +34,6 @@ struct Arguments {
     std::optional<std::string> html;
 };
 
-Result<void> write_page(const std::string& path, const std::string& page) {
-    auto file = OutputFile::create(path);
-    if (!file) return tl::unexpected{file.error()};
-    if (auto written = file->write(page); !written) return written;
-    return file->close();
-}
-
 int run(Arguments& a, const CLI::App& command) {
     for (const CLI::Option* option : command.parse_order()) a.request.flags.insert(option->get_name());
     tell_lines("warning: ", a.flags.warnings());
@@ -80,7 +73,7 @@ int run(Arguments& a, const CLI::App& command) {
     }
     const std::string summary = summary_json(*simulation, a.run, comparison);
     if (a.html) {
-        const auto written = write_page(*a.html, simulation_page(summary, comparison));
+        const auto written = write_in_place(*a.html, simulation_page(summary, comparison));
         if (!written) return tell_failure("simulate", written.error().message);
     }
     print_output(a.json ? summary : summary_text(summary));
