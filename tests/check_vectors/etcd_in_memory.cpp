@@ -1,7 +1,6 @@
 #include "check_vectors/etcd_in_memory.hpp"
 
 #include <algorithm>
-#include <compare>
 #include <utility>
 #include <variant>
 
@@ -11,32 +10,10 @@ namespace {
 
 using net::EtcdField;
 using net::EtcdPair;
-using net::EtcdRelation;
 
 bool lies_in(const std::string& key, const net::EtcdSpan& span) {
     if (span.range_end.empty()) return key == span.key;
     return key >= span.key && key < span.range_end;
-}
-
-std::int64_t number_of(const EtcdPair& pair, EtcdField field) {
-    switch (field) {
-        case EtcdField::version: return pair.version;
-        case EtcdField::create_revision: return pair.create_revision;
-        case EtcdField::mod_revision: return pair.mod_revision;
-        case EtcdField::lease: return pair.lease;
-        case EtcdField::value: break;
-    }
-    return 0;
-}
-
-bool stands_so(std::strong_ordering order, EtcdRelation relation) {
-    switch (relation) {
-        case EtcdRelation::equal: return order == std::strong_ordering::equal;
-        case EtcdRelation::not_equal: return order != std::strong_ordering::equal;
-        case EtcdRelation::greater: return order == std::strong_ordering::greater;
-        case EtcdRelation::less: return order == std::strong_ordering::less;
-    }
-    return false;
 }
 
 }  // namespace
@@ -52,11 +29,9 @@ net::EtcdListing EtcdInMemory::list(const net::EtcdSpan& span) const {
 
 bool EtcdInMemory::holds(const net::EtcdCompare& compare) const {
     const auto found = pairs_.find(compare.key);
-    if (compare.field == EtcdField::value) {
-        return found != pairs_.end() && stands_so(found->second.value <=> compare.text, compare.relation);
-    }
     const EtcdPair pair = found == pairs_.end() ? EtcdPair{} : found->second;
-    return stands_so(number_of(pair, compare.field) <=> compare.number, compare.relation);
+    return compare.number ==
+           (compare.field == EtcdField::create_revision ? pair.create_revision : pair.mod_revision);
 }
 
 bool EtcdInMemory::is_refused(const std::vector<net::EtcdOperation>& branch) {

@@ -42,17 +42,13 @@ struct EtcdListing {
     std::vector<EtcdPair> pairs;
 };
 
-enum class EtcdField { version, create_revision, mod_revision, lease, value };
-enum class EtcdRelation { equal, not_equal, greater, less };
+enum class EtcdField { create_revision, mod_revision };
 
-// Holds when the key's field stands so to what is given: `number`, or `text` for the value. A key that is not
-// there has zeros; a comparison of its value never holds.
+// Holds when the key's field equals `number`. A key that is not there has zeros.
 struct EtcdCompare {
     std::string key;
     EtcdField field = EtcdField::mod_revision;
     std::int64_t number = 0;
-    std::string text{};
-    EtcdRelation relation = EtcdRelation::equal;
 };
 
 // Without a lease the key stays, and a lease that it had is taken off it.

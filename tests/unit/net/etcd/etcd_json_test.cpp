@@ -27,12 +27,12 @@ TEST_CASE("etcd json: keys and values are base64, numbers are texts, an absent e
 TEST_CASE("etcd json: a transaction has its comparisons and both branches") {
     EtcdTransaction t;
     t.compare = {{.key = "a", .field = EtcdField::mod_revision, .number = 4},
-                 {.key = "b", .field = EtcdField::value, .text = "v", .relation = EtcdRelation::not_equal}};
+                 {.key = "b", .field = EtcdField::create_revision, .number = 0}};
     t.success = {EtcdPut{"a", "x", 9}, EtcdPut{"b", "", 0}, EtcdDelete{{"c", "d"}}};
     t.failure = {EtcdRead{{"a", ""}}};
     CHECK(etcd_transaction_request(t) ==
           R"({"compare":[{"key":"YQ==","target":"MOD","result":"EQUAL","mod_revision":"4"},)"
-          R"({"key":"Yg==","target":"VALUE","result":"NOT_EQUAL","value":"dg=="}],)"
+          R"({"key":"Yg==","target":"CREATE","result":"EQUAL","create_revision":"0"}],)"
           R"("success":[{"request_put":{"key":"YQ==","value":"eA==","lease":"9"}},)"
           R"({"request_put":{"key":"Yg==","value":""}},)"
           R"({"request_delete_range":{"key":"Yw==","range_end":"ZA=="}}],)"
