@@ -16,7 +16,7 @@ std::optional<port::ReadAnswer> EtcdKeysStore::read() {
 std::optional<CommitAnswer> EtcdKeysStore::commit(const port::Transaction& wanted) {
     const auto made = connector::make_etcd_commit(wanted, keys_, picture_, {},
                                                   connector::EtcdStoreOptions{}.record_bytes_max);
-    const auto answer = made ? etcd_.transact(made->transaction) : std::nullopt;
+    const auto answer = made ? etcd_.transact(*made) : std::nullopt;
     if (!answer) return CommitAnswer{CommitResult::failed, 0, std::nullopt};
     if (!answer->succeeded) {
         picture_.replace(answer->listings.at(0));

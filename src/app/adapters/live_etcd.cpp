@@ -43,7 +43,7 @@ public:
     [[nodiscard]] bool another_leads() const override { return !leads_ && !leader_.holder().empty(); }
     [[nodiscard]] bool stale() const override { return store_.stale(); }
     [[nodiscard]] std::uint64_t acknowledged_ahead() const override {
-        return store_.counts().future_acknowledgements;
+        return store_.future_acknowledgements();
     }
     void start(StoreCallbacks callbacks) override {
         callbacks_ = std::move(callbacks);

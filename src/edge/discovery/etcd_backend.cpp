@@ -33,6 +33,7 @@ void EtcdBackend::scope_changed() {
             take_events(events);
         };
         callbacks.on_stale = [this, &entry](const std::string& why) {
+            ++breaks_;
             entry.trouble = why;
             tell_state();
         };
@@ -92,18 +93,6 @@ void EtcdBackend::tell_state() {
     if (now == state_) return;
     state_ = now;
     if (options_.on_state) options_.on_state(now);
-}
-
-net::EtcdWatchCounts EtcdBackend::counts() const {
-    net::EtcdWatchCounts sum;
-    for (const auto& entry : watched_) {
-        const net::EtcdWatchCounts& c = entry->watch->counts();
-        sum.listings += c.listings;
-        sum.breaks += c.breaks;
-        sum.compactions += c.compactions;
-        sum.events += c.events;
-    }
-    return sum;
 }
 
 }  // namespace dynaplan::discovery

@@ -47,8 +47,8 @@ public:
     void scope_changed();
 
     [[nodiscard]] const SourceState& state() const { return state_; }
-    // Of all prefixes together.
-    [[nodiscard]] net::EtcdWatchCounts counts() const;
+    // Of the watches of all prefixes, and of the attempts to repair them.
+    [[nodiscard]] std::uint64_t breaks() const { return breaks_; }
 
 private:
     struct Watched {
@@ -69,6 +69,7 @@ private:
     Roster& roster_;
     std::vector<std::unique_ptr<Watched>> watched_;
     SourceState state_;
+    std::uint64_t breaks_ = 0;
     std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
 };
 

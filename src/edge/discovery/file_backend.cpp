@@ -62,7 +62,7 @@ public:
         changes_.close();
     }
     [[nodiscard]] const SourceState& state() const { return state_; }
-    [[nodiscard]] const FileBackendCounts& counts() const { return counts_; }
+    [[nodiscard]] std::uint64_t scans() const { return scans_; }
 
 private:
     void scan() {
@@ -70,13 +70,12 @@ private:
         watch_folders();
         scanned_at_ = Clock::now();
         const auto result = view_.scan(scanned_at_, std::chrono::system_clock::now());
-        ++counts_.scans;
+        ++scans_;
         if (closed_) return;
         SourceState now = state_;
         now.stale = !result;
         now.reason = result ? std::string{} : "discovery: " + result.error().message;
         now.complete = now.complete || result;
-        if (!result) ++counts_.failed_scans;
         if (!(now == state_)) {
             state_ = now;
             if (options_.on_state) options_.on_state(now);
@@ -111,7 +110,6 @@ private:
                             });
     }
     void take_changes() {
-        ++counts_.wakes;
         alignas(inotify_event) std::array<char, 4096> bytes{};
         for (int i = 0; i < reads_most; ++i) {
             const ssize_t n = ::read(changes_.native_handle(), bytes.data(), bytes.size());
@@ -153,7 +151,7 @@ private:
     std::optional<Clock::time_point> due_;
     Clock::time_point scanned_at_{};
     SourceState state_;
-    FileBackendCounts counts_;
+    std::uint64_t scans_ = 0;
     bool closed_ = false;
 };
 
@@ -166,6 +164,6 @@ FileBackend::~FileBackend() { watch_->close(); }
 
 void FileBackend::scope_changed() { watch_->scope_changed(); }
 const SourceState& FileBackend::state() const { return watch_->state(); }
-const FileBackendCounts& FileBackend::counts() const { return watch_->counts(); }
+std::uint64_t FileBackend::scans() const { return watch_->scans(); }
 
 }  // namespace dynaplan::discovery

@@ -26,12 +26,6 @@ struct FileBackendOptions {
     OnSourceState on_state;
 };
 
-struct FileBackendCounts {
-    std::uint64_t scans = 0;
-    std::uint64_t failed_scans = 0;
-    std::uint64_t wakes = 0;  // by a watched folder
-};
-
 class FileBackend {
 public:
     // Reads the store once, then goes on by itself. A store that is not there yet is waited for.
@@ -44,7 +38,7 @@ public:
     void scope_changed();
 
     [[nodiscard]] const SourceState& state() const;
-    [[nodiscard]] const FileBackendCounts& counts() const;
+    [[nodiscard]] std::uint64_t scans() const;
 
 private:
     class Watch;

@@ -76,7 +76,6 @@ TEST_CASE(
     a.lease = new_lease(a.desk);
     a.desk.open();
     CHECK(a.desk.take_lines() == Lines{"restored 7 2/4 published"});
-    CHECK(a.desk.store->counts().rehung == 3);
     REQUIRE(net::testing::revoke(a.loop, a.desk.client, old_lease));
     a.check_keys("2", "4", "7");
 }

@@ -71,7 +71,7 @@ TEST_CASE("etcd leader: one of two leads, the other sees who, and takes over at 
     CHECK(second.wait_until_leading());
     CHECK(released);
     CHECK(second.leader->holder() != "first");
-    CHECK(first.leader->counts().lost == 0);
+    CHECK(std::ranges::count(first.told, false) == 0);
 }
 
 TEST_CASE("etcd leader: both begin at once, and exactly one leads") {
@@ -98,7 +98,7 @@ TEST_CASE("etcd leader: after a crash the next one leads when the lease ends") {
     REQUIRE(run_until(loop, [&] { return second.leader->holder() == "first"; }));
     first->leader.reset();  // without a word to etcd
     REQUIRE(second.wait_until_leading());
-    CHECK(second.leader->counts().cleared == 0);
+    CHECK(second.leader->cleared() == 0);
 }
 
 TEST_CASE("etcd leader: it takes itself for deposed before its lease can end, and leads again later") {
@@ -124,7 +124,7 @@ TEST_CASE("etcd leader: it takes itself for deposed before its lease can end, an
     CHECK(leader.leader->holder().empty());
     server.thaw();
     CHECK(leader.wait_until_leading());
-    CHECK(leader.leader->counts().lost == 1);
+    CHECK(std::ranges::count(leader.told, false) == 1);
     REQUIRE(
         run_until(loop, [&] { return leader.trouble.back().empty() && leader.leader->holder() == "me"; }));
 }
@@ -141,7 +141,7 @@ TEST_CASE("etcd leader: after an outage longer than its lease it does not wait f
     // An etcd that starts lets each lease last for its whole time once more.
     server.start();
     CHECK(leader.wait_until_leading());
-    CHECK(leader.leader->counts().cleared == 1);
+    CHECK(leader.leader->cleared() == 1);
     CHECK(leader.told == std::vector<bool>{true, false, true});
 }
 
@@ -187,7 +187,6 @@ TEST_CASE("etcd leader: what an old leader writes late is refused by the store")
     REQUIRE(new_one.wait_until_leading());
     CHECK(desk.propose(2, 2, true) == Lines{"refused 1 store"});
     CHECK(desk.fenced == 1);
-    CHECK(desk.store->counts().fenced == 1);
     CHECK(desk.results.back() == CommitResult::failed);
     CHECK(desk.value(desk.keys.prefill) == "1");
     // Without a fence it does not even ask.

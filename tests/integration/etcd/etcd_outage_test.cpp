@@ -49,7 +49,6 @@ TEST_CASE("etcd outage: a lost answer is unknown, and the next attempt reads wha
     server.freeze();
     CHECK(desk.propose(2, 1) == Lines{"refused 1 store"});
     CHECK(desk.results.back() == CommitResult::unknown);
-    CHECK(desk.store->counts().unknown == 1);
     server.thaw();
     // What was sent may have been carried out when the server went on: then the decision stands, and is ours.
     REQUIRE(run_until(loop, [&] { return !net::testing::list(loop, desk.client, {"x", {}})->pairs.size(); }));

@@ -94,7 +94,7 @@ TEST_CASE("etcd store: complete raises the acknowledgement and never lowers it")
     CHECK(f.desk.value(f.desk.keys.acknowledged) == "0");
     f.desk.put(f.desk.keys.acknowledged, "41");
     REQUIRE(run_until(f.loop, [&] { return f.desk.store->seen().acknowledged == 41; }));
-    CHECK(f.desk.store->counts().future_acknowledgements == 1);
+    CHECK(f.desk.store->future_acknowledgements() == 1);
     const Lines remarks = f.desk.store->take_remarks();
     REQUIRE(remarks.size() == 1);
     CHECK(remarks[0].find("scaled_decision_id = 41 acknowledges a decision that was never published") !=
@@ -124,7 +124,6 @@ TEST_CASE("etcd store: keys that a reference coordinator left on its lease are t
     f.desk.put(f.desk.keys.acknowledged, "7", lease);
     f.desk.open();
     CHECK(f.desk.take_lines() == Lines{"restored 7 2/4 acknowledged"});
-    CHECK(f.desk.store->counts().rehung == 3);
     for (const std::string& key : {f.desk.keys.prefill, f.desk.keys.decode, f.desk.keys.current})
         CHECK(f.desk.pair(key)->lease == 0);
     CHECK_MESSAGE(f.desk.pair(f.desk.keys.acknowledged)->lease == lease, "this one is the client's");
@@ -316,7 +315,9 @@ TEST_CASE("etcd store: two coordinators and a client that acknowledges: numbers 
     }
     REQUIRE(published.size() == 100);
     for (std::size_t i = 0; i < published.size(); ++i) CHECK(published[i] == static_cast<DecisionId>(i));
-    CHECK(one.store->counts().conflicts + two.store->counts().conflicts >= 1);
+    CHECK(std::ranges::count(one.results, CommitResult::conflict) +
+              std::ranges::count(two.results, CommitResult::conflict) >=
+          1);
 }
 
 TEST_CASE("etcd store: a record that is too long is kept without its why; too many operations are refused") {
@@ -338,7 +339,6 @@ TEST_CASE("etcd store: a record that is too long is kept without its why; too ma
     record.reason = Reason::scale_up;
     record.why_json = std::string(500, 'x');
     CHECK(commit(t) == CommitResult::ok);
-    CHECK(desk.store->counts().records_cut == 1);
     REQUIRE(run_until(loop, [&] { return desk.store->seen().records.size() == 1; }));
     CHECK(desk.store->seen().records[0].why_json.empty());
     CHECK(desk.store->seen().records[0].reason == Reason::scale_up);

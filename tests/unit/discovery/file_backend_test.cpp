@@ -117,7 +117,6 @@ TEST_SUITE("unit") {
         std::filesystem::rename(r.store.root(), r.store.root() + "-moved");
         r.until([&] { return r.backend->state().stale; });
         CHECK(r.backend->state().complete);
-        CHECK(r.backend->counts().failed_scans > 0);
         std::filesystem::rename(r.store.root() + "-moved", r.store.root());
         r.until([&] { return !r.backend->state().stale; });
         CHECK(r.states.size() == 3);
@@ -133,7 +132,7 @@ TEST_SUITE("unit") {
             r.store.rename_in(card_key("backend", id), card_value(id));
         }
         r.until([&] { return r.rig.roster.state().workers.decode == files; });
-        CHECK(r.backend->counts().scans < 100);
+        CHECK(r.backend->scans() < 100);
     }
 
     TEST_CASE("file backend: it may be closed while something is due") {

@@ -24,11 +24,10 @@ EtcdCompare written_at(const std::string& key, std::int64_t revision) {
 
 }  // namespace
 
-Result<EtcdCommit> make_etcd_commit(const port::Transaction& wanted, const EtcdKeys& keys,
-                                    const EtcdPicture& known, const EtcdTerms& terms,
-                                    std::size_t record_bytes_max) {
-    EtcdCommit out;
-    net::EtcdTransaction& t = out.transaction;
+Result<net::EtcdTransaction> make_etcd_commit(const port::Transaction& wanted, const EtcdKeys& keys,
+                                              const EtcdPicture& known, const EtcdTerms& terms,
+                                              std::size_t record_bytes_max) {
+    net::EtcdTransaction t;
     t.compare.push_back(written_at(keys.current, static_cast<std::int64_t>(wanted.expected_revision)));
     if (terms.fence) t.compare.push_back(*terms.fence);
     t.failure.emplace_back(EtcdRead{net::etcd_prefix(keys.all)});
@@ -63,9 +62,7 @@ Result<EtcdCommit> make_etcd_commit(const port::Transaction& wanted, const EtcdK
     }
     for (const auto& [id, record] : records) {
         if (id < wanted.drop_below || id < 0) continue;
-        std::string value = etcd_record_value(record, record_bytes_max);
-        if (!record.why_json.empty() && value == etcd_record_value(record, 0)) ++out.records_cut;
-        put(keys.record(id), std::move(value));
+        put(keys.record(id), etcd_record_value(record, record_bytes_max));
     }
     if (wanted.drop_below > 0)
         t.success.emplace_back(net::EtcdDelete{{keys.record(0), keys.record(wanted.drop_below)}});
@@ -76,7 +73,7 @@ Result<EtcdCommit> make_etcd_commit(const port::Transaction& wanted, const EtcdK
     if (bytes > net::etcd_request_max)
         return failure("etcd: a transaction of " + std::to_string(bytes) + " bytes exceeds the limit of " +
                        std::to_string(net::etcd_request_max));
-    return out;
+    return t;
 }
 
 net::EtcdTransaction make_etcd_rehanging(const std::vector<net::EtcdPair>& pairs, const EtcdKeys& keys,

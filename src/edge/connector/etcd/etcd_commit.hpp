@@ -20,16 +20,11 @@ struct EtcdTerms {
     std::int64_t lease = 0;                   // that the coordinator's keys hang on; 0: none, and they stay
 };
 
-struct EtcdCommit {
-    net::EtcdTransaction transaction;  // its failure branch lists everything
-    std::size_t records_cut = 0;       // kept without their `why`
-};
-
 // `known` is the newest picture there is: the acknowledgement is raised only as long as it stands as shown
-// there. Fails where etcd would refuse the size of it.
-Result<EtcdCommit> make_etcd_commit(const port::Transaction& wanted, const EtcdKeys& keys,
-                                    const EtcdPicture& known, const EtcdTerms& terms,
-                                    std::size_t record_bytes_max);
+// there. Fails where etcd would refuse the size of it. The failure branch lists everything.
+Result<net::EtcdTransaction> make_etcd_commit(const port::Transaction& wanted, const EtcdKeys& keys,
+                                              const EtcdPicture& known, const EtcdTerms& terms,
+                                              std::size_t record_bytes_max);
 
 // Puts these keys of the coordinator on the lease of the terms, or takes their lease off, as long as they and
 // the decision are what `known` shows; both branches list everything.

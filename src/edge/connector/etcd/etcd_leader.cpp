@@ -67,7 +67,7 @@ public:
         watch_.stop();
     }
 
-    EtcdLeaderCounts counts;
+    std::uint64_t cleared = 0;
 
 private:
     // ---- what the watch tells
@@ -122,7 +122,7 @@ private:
     // What stands there is our own of before. An etcd that was away and has come back lets its lease last for
     // its whole time once more; nobody needs to wait for that, since nobody leads.
     void clear_away() {
-        ++counts.cleared;
+        ++cleared;
         client_.revoke_lease(
             given_up_, [](const EtcdResult<void>&) {}, give_back_bound);
     }
@@ -198,7 +198,6 @@ private:
         made_at_.reset();
         given_up_ = granted_;
         ++attempt_;
-        ++counts.lost;
         complain(why);
         if (!closed_) callbacks_.on_lead(false, why);
         // A key that is gone already will not be seen to go; one that is still there will be.
@@ -257,6 +256,6 @@ std::string EtcdLeader::holder() const { return impl_->holder(); }
 void EtcdLeader::release(std::chrono::milliseconds bound, std::function<void()> done) {
     impl_->release(bound, std::move(done));
 }
-const EtcdLeaderCounts& EtcdLeader::counts() const { return impl_->counts; }
+std::uint64_t EtcdLeader::cleared() const { return impl_->cleared; }
 
 }  // namespace dynaplan::connector

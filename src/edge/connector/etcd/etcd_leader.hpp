@@ -36,11 +36,6 @@ struct EtcdLeaderOptions {
         .span = {}};  // the span is the leader's own; its delays are those of attempts, too
 };
 
-struct EtcdLeaderCounts {
-    std::uint64_t lost = 0;     // leadership that ended otherwise than by release()
-    std::uint64_t cleared = 0;  // a key of our own that had outlived our leadership
-};
-
 class EtcdLeader {
 public:
     struct Callbacks {
@@ -71,7 +66,8 @@ public:
     [[nodiscard]] std::string holder() const;
     // Gives leadership up and tries no more. `done` comes when the next one may lead, or after `bound`.
     void release(std::chrono::milliseconds bound, std::function<void()> done);
-    [[nodiscard]] const EtcdLeaderCounts& counts() const;
+    // How often a key of our own had outlived our leadership, and was taken away.
+    [[nodiscard]] std::uint64_t cleared() const;
 
 private:
     class Impl;

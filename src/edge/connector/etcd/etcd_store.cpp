@@ -51,7 +51,7 @@ public:
         return attempt(t, 0);
     }
 
-    EtcdStoreCounts counts;
+    std::uint64_t future_acknowledgements = 0;
     std::string trouble;
     bool closed = false;  // its owner is gone
 
@@ -105,15 +105,14 @@ private:
                 "planner/ remain attached to another lease: another coordinator is still writing them");
             return answer_read({});
         }
-        client_.transact(make_etcd_rehanging(astray, keys_, picture, terms),
-                         while_alive<EtcdResult<EtcdTransactionAnswer>>([attempt, moved = astray.size()](
-                                                                            Impl& self, const auto& answer) {
-                             if (!answer) return self.answer_read(answer.error().message);
-                             if (answer->succeeded) self.counts.rehung += moved;
-                             if (answer->listings.size() != 1)
-                                 return self.answer_read("etcd: transaction response has no range result");
-                             self.on_listing(answer->listings.front(), attempt + 1);
-                         }));
+        client_.transact(
+            make_etcd_rehanging(astray, keys_, picture, terms),
+            while_alive<EtcdResult<EtcdTransactionAnswer>>([attempt](Impl& self, const auto& answer) {
+                if (!answer) return self.answer_read(answer.error().message);
+                if (answer->listings.size() != 1)
+                    return self.answer_read("etcd: transaction response has no range result");
+                self.on_listing(answer->listings.front(), attempt + 1);
+            }));
     }
 
     // `problem` empty: the picture is the answer.
@@ -132,12 +131,11 @@ private:
         if (!may_write(fence)) return refuse("etcd: not the leader; write skipped");
         auto commit = make_etcd_commit(t, keys_, picture, {fence, own_lease()}, options_.record_bytes_max);
         if (!commit) return refuse(commit.error().message);
-        counts.records_cut += commit->records_cut;
         under_way_ = true;
-        client_.transact(commit->transaction, while_alive<EtcdResult<EtcdTransactionAnswer>>(
-                                                  [t, number, fence](Impl& self, const auto& answer) {
-                                                      self.on_commit(t, number, fence, answer);
-                                                  }));
+        client_.transact(*commit, while_alive<EtcdResult<EtcdTransactionAnswer>>(
+                                      [t, number, fence](Impl& self, const auto& answer) {
+                                          self.on_commit(t, number, fence, answer);
+                                      }));
         return std::nullopt;
     }
 
@@ -151,7 +149,6 @@ private:
         if (!answer) {
             trouble = answer.error().message;
             const bool lost = answer.error().fault == EtcdFault::lost;
-            if (lost) ++counts.unknown;
             return answer_commit({lost ? CommitResult::unknown : CommitResult::failed, 0, std::nullopt});
         }
         if (answer->succeeded) {
@@ -168,7 +165,6 @@ private:
         adopt(answer->listings.front());
         if (fence && picture.leader_since() != fence->number) {
             trouble = "etcd: write rejected: another process is the leader";
-            ++counts.fenced;
             answer_commit({CommitResult::failed, 0, std::nullopt});
             if (!closed) callbacks_.on_fenced();
             return;
@@ -182,7 +178,6 @@ private:
         }
         trouble = decided ? "etcd: write conflict: another coordinator published a decision"
                           : "etcd: write conflict: the acknowledgement keeps changing";
-        ++counts.conflicts;
         answer_commit({CommitResult::conflict, 0, picture.state()});
     }
 
@@ -243,7 +238,7 @@ private:
         const DecisionId published = std::max(state.current.value_or(-1),
                                               state.records.empty() ? -1 : state.records.back().decision_id);
         if (state.acknowledged > published && state.acknowledged != future_) {
-            ++counts.future_acknowledgements;
+            ++future_acknowledgements;
             remarks.push_back("etcd: " + keys_.acknowledged + " = " + std::to_string(*state.acknowledged) +
                               " acknowledges a decision that was never published; new ids continue after it");
             future_ = state.acknowledged;
@@ -307,6 +302,6 @@ std::vector<std::string> EtcdStore::take_remarks() {
     return out;
 }
 
-const EtcdStoreCounts& EtcdStore::counts() const { return impl_->counts; }
+std::uint64_t EtcdStore::future_acknowledgements() const { return impl_->future_acknowledgements; }
 
 }  // namespace dynaplan::connector

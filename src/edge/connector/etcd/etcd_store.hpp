@@ -46,15 +46,6 @@ struct EtcdStoreOptions {
     std::function<std::int64_t()> lease{};
 };
 
-struct EtcdStoreCounts {
-    std::uint64_t conflicts = 0;                // somebody else had decided
-    std::uint64_t unknown = 0;                  // answers that were lost
-    std::uint64_t fenced = 0;                   // refused by the store because another leads
-    std::uint64_t rehung = 0;                   // keys that were put on our lease, or taken off another's
-    std::uint64_t records_cut = 0;              // kept without their `why`
-    std::uint64_t future_acknowledgements = 0;  // of an id that has not been published
-};
-
 class EtcdStore final : public port::DecisionStore {
 public:
     struct Callbacks {
@@ -84,7 +75,8 @@ public:
     [[nodiscard]] const std::string& trouble() const;
     // What is to be logged since the last call, one line each.
     [[nodiscard]] std::vector<std::string> take_remarks();
-    [[nodiscard]] const EtcdStoreCounts& counts() const;
+    // Acknowledgements of an id that has not been published.
+    [[nodiscard]] std::uint64_t future_acknowledgements() const;
 
 private:
     class Impl;

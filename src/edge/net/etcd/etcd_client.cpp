@@ -62,7 +62,6 @@ public:
             if (!answer) return self->end_watch(id, at, answer.error().message);
             if (answer->status == 200) return self->end_watch(id, at, "etcd closed the watch");
             const EtcdFailure refusal = etcd_refusal(answer->status, answer->body);
-            ++self->counts.refused;
             // The listing that comes before the next watch asks for another.
             if (etcd_wants_token(refusal)) self->token_known_ = false;
             self->end_watch(id, at, "etcd rejected the watch: " + refusal.message);
@@ -245,14 +244,12 @@ private:
             fail_over(at);
             return repeat_or_fail(std::move(request), std::move(refusal));
         }
-        ++counts.refused;
         request.done(tl::unexpected{std::move(refusal)});
     }
 
     void repeat_or_fail(PendingRequest request, EtcdFailure failure) {
         const std::size_t attempts_max = request.only ? 1 : clients_.size();
         if (request.repeatable && request.attempts < attempts_max) return send(std::move(request));
-        ++counts.lost;
         request.done(tl::unexpected{std::move(failure)});
     }
 
@@ -260,7 +257,6 @@ private:
         doubtful_ = true;
         if (from != current_ || clients_.size() == 1) return;
         current_ = (current_ + 1) % clients_.size();
-        ++counts.fail_overs;
     }
 
     void end_watch(WatchId id, std::size_t at, std::string why) {

@@ -31,11 +31,8 @@
 namespace dynaplan::net {
 
 struct EtcdCounts {
-    std::uint64_t requests = 0;    // sent, repeats and token requests included
-    std::uint64_t refused = 0;     // answered with an error of etcd
-    std::uint64_t lost = 0;        // without an answer that could be used
-    std::uint64_t fail_overs = 0;  // to another endpoint
-    std::uint64_t tokens = 0;      // asked for
+    std::uint64_t requests = 0;  // sent, repeats and token requests included
+    std::uint64_t tokens = 0;    // asked for
 };
 
 class EtcdClient {

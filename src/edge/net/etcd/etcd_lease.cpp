@@ -79,7 +79,7 @@ public:
         end_.cancel();
     }
 
-    EtcdLeaseCounts counts;
+    std::uint64_t renewals = 0;
 
 private:
     [[nodiscard]] milliseconds interval() const { return milliseconds{ttl_} / 3; }
@@ -114,11 +114,8 @@ private:
                 const auto self = weak.lock();
                 if (!self || self->life_ != life) return;
                 if (kept && !*kept) return self->lose("expired or revoked in etcd");
-                if (!kept) {
-                    ++self->counts.failures;
-                    return self->renew_after(std::min(retry_delay, self->interval()));
-                }
-                ++self->counts.renewals;
+                if (!kept) return self->renew_after(std::min(retry_delay, self->interval()));
+                ++self->renewals;
                 self->hold_from(sent, **kept);
                 self->renew_after(self->interval());
             },
@@ -153,6 +150,6 @@ std::optional<std::int64_t> EtcdLease::held() const { return impl_->held(); }
 void EtcdLease::revoke(milliseconds bound, std::function<void()> done) {
     impl_->revoke(bound, std::move(done));
 }
-const EtcdLeaseCounts& EtcdLease::counts() const { return impl_->counts; }
+std::uint64_t EtcdLease::renewals() const { return impl_->renewals; }
 
 }  // namespace dynaplan::net

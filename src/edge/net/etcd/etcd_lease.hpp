@@ -22,11 +22,6 @@
 
 namespace dynaplan::net {
 
-struct EtcdLeaseCounts {
-    std::uint64_t renewals = 0;
-    std::uint64_t failures = 0;  // renewals without an answer; the next one is tried soon
-};
-
 class EtcdLease {
 public:
     struct Callbacks {
@@ -47,7 +42,7 @@ public:
     // Gives it up, without a callback of the lease. `done` comes when etcd has said so, or after `bound`;
     // then, or when it was never told, the lease ends by itself.
     void revoke(std::chrono::milliseconds bound, std::function<void()> done);
-    [[nodiscard]] const EtcdLeaseCounts& counts() const;
+    [[nodiscard]] std::uint64_t renewals() const;
 
 private:
     class Impl;

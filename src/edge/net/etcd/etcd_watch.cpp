@@ -18,8 +18,6 @@ public:
           options_{std::move(options)},
           callbacks_{std::move(callbacks)} {}
 
-    EtcdWatchCounts counts;
-
 private:
     friend class WatchRetry<Impl>;
 
@@ -47,7 +45,6 @@ private:
         const auto round = current_round();
         if (message.created && !message.canceled && listing_) {
             stale = false;
-            ++counts.listings;
             reset_backoff();
             relist_after(options_.relist_every);
             const EtcdListing listing = std::move(*listing_);
@@ -56,14 +53,12 @@ private:
             if (current_round() != round) return;
         }
         if (!message.events.empty() && !stale) {
-            counts.events += message.events.size();
             // A watch that catches up sends its events in parts, each with the store's newest revision in its
             // head: only the events tell how far they go.
             callbacks_.on_events(message.events.back().pair.mod_revision, message.events);
             if (current_round() != round) return;
         }
         if (!message.canceled) return;
-        if (message.compact_revision > 0) ++counts.compactions;
         const std::string reason =
             !message.cancel_reason.empty() ? message.cancel_reason
             : message.compact_revision > 0
@@ -75,7 +70,6 @@ private:
     void broken(const std::string& why) {
         retry_with_backoff();
         listing_.reset();
-        ++counts.breaks;
         callbacks_.on_stale(why);
     }
 
@@ -100,6 +94,5 @@ EtcdWatch::~EtcdWatch() { stop(); }
 void EtcdWatch::start() { impl_->begin_round(); }
 void EtcdWatch::stop() { impl_->stop(); }
 bool EtcdWatch::stale() const { return impl_->stale; }
-const EtcdWatchCounts& EtcdWatch::counts() const { return impl_->counts; }
 
 }  // namespace dynaplan::net

@@ -33,13 +33,6 @@ struct EtcdWatchOptions {
     std::chrono::milliseconds relist_every{300'000};
 };
 
-struct EtcdWatchCounts {
-    std::uint64_t listings = 0;
-    std::uint64_t breaks = 0;       // each followed by another listing
-    std::uint64_t compactions = 0;  // among them
-    std::uint64_t events = 0;
-};
-
 class EtcdWatch {
 public:
     struct Callbacks {
@@ -63,7 +56,6 @@ public:
     void stop();
     // Not yet listed, or broken since.
     [[nodiscard]] bool stale() const;
-    [[nodiscard]] const EtcdWatchCounts& counts() const;
 
 private:
     class Impl;

@@ -38,8 +38,6 @@ public:
           options_{std::move(options)},
           callbacks_{std::move(callbacks)} {}
 
-    KubeWatchCounts counts;
-
 private:
     friend class WatchRetry<Impl>;
 
@@ -80,7 +78,6 @@ private:
         const std::string next = text_of(list_object, "metadata", "continue");
         if (!next.empty()) return list(next);
         stale = false;
-        ++counts.listings;
         const auto round = current_round();
         const auto listed = std::exchange(listed_, {});
         callbacks_.on_listing(listed);
@@ -135,7 +132,6 @@ private:
         reset_backoff();
         auto changed = type == "BOOKMARK" ? std::nullopt : object_of(*object);
         if (!changed) return;
-        ++counts.events;
         if (type == "DELETED") {
             callbacks_.on_delete(changed->name);
         } else {
@@ -145,7 +141,6 @@ private:
 
     void broken(const std::string& why) {
         retry_with_backoff();
-        ++counts.breaks;
         callbacks_.on_stale(why);
     }
 
@@ -170,6 +165,5 @@ KubeWatch::~KubeWatch() { stop(); }
 void KubeWatch::start() { impl_->begin_round(); }
 void KubeWatch::stop() { impl_->stop(); }
 bool KubeWatch::stale() const { return impl_->stale; }
-const KubeWatchCounts& KubeWatch::counts() const { return impl_->counts; }
 
 }  // namespace dynaplan::net

@@ -11,7 +11,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -39,12 +38,6 @@ struct KubeWatchOptions {
         60};  // then the server is to end the watch; a dead peer is noticed soon after
 };
 
-struct KubeWatchCounts {
-    std::uint64_t listings = 0;
-    std::uint64_t breaks = 0;  // each followed by another listing
-    std::uint64_t events = 0;
-};
-
 class KubeWatch {
 public:
     struct Callbacks {
@@ -64,7 +57,6 @@ public:
     void start();
     void stop();
     [[nodiscard]] bool stale() const;
-    [[nodiscard]] const KubeWatchCounts& counts() const;
 
 private:
     class Impl;

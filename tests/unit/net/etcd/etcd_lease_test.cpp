@@ -51,8 +51,7 @@ TEST_CASE("etcd lease: it is renewed at a third of its time, and outlives it") {
     const auto begun = Clock::now();
     REQUIRE(run_until(loop, [&] { return Clock::now() > begun + ttl + 700ms; }));
     CHECK(lease.held() == told.granted->lease);
-    CHECK(lease.counts().renewals >= 3);
-    CHECK(lease.counts().failures == 0);
+    CHECK(lease.renewals() >= 3);
     CHECK(exists(loop, client, told.granted->lease));
     CHECK(told.lost.empty());
 }
@@ -97,7 +96,6 @@ TEST_CASE("etcd lease: without answers it is lost by this machine's own clock, w
     REQUIRE(run_until(loop, [&] { return lost_by_deadline.has_value(); }));
     CHECK(*lost_by_deadline);
     CHECK_FALSE(lease.held());
-    CHECK(lease.counts().failures >= 1);
     server.thaw();
 }
 
@@ -112,8 +110,8 @@ TEST_CASE("etcd lease: it survives a restart of the server that is shorter than 
     REQUIRE(run_until(loop, [&] { return told.granted.has_value(); }));
     server.stop();
     server.start();
-    const auto before = lease.counts().renewals;
-    REQUIRE(run_until(loop, [&] { return lease.counts().renewals > before; }));
+    const auto before = lease.renewals();
+    REQUIRE(run_until(loop, [&] { return lease.renewals() > before; }));
     CHECK(lease.held() == told.granted->lease);
     CHECK(told.lost.empty());
 }

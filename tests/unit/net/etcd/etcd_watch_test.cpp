@@ -115,7 +115,6 @@ TEST_CASE("etcd watch: the listing comes first, then every change, one call for 
     REQUIRE(transact(loop, client, erase));
     REQUIRE(run_until(loop, [&] { return seen.batches.size() == 2; }));
     CHECK(seen.keys == Keys{{"p/a", "2"}, {"p/c", "4"}});
-    CHECK(watch.counts().events == 4);
     CHECK(seen.why.empty());
 }
 
@@ -144,7 +143,6 @@ TEST_CASE("etcd watch: after the server was away everything is listed again, wit
     compact(other, server.url(), changed->revision);
     REQUIRE(run_until(loop, [&] { return !watch.stale(); }));
     CHECK(seen.keys == Keys{{"p/a", "2"}, {"p/c", "3"}});
-    CHECK(watch.counts().breaks == seen.why.size());
     put(loop, client, "p/d", "4");
     CHECK(run_until(loop, [&] { return seen.keys.contains("p/d"); }));
 }
@@ -290,7 +288,6 @@ TEST_CASE("etcd watch: a compacted start is cancelled on an open stream, and is 
     watch.start();
     REQUIRE(run_until(loop, [&] { return seen.keys == Keys{{"p/b", "2"}}; }));
     CHECK(seen.listings == 2);
-    CHECK(watch.counts().compactions == 1);
     REQUIRE(seen.why.size() == 1);
     CHECK(seen.why[0].find("the store was compacted at revision 8") != std::string::npos);
     // What a cancelled stream still says is not listened to.

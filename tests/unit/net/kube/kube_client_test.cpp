@@ -142,6 +142,7 @@ struct WatchRig {
         options.poll_every = 20ms;
         KubeWatch::Callbacks callbacks;
         callbacks.on_listing = [this](const std::vector<KubeObject>& listing) {
+            ++listings;
             names.clear();
             for (const KubeObject& object : listing) ++names[object.name];
         };
@@ -157,6 +158,7 @@ struct WatchRig {
     asio::io_context loop;
     KubeHost host;
     KubeClient client;
+    int listings = 0;
     std::map<std::string, int> names;
     std::vector<std::string> stale;
     std::unique_ptr<KubeWatch> watch;
@@ -185,7 +187,7 @@ TEST_CASE("Kubernetes watch: lists in pages, follows changes, and goes on where 
     rig.host.watches[0]->hang_up();
     REQUIRE(rig.comes([&] { return rig.host.watches.size() == 2; }));
     CHECK(rig.host.requests.back().target.find("resourceVersion=12") != std::string::npos);
-    CHECK(rig.watch->counts().listings == 1);
+    CHECK(rig.listings == 1);
     CHECK(rig.stale.empty());
 }
 
@@ -209,7 +211,7 @@ TEST_CASE("Kubernetes watch: who may list and not watch is kept up to date all t
         if (is_watch(request)) return KubeHost::Answer{403, refusal("cannot watch")};
         return KubeHost::Answer{200, R"({"metadata":{"resourceVersion":"7"},"items":null})"};
     }};
-    REQUIRE(rig.comes([&] { return rig.watch->counts().listings > 2; }));
+    REQUIRE(rig.comes([&] { return rig.listings > 2; }));
     CHECK(rig.stale.empty());
 }
 
