@@ -160,7 +160,7 @@ private:
             case DiscoveryBackend::static_list: {
                 const auto workers = static_workers(config_);
                 if (auto checked = discovery::StaticList::check(workers); !checked) return checked;
-                static_ = std::make_unique<discovery::StaticList>(workers, sink_, nullptr);
+                static_ = std::make_unique<discovery::StaticList>(workers, sink_);
                 return {};
             }
             case DiscoveryBackend::file:

@@ -8,7 +8,6 @@
 
 #include <tl/expected.hpp>
 
-#include "core/capabilities.hpp"
 #include "core/role.hpp"
 #include "discovery/scope.hpp"
 #include "discovery/worker_table.hpp"
@@ -23,20 +22,13 @@ inline constexpr std::int64_t rank_highest = 65'535;
 // Tokens or sequences of one engine beyond this are no measure of any machine; the configuration's bound.
 inline constexpr std::int64_t capability_most = 1'000'000'000'000;
 
-struct CardReading {
-    Worker worker;
-    int implausible = 0;  // numbers that were taken as unknown
-};
-
 // `value`: the record's text. `here`: the roles of the place where it is registered. The card's worker_type
 // tells the role, or its model_type where that names prefill, else the place; where that has both roles, a
 // card that does not name prefill is one of decode. Nothing for a worker that is not scaled, an encoder.
 std::optional<Role> role_of_card(const wire::ModelCard& card, std::string_view value, RolesHere here);
 
-// Of a card whose role is set as above. `defaults` fill what the card does not say, but for the number of
-// GPUs, which no card knows and the core has from the configuration.
+// Of a card whose role is set as above.
 // The cause where the worker is not used: `too_many_ranks`, `rank_out_of_range`.
-tl::expected<CardReading, std::string_view> worker_of(const wire::ModelCard& card,
-                                                      const PerRole<Capabilities>& defaults);
+tl::expected<Worker, std::string_view> worker_of(const wire::ModelCard& card);
 
 }  // namespace dynaplan::discovery

@@ -86,7 +86,6 @@ void Roster::put_card(std::string_view key, std::string_view value, const wire::
     auto record = wire::parse_discovery_record(value);
     auto* model = record ? std::get_if<wire::ModelRecord>(&*record) : nullptr;
     if (model == nullptr) return refuse("bad_value", key);
-    if (model->instance_id != parsed.id) ++counts_.id_mismatches;
     wire::WorkerCard card{parsed.id, !parsed.suffix && !model->model_suffix && !model->card.is_adapter,
                           std::move(model->card)};
     card.card.role = role_of_card(card.card, value, here);
@@ -94,9 +93,8 @@ void Roster::put_card(std::string_view key, std::string_view value, const wire::
         forget(key);
         return refuse("not_scaled", key);
     }
-    const auto reading = worker_of(card.card, options_.defaults);
-    if (!reading) return refuse(reading.error(), key);
-    counts_.implausible += static_cast<std::uint64_t>(reading->implausible);
+    const auto worker = worker_of(card.card);
+    if (!worker) return refuse(worker.error(), key);
     if (cards_.card_count() >= cards_most && !known_.contains(key)) return refuse("too_many_cards", key);
     know(key, Kind::card);
     if (card.card.model_name && models_.size() < models_most) models_.insert(*card.card.model_name);
@@ -113,7 +111,6 @@ void Roster::put_channel(std::string_view key, std::string_view value, const wir
     const auto record = wire::parse_discovery_record(value);
     const auto* channel = record ? std::get_if<wire::ChannelRecord>(&*record) : nullptr;
     if (channel == nullptr) return refuse("bad_value", key);
-    if (channel->instance_id != parsed.id) ++counts_.id_mismatches;
     const bool is_broker_record = channel->transport.kind == wire::ChannelTransport::Kind::zmq_broker;
     if (broker != is_broker_record) return refuse("bad_value", key);
     const std::string_view cause = channels_.put(key, channel->transport, here.only());
@@ -140,15 +137,12 @@ std::set<std::string> Roster::hosts() const {
 }
 
 void Roster::remove(std::string_view key) {
-    const auto place = known_.find(key);
-    if (place == known_.end()) return;
-    if (place->second == Kind::card || place->second == Kind::channel) ++counts_.removed;
+    if (!known_.contains(key)) return;
     forget(key);
     retry_left_out();
 }
 
 void Roster::replace_all(std::string_view prefix, std::span<const KeyValue> listing) {
-    ++counts_.listings;
     std::set<std::string_view> listed;
     for (const KeyValue& entry : listing) {
         if (!wire::is_under(entry.key, prefix)) continue;
@@ -215,8 +209,8 @@ void Roster::apply(const wire::WorkerChanges& changes) {
 bool Roster::settle(std::uint64_t worker_id) {
     const wire::ModelCard* card = cards_.card_of(worker_id);
     if (card == nullptr) return true;
-    const auto reading = worker_of(*card, options_.defaults);
-    return !reading || workers_.set(wire::worker_id_of(worker_id), reading->worker);
+    const auto worker = worker_of(*card);
+    return !worker || workers_.set(wire::worker_id_of(worker_id), *worker);
 }
 
 void Roster::retry_left_out() {
@@ -227,7 +221,7 @@ void Roster::retry_left_out() {
 }
 
 void Roster::refuse(std::string_view cause, std::string_view key) {
-    const std::uint64_t times = counts_.refuse(cause);
+    const std::uint64_t times = ++counts_.refused[std::string{cause}];
     std::string line = "discovery: " + shown(key) + ": " + std::string{text_of(cause)};
     if (times > 1) line += " (" + std::to_string(times) + " times so far)";
     const bool power_of_two = (times & (times - 1)) == 0;
@@ -235,16 +229,7 @@ void Roster::refuse(std::string_view cause, std::string_view key) {
     last_remark_.insert_or_assign(std::string{cause}, std::move(line));
 }
 
-RosterState Roster::state() const {
-    RosterState out;
-    out.workers = workers_.workers();
-    out.engines = workers_.engines();
-    out.channels = channels_.direct();
-    out.brokers = channels_.brokers();
-    out.nats_channels = channels_.nats();
-    out.remarks = remarks();
-    return out;
-}
+RosterState Roster::state() const { return {workers_.workers(), workers_.engines(), remarks()}; }
 
 std::vector<std::string> Roster::remarks() const {
     std::vector<std::string> lines;

@@ -40,9 +40,6 @@ struct KeyValue {
 
 struct RosterOptions {
     Scope scope;
-    // Fills what cards leave open. The core does so by itself from its configuration, for a role as a whole
-    // and following its changes; these make the values each engine's own.
-    PerRole<Capabilities> defaults;
     ChannelTable::OnBrokers on_brokers;
     // One line for the log: the first, second, fourth, eighth ... time that a cause is met, so that a broken
     // fleet does not flood it.
@@ -53,9 +50,6 @@ struct RosterOptions {
 struct RosterState {
     PerRole<std::int64_t> workers;
     PerRole<std::int64_t> engines;     // their data-parallel ranks
-    std::size_t channels = 0;          // publishers to connect to
-    std::size_t brokers = 0;           // ZMQ brokers
-    std::size_t nats_channels = 0;     // publishers that announce NATS
     std::vector<std::string> remarks;  // one line each, of what an operator should know now
 };
 

@@ -59,17 +59,11 @@ Result<void> StaticList::check(const std::vector<StaticWorker>& workers) {
     return {};
 }
 
-StaticList::StaticList(const std::vector<StaticWorker>& workers, port::EventSink& events,
-                       port::ChannelSink* channels)
-    : table_{events} {
-    for (std::size_t i = 0; i < workers.size(); ++i) {
-        const StaticWorker& w = workers[i];
+StaticList::StaticList(const std::vector<StaticWorker>& workers, port::EventSink& events) : table_{events} {
+    for (const StaticWorker& w : workers) {
         complete_ = complete_ && w.worker_id.has_value();
         if (w.worker_id && !table_.set(*w.worker_id, {w.role, w.rank_first, w.rank_count, w.capabilities})) {
             complete_ = false;  // beyond the bound, which the check refuses: better heard than refused
-        }
-        if (w.url && channels != nullptr) {
-            channels->channel_added({"static/" + std::to_string(i), *w.url, w.role});
         }
     }
 }

@@ -15,7 +15,6 @@
 #include "core/result.hpp"
 #include "core/role.hpp"
 #include "discovery/worker_table.hpp"
-#include "port/channels.hpp"
 #include "port/event_sink.hpp"
 #include "port/workers.hpp"
 
@@ -35,14 +34,12 @@ public:
     // All problems of the list at once, each with the entry's number from 1. Fails for an empty list too.
     static Result<void> check(const std::vector<StaticWorker>&);
 
-    // The list must have passed the check. Tells of all workers at once; no channel sink: addresses are for
-    // somebody else.
-    StaticList(const std::vector<StaticWorker>&, port::EventSink&, port::ChannelSink*);
+    // The list must have passed the check. Tells of all workers at once; their addresses are for the bus.
+    StaticList(const std::vector<StaticWorker>&, port::EventSink&);
 
     // Null where an id is missing: nobody may be refused by it then.
     [[nodiscard]] const port::WorkerDirectory* directory() const { return complete_ ? &table_ : nullptr; }
     [[nodiscard]] const PerRole<std::int64_t>& workers() const { return table_.workers(); }
-    [[nodiscard]] const PerRole<std::int64_t>& engines() const { return table_.engines(); }
 
 private:
     WorkerTable table_;

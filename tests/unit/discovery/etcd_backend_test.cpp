@@ -27,7 +27,7 @@ std::string august_value(std::string_view url) {
 }
 
 struct Rig {
-    explicit Rig(RosterOptions options = {*default_scope({}, "vllm", Mode::disagg), {}, {}, {}})
+    explicit Rig(RosterOptions options = {*default_scope({}, "vllm", Mode::disagg), {}, {}})
         : rig{std::move(options)} {}
 
     void open() {
@@ -234,7 +234,7 @@ TEST_SUITE("integration") {
 
     TEST_CASE("etcd backend: names with odd bytes are found, encoded or not") {
         if (!support::etcd_program()) return;
-        Rig r{RosterOptions{Scope{"ns.öne", {{}, {{"worker *", "gen%2E"}}}}, {}, {}, {}}};
+        Rig r{RosterOptions{Scope{"ns.öne", {{}, {{"worker *", "gen%2E"}}}}, {}, {}}};
         put(r.loop, r.client, "v1/mdc/ns.öne/worker */gen%2E/fFfFfFfFfFfFfFfF", card_value(1));
         put(r.loop, r.client,
             "v1/event_channels/namespace/ns%2E%C3%B6ne/component/worker%20%2A/endpoint/gen%252E/topic/"
@@ -252,7 +252,6 @@ TEST_SUITE("integration") {
         Lines channels = r.rig.channels.taken();
         std::sort(channels.begin(), channels.end());
         CHECK(channels == Lines{"+tcp://h:1 decode", "+tcp://h:2 decode"});
-        CHECK(r.rig.roster.counts().id_mismatches == 1);
     }
 
     TEST_CASE("etcd backend: it may be closed while it waits, lists or watches") {

@@ -215,7 +215,7 @@ TEST_SUITE("unit") {
     TEST_CASE("file view: names with every kind of byte are read back") {
         Rig r;
         Scope scope{"ns.one", {{}, {{"worker-é*", "gen"}}}};
-        RosterRig odd{RosterOptions{scope, {}, {}, {}}};
+        RosterRig odd{RosterOptions{scope, {}, {}}};
         FileView view{r.store.root(), seconds{10}, odd.roster};
         r.store.link_in("v1/mdc/ns.one/worker-é*/gen/ff", card_value(255));
         r.store.link_in(

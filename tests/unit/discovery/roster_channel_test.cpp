@@ -26,7 +26,7 @@ TEST_SUITE("unit") {
         rig.roster.put(august, august_value("tcp://[fd00::5]:38117"));
         CHECK(rig.channels.taken() ==
               Lines{"+tcp://10.0.0.5:38117 decode", "+tcp://[fd00::5]:38117 prefill"});
-        CHECK(rig.roster.state().channels == 2);
+        CHECK(rig.roster.channels().direct() == 2);
         rig.roster.put(april, april_channel_value(zmq("tcp://10.0.0.5:38117")));
         CHECK(rig.channels.taken().empty());
         rig.roster.put(april, april_channel_value(zmq("tcp://10.0.0.6:1")));  // another address
@@ -71,29 +71,29 @@ TEST_SUITE("unit") {
         rig.roster.put(april, april_channel_value(R"({"kind":"Pigeon"})"));
         CHECK(rig.refused("bad_value") == 2);
         CHECK(rig.channels.taken().empty());
-        CHECK(rig.roster.state().channels == 1);
+        CHECK(rig.roster.channels().direct() == 1);
     }
 
     TEST_CASE("roster: publishers that chose another transport than we are told of") {
         RosterRig rig;
         rig.roster.put(april, april_channel_value(R"({"kind":"Nats","config":{"subject_prefix":"x"}})"));
         CHECK(rig.channels.taken().empty());
-        CHECK(rig.roster.state().nats_channels == 1);
+        CHECK(rig.roster.channels().nats() == 1);
         CHECK(rig.roster.state().remarks.back().find("announce NATS, none ZMQ") != std::string::npos);
         rig.roster.put(april, april_channel_value(zmq("tcp://10.0.0.5:38117")));
         CHECK(rig.channels.taken() == Lines{"+tcp://10.0.0.5:38117 decode"});
-        CHECK(rig.roster.state().nats_channels == 0);
+        CHECK(rig.roster.channels().nats() == 0);
         CHECK(rig.roster.state().remarks.back().find("NATS") == std::string::npos);
         rig.roster.put(april, april_channel_value(R"({"kind":"Nats","config":{"subject_prefix":"x"}})"));
         CHECK(rig.channels.taken() == Lines{'-' + april});
 
         SeenEvents events;  // a NATS bus connects to no channel
-        Roster roster{{*default_scope({}, "vllm", Mode::disagg), {}, {}, {}}, events, nullptr};
+        Roster roster{{*default_scope({}, "vllm", Mode::disagg), {}, {}}, events, nullptr};
         roster.put(april, april_channel_value(zmq("tcp://10.0.0.5:38117")));
-        CHECK(roster.state().channels == 1);
+        CHECK(roster.channels().direct() == 1);
         CHECK(roster.state().remarks.back().find("announce ZMQ, none NATS") != std::string::npos);
         roster.remove(april);
-        CHECK(roster.state().channels == 0);
+        CHECK(roster.channels().direct() == 0);
     }
 
     TEST_CASE("roster: brokers' addresses are told together, whenever they change") {
@@ -114,7 +114,7 @@ TEST_SUITE("unit") {
         rig.roster.put(april, broker(R"(["tcp://b9:5556"])"));  // no broker's place
         CHECK(rig.refused("bad_address") == 2);
         CHECK(rig.refused("bad_value") == 1);
-        CHECK(rig.roster.state().brokers == 2);
+        CHECK(rig.roster.channels().brokers() == 2);
         rig.roster.remove(one);
         rig.roster.remove(two);
         REQUIRE(rig.brokers.size() == 4);
@@ -127,7 +127,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("roster: encoded names of August's keys mean the plain ones") {
         Scope scope{"ns.one", {{}, {{"worker/*", "gen"}}}};
-        RosterRig rig{RosterOptions{scope, {}, {}, {}}};
+        RosterRig rig{RosterOptions{scope, {}, {}}};
         rig.roster.put(
             "v1/event_channels/namespace/ns%2Eone/component/worker%2F%2A/endpoint/gen/topic/"
             "forward-pass-metrics/2a",
@@ -136,6 +136,5 @@ TEST_SUITE("unit") {
             R"("transport":)" +
                 zmq("tcp://h:1") + "}");
         CHECK(rig.channels.taken() == Lines{"+tcp://h:1 decode"});
-        CHECK(rig.roster.counts().id_mismatches == 0);
     }
 }

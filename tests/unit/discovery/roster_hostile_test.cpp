@@ -60,7 +60,6 @@ TEST_SUITE("unit") {
         RosterRig rig;
         rig.roster.put(card_key("backend", 7), card_value(8));
         CHECK(rig.events.taken() == Lines{"+decode 7.0"});
-        CHECK(rig.roster.counts().id_mismatches == 1);
         CHECK_FALSE(rig.roster.role_of("8").has_value());
     }
 
@@ -74,7 +73,6 @@ TEST_SUITE("unit") {
                                   R"("kv_cache_block_size":4)"));
         CHECK(rig.events.taken() == Lines{"+decode 7.0"});
         CHECK(rig.events.capabilities["7"] == Capabilities{});
-        CHECK(rig.roster.counts().implausible == 2);  // the others are refused by whoever reads cards
         rig.roster.put(card_key("backend", 8),
                        card_value(8, R"("max_num_seqs":"many","max_num_batched_tokens":8192.5,)"
                                      R"("context_length":true,"data_parallel_size":[2])"));
@@ -131,6 +129,5 @@ TEST_SUITE("unit") {
         CHECK(rig.events.taken() == Lines{"+decode 1.0"});
         rig.roster.replace_all("v1/mdc", std::vector<KeyValue>{});
         CHECK(rig.events.taken() == Lines{"-decode 1"});
-        CHECK(rig.roster.counts().removed == 1);
     }
 }

@@ -126,7 +126,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("roster: where one component has both roles, cards that do not name prefill are decode") {
         Scope scope{"dynamo", {{{"worker", "generate"}}, {{"worker", "generate"}}}};
-        RosterRig rig{RosterOptions{scope, {}, {}, {}}};
+        RosterRig rig{RosterOptions{scope, {}, {}}};
         rig.roster.put(card_key("worker", 1), card_value(1));
         rig.roster.put(card_key("worker", 2), card_value(2, "", R"("model_type":"Prefill")"));
         CHECK(rig.events.taken() == Lines{"+decode 1.0", "+prefill 2.0"});
@@ -150,7 +150,6 @@ TEST_SUITE("unit") {
         CHECK(rig.events.taken().empty());
         rig.roster.replace_all("v1/mdc", std::vector<KeyValue>{});
         CHECK(rig.events.taken() == Lines{"-decode 2", "-decode 3", "-prefill 9"});
-        CHECK(rig.roster.counts().listings == 4);
     }
 
     TEST_CASE("roster: a worker whose cards are replaced in one listing stays") {

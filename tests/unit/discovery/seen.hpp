@@ -56,7 +56,7 @@ public:
 
 struct RosterRig {
     explicit RosterRig(Mode mode = Mode::disagg, std::string_view backend = "vllm")
-        : RosterRig{RosterOptions{*default_scope({}, backend, mode), {}, {}, {}}} {}
+        : RosterRig{RosterOptions{*default_scope({}, backend, mode), {}, {}}} {}
     explicit RosterRig(RosterOptions options) : roster{with_remarks(std::move(options)), events, &channels} {}
 
     RosterOptions with_remarks(RosterOptions options) {

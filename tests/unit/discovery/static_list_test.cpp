@@ -8,31 +8,27 @@ using namespace dynaplan::discovery;
 TEST_SUITE("unit") {
     TEST_CASE("static list: listed workers join at once with what is known of them") {
         SeenEvents events;
-        SeenChannels channels;
         std::vector<StaticWorker> workers{{Role::prefill, "7", "tcp://10.0.0.1:20380", 0, 2, {}},
                                           {Role::decode, "8", {}, 0, 1, {}}};
         workers[0].capabilities.max_num_seqs = 64;
         REQUIRE(StaticList::check(workers).has_value());
-        const StaticList list{workers, events, &channels};
+        const StaticList list{workers, events};
         CHECK(events.taken() == Lines{"+prefill 7.0", "+prefill 7.1", "+decode 8.0"});
         CHECK(events.capabilities["7"].max_num_seqs == 64);
-        CHECK(channels.taken() == Lines{"+tcp://10.0.0.1:20380 prefill"});
         REQUIRE(list.directory() != nullptr);
         CHECK(list.directory()->role_of("7") == Role::prefill);
         CHECK_FALSE(list.directory()->role_of("9").has_value());
-        CHECK(list.engines() == PerRole<std::int64_t>{2, 1});
+        CHECK(list.workers() == PerRole<std::int64_t>{1, 1});
     }
 
     TEST_CASE("static list: where an id is missing nobody is refused by ids") {
         SeenEvents events;
-        SeenChannels channels;
         const std::vector<StaticWorker> workers{{Role::decode, "8", {}, 0, 1, {}},
                                                 {Role::decode, {}, "ipc:///run/x", 0, 1, {}}};
         REQUIRE(StaticList::check(workers).has_value());
-        const StaticList list{workers, events, &channels};
+        const StaticList list{workers, events};
         CHECK(list.directory() == nullptr);
         CHECK(events.taken() == Lines{"+decode 8.0"});
-        CHECK(channels.taken() == Lines{"+ipc:///run/x decode"});
     }
 
     TEST_CASE("static list: all problems are named at once") {
