@@ -49,12 +49,8 @@ TEST_SUITE("unit") {
         CHECK(rig.events.taken() == Lines{"-decode 7"});
     }
 
-    TEST_CASE("roster: what a card leaves open comes from the defaults of its role, but never the GPUs") {
-        PerRole<Capabilities> defaults;
-        defaults.decode = {Gpus{8}, 4096, 32, 1024, 500};
-        RosterRig rig{{*default_scope({}, "vllm", Mode::disagg), defaults, {}, {}}};
-        rig.roster.put(card_key("backend", 7), card_value(7, R"("max_num_seqs":64)"));
-        CHECK(rig.events.capabilities["7"] == Capabilities{{}, 4096, 64, 1024, 500});
+    TEST_CASE("roster: what a card leaves open stays unknown") {
+        RosterRig rig;
         rig.roster.put(card_key("prefill", 8), card_value(8, R"("max_num_seqs":64)"));
         CHECK(rig.events.capabilities["8"] == Capabilities{{}, {}, 64, {}, {}});
     }
