@@ -21,10 +21,8 @@ void EtcdBackend::scope_changed() {
     for (std::string& prefix : prefixes) {
         Watched& entry = *watched_.emplace_back(std::make_unique<Watched>());
         entry.prefix = std::move(prefix);
-        net::EtcdWatchOptions watch_options;
-        watch_options.span = net::etcd_prefix(entry.prefix);
-        watch_options.backoff = options_.backoff;
-        watch_options.relist_every = options_.relist_every;
+        net::EtcdWatchOptions watch_options{net::etcd_prefix(entry.prefix), options_.backoff,
+                                            options_.relist_every};
         net::EtcdWatch::Callbacks callbacks;
         callbacks.on_listing = [this, &entry](const net::EtcdListing& listing) {
             take_listing(entry, listing);
@@ -41,10 +39,6 @@ void EtcdBackend::scope_changed() {
                                                        options_.random, std::move(callbacks));
         entry.watch->start();
     }
-}
-
-EtcdBackend::~EtcdBackend() {
-    for (const auto& entry : watched_) entry->watch->stop();
 }
 
 void EtcdBackend::take_listing(Watched& entry, const net::EtcdListing& listing) {

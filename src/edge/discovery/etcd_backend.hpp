@@ -39,7 +39,6 @@ class EtcdBackend {
 public:
     // Begins at once; a store that is not there yet is waited for.
     EtcdBackend(boost::asio::io_context&, net::EtcdClient&, EtcdBackendOptions, Roster&);
-    ~EtcdBackend();
     EtcdBackend(const EtcdBackend&) = delete;
     EtcdBackend& operator=(const EtcdBackend&) = delete;
 

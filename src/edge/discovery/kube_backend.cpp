@@ -19,61 +19,43 @@ net::KubeWatchOptions options_of(const KubeBackendOptions& from, const std::stri
     return options;
 }
 
+// Keeps `known`, a map by name, in step with a watch. Who replaces another joins before that one leaves.
+net::KubeWatch::Callbacks mirror(const auto& known, auto put, auto remove) {
+    const auto reconcile = [&known, put, remove](const std::vector<net::KubeObject>& listing) {
+        std::set<std::string> gone;
+        for (const auto& entry : known) gone.insert(entry.first);
+        for (const net::KubeObject& object : listing) {
+            gone.erase(object.name);
+            put(object);
+        }
+        for (const std::string& name : gone) remove(name);
+    };
+    return {reconcile, put, remove, {}};
+}
+
 }  // namespace
 
 KubeBackend::KubeBackend(boost::asio::io_context& io, net::KubeClient& client, KubeBackendOptions options,
                          Roster& roster)
     : options_{std::move(options)}, roster_{roster} {
-    net::KubeWatch::Callbacks workers;
-    workers.on_listing = [this](const std::vector<net::KubeObject>& listing) {
-        std::set<std::string_view> names;
-        for (const net::KubeObject& object : listing) {
-            names.insert(object.name);
-            put_worker(object);  // who replaces another joins before that one leaves
-        }
-        std::vector<std::string> gone;
-        for (const auto& [name, worker] : workers_) {
-            if (!names.contains(name)) gone.push_back(name);
-        }
-        for (const std::string& name : gone) remove_worker(name);
-    };
-    workers.on_put = [this](const net::KubeObject& object) { put_worker(object); };
-    workers.on_delete = [this](const std::string& name) { remove_worker(name); };
     watch(io, client, metadata_, options_of(options_, "/apis/nvidia.com/v1alpha1", "dynamoworkermetadatas"),
-          std::move(workers));
+          mirror(
+              workers_, [this](const net::KubeObject& object) { put_worker(object); },
+              [this](const std::string& name) { remove_worker(name); }));
 
     const bool by_pod = options_.mode == KubeMode::pod;
     const auto names_in = by_pod ? wire::ready_pods : wire::ready_containers;
-    net::KubeWatch::Callbacks ready;
-    ready.on_listing = [this, names_in](const std::vector<net::KubeObject>& listing) {
-        std::set<std::string_view> sources;
-        for (const net::KubeObject& object : listing) {
-            sources.insert(object.name);
-            put_ready(object.name, names_in(object.json));
-        }
-        std::vector<std::string> gone;
-        for (const auto& [source, names] : ready_by_) {
-            if (!sources.contains(source)) gone.push_back(source);
-        }
-        for (const std::string& source : gone) put_ready(source, {});
-    };
-    ready.on_put = [this, names_in](const net::KubeObject& object) {
+    const auto put = [this, names_in](const net::KubeObject& object) {
         put_ready(object.name, names_in(object.json));
     };
-    ready.on_delete = [this](const std::string& source) { put_ready(source, {}); };
     watch(io, client, readiness_,
           by_pod ? options_of(options_, "/apis/discovery.k8s.io/v1", "endpointslices")
                  : options_of(options_, "/api/v1", "pods"),
-          std::move(ready));
+          mirror(ready_by_, put, [this](const std::string& source) { put_ready(source, {}); }));
 
     state_.reason = "discovery: " + metadata_.trouble;
     metadata_.watch->start();
     readiness_.watch->start();
-}
-
-KubeBackend::~KubeBackend() {
-    metadata_.watch->stop();
-    readiness_.watch->stop();
 }
 
 void KubeBackend::scope_changed() {

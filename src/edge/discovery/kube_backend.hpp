@@ -43,7 +43,6 @@ class KubeBackend {
 public:
     // Begins at once; a server that is not there yet is waited for.
     KubeBackend(boost::asio::io_context&, net::KubeClient&, KubeBackendOptions, Roster&);
-    ~KubeBackend();
     KubeBackend(const KubeBackend&) = delete;
     KubeBackend& operator=(const KubeBackend&) = delete;
 

@@ -42,8 +42,6 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
       trouble_{client.server() + " has not responded yet"} {}
 
-KubeFleet::~KubeFleet() { timer_.cancel(); }
-
 void KubeFleet::start() { look(); }
 
 void KubeFleet::read(std::function<void(net::KubeResult<wire::WorkerGraph>)> done) {
@@ -157,11 +155,9 @@ void KubeFleet::apply(port::FleetOrder order, std::function<void(const FleetOutc
 }
 
 void KubeFleet::plan() {
-    source_->read([this, started = Clock::now(),
-                   alive = std::weak_ptr{alive_}](net::KubeResult<wire::WorkerGraph> graph) {
+    read([this](const net::KubeResult<wire::WorkerGraph>& graph) {
         if (!graph) return fail(graph.error().message);
-        take(std::move(*graph), started);
-        if (!alive.expired()) plan_on(*last_);
+        plan_on(*graph);
     });
 }
 

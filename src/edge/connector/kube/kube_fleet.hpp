@@ -55,7 +55,6 @@ public:
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);
-    ~KubeFleet() override;
     KubeFleet(const KubeFleet&) = delete;
     KubeFleet& operator=(const KubeFleet&) = delete;
 
