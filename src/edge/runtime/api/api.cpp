@@ -1,11 +1,11 @@
 #include "runtime/api/api.hpp"
 
-#include <charconv>
 #include <memory>
 #include <utility>
 
 #include "net/http/http_status.hpp"
 #include "runtime/api/api_input.hpp"
+#include "runtime/api/scale_api.hpp"
 #include "runtime/decision_json.hpp"
 
 namespace dynaplan::runtime {
@@ -77,7 +77,6 @@ Api::Api(Parts parts)
     : parts_{std::move(parts)},
       control_{parts_.service, parts_.changed},
       schedules_{parts_.service, control_, parts_.changed},
-      scale_api_{parts_.scale_requests, parts_.dynamo_namespace},
       feed_{parts_.service, parts_.around} {
     router_.add("GET", "/v1/decisions/next", [this](const auto& request, const auto&, Reply reply) {
         await_decision(request, false, std::move(reply));
@@ -113,7 +112,7 @@ Api::Api(Parts parts)
     });
     control_.add_to(router_);
     schedules_.add_to(router_);
-    scale_api_.add_to(router_);
+    add_scale_routes(router_, parts_.scale_requests, parts_.dynamo_namespace);
     add_health(router_);
     add_health(health_router_);
     add_dashboard(router_);
@@ -151,10 +150,7 @@ void Api::add_health(net::Router& router) {
 }
 
 void Api::handle(net::HttpRequest request, net::Reply reply) {
-    if (auto refusal = parts_.access.refusal(request)) {
-        reply.answer(std::move(*refusal));
-        return;
-    }
+    if (auto refusal = parts_.access.refusal(request)) return reply.answer(std::move(*refusal));
     router_.route(std::move(request), std::move(reply));
 }
 

@@ -17,11 +17,11 @@
 #include "port/journal.hpp"
 #include "runtime/api/control.hpp"
 #include "runtime/api/control_updates.hpp"
-#include "runtime/api/scale_api.hpp"
 #include "runtime/api/schedules.hpp"
 #include "runtime/api/state_feed.hpp"
 #include "runtime/api/state_json.hpp"
 #include "runtime/api/waiters.hpp"
+#include "runtime/scale_requests.hpp"
 #include "runtime/service.hpp"
 #include "wire/metrics/gateway_table.hpp"
 
@@ -97,7 +97,6 @@ private:
     Schedules schedules_;
     std::optional<ConfigUpdates> updates_;
     std::function<void(const wire::GatewayFigures&)> take_figures_;
-    ScaleApi scale_api_;
     net::Router router_;
     net::Router health_router_;
     net::Router dashboard_router_;

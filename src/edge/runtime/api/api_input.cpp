@@ -1,19 +1,12 @@
 #include "runtime/api/api_input.hpp"
 
-#include <charconv>
-#include <limits>
-
 #include <nlohmann/json.hpp>
+
+#include "core/text.hpp"
 
 namespace dynaplan::runtime {
 
 namespace {
-
-template <class Number>
-bool whole(std::string_view text, Number& out) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    return error == std::errc{} && end == text.data() + text.size();
-}
 
 std::string shown(std::string_view text) {
     constexpr std::size_t shown_most = 40;
@@ -31,18 +24,17 @@ bool parse_wait(std::string_view text, Seconds& out) {
     } else if (text.ends_with("s")) {
         text.remove_suffix(1);
     }
-    double value = 0.0;
-    if (text.empty() || !whole(text, value) || !(value >= 0.0)) return false;
-    out = Seconds{value * scale};
+    const auto value = parse_exact<double>(text);
+    if (!value || !(*value >= 0.0)) return false;
+    out = Seconds{*value * scale};
     return out <= wait_most;
 }
 
 }  // namespace
 
 Result<DecisionId> decision_id(std::string_view text) {
-    DecisionId id = 0;
-    if (!whole(text, id) || id < 0)
-        return failure("decision id: expected a non-negative integer, got " + shown(text));
+    const DecisionId id = parse_exact<DecisionId>(text).value_or(-1);
+    if (id < 0) return failure("decision id: expected a non-negative integer, got " + shown(text));
     return id;
 }
 
@@ -50,7 +42,8 @@ Result<NextQuery> next_query(const net::HttpRequest& request) {
     NextQuery query;
     for (const net::QueryItem& item : request.query) {
         if (item.name == "after") {
-            if (!whole(item.value, query.after) || query.after < -1)
+            query.after = parse_exact<DecisionId>(item.value).value_or(-2);
+            if (query.after < -1)
                 return failure("after: expected a decision id, or -1 for the first, got " +
                                shown(item.value));
         } else if (item.name == "wait") {
@@ -68,8 +61,7 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mo
     using nlohmann::json;
     constexpr auto shape = R"(expected {"decode": {"ready": 3, "expected": 4, "rolling": false}})";
     const json document = json::parse(body, nullptr, false);
-    if (document.is_discarded() || !document.is_object() || document.empty())
-        return failure(std::string{"inventory: "} + shape);
+    if (!document.is_object() || document.empty()) return failure(std::string{"inventory: "} + shape);
     std::vector<InventoryRead> roles;
     for (const auto& [name, value] : document.items()) {
         const auto role = role_from(name);
@@ -110,8 +102,7 @@ Result<wire::GatewayFigures> gateway_figures_of(const std::string& body) {
     using nlohmann::json;
     const std::string shape = R"(expected {"waiting": 3, "rejected": 1, "requests": 12})";
     const json document = json::parse(body, nullptr, false);
-    if (document.is_discarded() || !document.is_object() || document.empty())
-        return failure("gateway: " + shape);
+    if (!document.is_object() || document.empty()) return failure("gateway: " + shape);
     wire::GatewayFigures figures;
     for (const auto& [key, value] : document.items()) {
         std::optional<double>* figure = key == "waiting"    ? &figures.waiting

@@ -19,20 +19,7 @@
 
 namespace dynaplan::runtime {
 
-class ScaleApi {
-public:
-    // Null: not set up. `dynamo_namespace`: the planner's own, as health tells it.
-    ScaleApi(ScaleRequests* requests, std::string dynamo_namespace)
-        : requests_{requests}, dynamo_namespace_{std::move(dynamo_namespace)} {}
-
-    void add_to(net::Router&);
-
-private:
-    void take(const std::string& body, net::Reply);
-    [[nodiscard]] net::HttpResponse health() const;
-
-    ScaleRequests* requests_;
-    std::string dynamo_namespace_;
-};
+// Null: not set up. `dynamo_namespace`: the planner's own, as health tells it.
+void add_scale_routes(net::Router&, ScaleRequests* requests, const std::string& dynamo_namespace);
 
 }  // namespace dynaplan::runtime

@@ -7,6 +7,7 @@
 #include "runtime/api/outcomes_json.hpp"
 #include "runtime/decision_json.hpp"
 #include "wire/base/date_time.hpp"
+#include "wire/base/json_units.hpp"
 
 namespace dynaplan::runtime {
 
@@ -14,13 +15,15 @@ using nlohmann::ordered_json;
 
 namespace {
 
-ordered_json count(const std::optional<Replicas>& n) {
-    return n ? ordered_json(n->count()) : ordered_json(nullptr);
+template <class T>
+ordered_json or_null(const std::optional<T>& value) {
+    return value ? ordered_json(*value) : ordered_json(nullptr);
 }
 
-ordered_json time(TimePoint at) {
+ordered_json time(std::optional<TimePoint> at) {
+    if (!at) return nullptr;
     constexpr double ms_per_second = 1000.0;
-    return wire::utc_text_ms(static_cast<std::int64_t>(std::floor(seconds_of(at) * ms_per_second)));
+    return wire::utc_text_ms(static_cast<std::int64_t>(std::floor(seconds_of(*at) * ms_per_second)));
 }
 
 ordered_json inventory(const Service& service) {
@@ -31,7 +34,7 @@ ordered_json inventory(const Service& service) {
         ordered_json& one = out[std::string{to_string(role)}];
         one["ready"] = planner.ready_at(role, service.now()).count();
         const plan::Inventory& told = planner.inventory(role);
-        one["expected"] = count(told.expected ? told.expected : planner.expected(role));
+        one["expected"] = or_null(wire::count_of(told.expected ? told.expected : planner.expected(role)));
         one["rolling"] = told.rolling;
     }
     return out;
@@ -47,13 +50,11 @@ ordered_json replicas(const Service& service) {
         one["desired"] = fleet.desired().value_or(fleet.ready()).count();
         one["ready"] = fleet.ready().count();
         one["starting"] = fleet.starting(service.now()).count();
-        one["starting_since"] =
-            fleet.starting_since() ? time(*fleet.starting_since()) : ordered_json(nullptr);
+        one["starting_since"] = time(fleet.starting_since());
         one["overdue"] = fleet.overdue(service.now()).count();
         one["lost"] = fleet.lost().count();
-        const std::optional<Gpus> gpus = planner.policy().capabilities()[role].num_gpu;
-        one["gpus_per_replica"] = gpus ? ordered_json(gpus->count()) : ordered_json(nullptr);
-        one["watts_per_replica"] = fleet.watts() ? ordered_json(*fleet.watts()) : ordered_json(nullptr);
+        one["gpus_per_replica"] = or_null(wire::count_of(planner.policy().capabilities()[role].num_gpu));
+        one["watts_per_replica"] = or_null(fleet.watts());
     }
     return out;
 }
@@ -75,16 +76,13 @@ ordered_json engines(const Service& service) {
 }
 
 ordered_json draining(const Service& service) {
-    const auto requests = [](const std::optional<std::int64_t>& n) {
-        return n ? ordered_json(*n) : ordered_json(nullptr);
-    };
     ordered_json out = ordered_json::array();
     for (const DrainStatus& worker : service.draining()) {
         out.push_back({{"worker_id", worker.worker_id},
                        {"role", to_string(worker.role)},
                        {"decision_id", worker.decision_id},
-                       {"running_requests", requests(worker.running)},
-                       {"queued_requests", requests(worker.queued)},
+                       {"running_requests", or_null(worker.running)},
+                       {"queued_requests", or_null(worker.queued)},
                        {"drained", worker.drained}});
     }
     return out;
@@ -97,8 +95,7 @@ ordered_json holds(const Service& service) {
         out.push_back({{"role", role}, {"reason", reason}, {"since", since}, {"deadline", deadline}});
     };
     for (const Hold& hold : service.holds()) {
-        add(to_string(hold.role), to_string(hold.reason), time(hold.since),
-            hold.deadline ? time(*hold.deadline) : ordered_json(nullptr));
+        add(to_string(hold.role), to_string(hold.reason), time(hold.since), time(hold.deadline));
     }
     // Before the store has been read the core has not heard of it: that hold ends when it can be.
     for (const Role role : all_roles) {
@@ -120,10 +117,6 @@ ordered_json discovery(const Service& service, const DiscoveryView& view) {
             {"refused", view.refused}, {"remarks", view.remarks}};
 }
 
-ordered_json number(const std::optional<double>& value) {
-    return value && std::isfinite(*value) ? ordered_json(*value) : ordered_json(nullptr);
-}
-
 // Who forecasts the traffic, where several predictors share the work.
 ordered_json forecast_by(const Service& service) {
     ordered_json out = ordered_json::object();
@@ -134,7 +127,8 @@ ordered_json forecast_by(const Service& service) {
     return out;
 }
 
-// Of the last reading; its numbers are null while nothing is known.
+// Of the last reading; its numbers are null while nothing is known. dump() writes null for one that is not
+// finite.
 ordered_json traffic(const Service& service) {
     const TrafficReadings& readings = service.traffic();
     const port::TrafficSource* source = service.traffic_source();
@@ -142,7 +136,7 @@ ordered_json traffic(const Service& service) {
     std::optional<Traffic> known;
     if (answer.traffic.is_known()) known = answer.traffic.value();
     const auto value = [&known](auto member) {
-        return known ? number(std::optional<double>{(*known).*member}) : ordered_json(nullptr);
+        return known ? ordered_json((*known).*member) : ordered_json(nullptr);
     };
     return {
         {"source", source != nullptr ? ordered_json(source->description()) : ordered_json(nullptr)},
@@ -152,9 +146,9 @@ ordered_json traffic(const Service& service) {
         {"num_req", value(&Traffic::num_req)},
         {"isl", value(&Traffic::isl)},
         {"osl", value(&Traffic::osl)},
-        {"kv_hit_rate", known ? number(known->kv_hit_rate) : ordered_json(nullptr)},
-        {"accept_length", known ? number(known->accept_length) : ordered_json(nullptr)},
-        {"read_at", readings.read_at ? time(*readings.read_at) : ordered_json(nullptr)},
+        {"kv_hit_rate", known ? or_null(known->kv_hit_rate) : ordered_json(nullptr)},
+        {"accept_length", known ? or_null(known->accept_length) : ordered_json(nullptr)},
+        {"read_at", time(readings.read_at)},
         {"never_matched", source != nullptr ? source->counts().never_matched : std::vector<std::string>{}},
         {"remarks", answer.remarks},
         {"forecast_by", forecast_by(service)}};
