@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/text.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/url.hpp"
@@ -17,12 +18,6 @@ constexpr std::size_t connections_max = 16;  // more than a plan has queries: no
 constexpr std::size_t answer_bytes_max = std::size_t{8} << 20U;
 constexpr std::uint64_t token_bytes_max = 65536;
 constexpr std::chrono::milliseconds probe_time{10'000};
-
-std::string without_blanks_around(const std::string& text) {
-    constexpr std::string_view blanks = " \t\r\n";
-    const std::size_t first = text.find_first_not_of(blanks);
-    return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
 
 // A response that lacks series cannot show that there was no traffic.
 port::TrafficAnswer with_server_warnings(port::TrafficAnswer out, Answers answers) {
@@ -47,9 +42,8 @@ public:
     }
 
     void ask(const port::TrafficQuestion& question, Done done) override {
-        FetchTimes times;
-        times.each = options_.query_timeout;
-        times.together = std::chrono::floor<std::chrono::milliseconds>(question.within);
+        const FetchTimes times{options_.query_timeout,
+                               std::chrono::floor<std::chrono::milliseconds>(question.within)};
         const TimePoint since = clock_.now();
         round_ = client_->ask(plan_->queries(question.window), times,
                               [this, window = question.window, since,
@@ -78,9 +72,7 @@ private:
     void look() {
         const std::optional<Probe> probe = plan_->probe();
         if (!probe || !options_.on_remark) return;
-        FetchTimes times;
-        times.each = times.together = probe_time;
-        look_ = client_->ask({{Asked::labels, probe->promql}}, times,
+        look_ = client_->ask({{Asked::labels, probe->promql}}, {probe_time, probe_time},
                              [this, warning = probe->warning](const std::vector<Answered>& answers) {
                                  const Answered& found = answers.front();
                                  look_.reset();
@@ -149,7 +141,7 @@ Result<void> PrometheusClient::authorize(net::ClientRequest& request) const {
         token.clear();
         if (const int error = port::read_file(options_.token_file, token_bytes_max, token); error != 0)
             return failure("token file " + options_.token_file + ": " + port::reason_of(error));
-        token = without_blanks_around(token);
+        token = std::string{trim_blanks(token)};
     }
     if (!token.empty()) request.headers.push_back({"Authorization", "Bearer " + token});
     return {};

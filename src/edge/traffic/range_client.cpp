@@ -43,12 +43,10 @@ tl::expected<wire::RangeAnswer, wire::RangeError> RangeClient::get(std::string t
     };
     for (const auto& [name, value] : server_.parameters)
         target.append("&").append(net::percent_encoded(name)).append("=").append(net::percent_encoded(value));
-    FetchTimes times;
-    times.each = times.together = timeout;
     std::vector<Fetched> results;
     FetchRound round{connection_->io,
                      {{&*connection_->http, {.target = std::move(target)}}},
-                     times,
+                     {timeout, timeout},
                      {[] { return 0.5; }, {}, [&](std::vector<Fetched> all) { results = std::move(all); }}};
     connection_->io.restart();
     while (results.empty()) {

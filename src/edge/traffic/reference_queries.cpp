@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <utility>
 
 #include "traffic/promql.hpp"
@@ -13,34 +14,22 @@ namespace {
 
 constexpr double ms_per_second = 1000.0;
 
-struct Values {
-    double ttft_s = 0.0;
-    double itl_s = 0.0;
-    double isl = 0.0;
-    double osl = 0.0;
-    double duration_s = 0.0;
-    double num_req = 0.0;
-    std::optional<double> kv_hit_rate;
-};
-
 // Specification 1.5: one value that is NaN makes the whole observation none.
-port::TrafficAnswer observation(const Values& v, Seconds window) {
-    for (const auto& [value, what] : {std::pair{v.ttft_s, Asked::ttft},
-                                      {v.itl_s, Asked::itl},
-                                      {v.isl, Asked::isl},
-                                      {v.osl, Asked::osl},
-                                      {v.num_req, Asked::completed},
-                                      {v.duration_s, Asked::duration}}) {
-        if (std::isnan(value)) return port::TrafficAnswer::unknown(std::string{to_string(what)} + " is NaN");
+port::TrafficAnswer observation(const std::map<Asked, double>& v, std::optional<double> hit_rate,
+                                Seconds window) {
+    for (const Asked what :
+         {Asked::ttft, Asked::itl, Asked::isl, Asked::osl, Asked::completed, Asked::duration}) {
+        if (std::isnan(v.at(what)))
+            return port::TrafficAnswer::unknown(std::string{to_string(what)} + " is NaN");
     }
     Traffic traffic;
     traffic.duration = window;
-    traffic.num_req = v.num_req;
-    traffic.isl = v.isl;
-    traffic.osl = v.osl;
-    traffic.kv_hit_rate = v.kv_hit_rate;
-    traffic.ttft = Millis{v.ttft_s * ms_per_second};
-    traffic.itl = Millis{v.itl_s * ms_per_second};
+    traffic.num_req = v.at(Asked::completed);
+    traffic.isl = v.at(Asked::isl);
+    traffic.osl = v.at(Asked::osl);
+    traffic.kv_hit_rate = hit_rate;
+    traffic.ttft = Millis{v.at(Asked::ttft) * ms_per_second};
+    traffic.itl = Millis{v.at(Asked::itl) * ms_per_second};
     port::TrafficAnswer out;
     out.traffic = Reading<Traffic>::known(traffic);
     return out;
@@ -55,27 +44,19 @@ public:
                 return port::TrafficAnswer::unknown(std::string{to_string(a.what)} + ": " + a.trouble);
         }
         std::vector<std::string> remarks;
-        const auto value = [&](Asked what) {
+        std::map<Asked, double> values;
+        for (const Asked what :
+             {Asked::ttft, Asked::itl, Asked::isl, Asked::osl, Asked::duration, Asked::completed}) {
+            double& value = values[what];
             const Answered* a = find(answers, what);
-            if (a == nullptr) return 0.0;
-            std::optional<double> read;
-            std::string why = a->trouble;
-            if (a->state == Answered::State::read) {
-                read = value_of(*a);
-                why = "no series matches";
-            }
+            if (a == nullptr) continue;
+            const bool answered = a->state == Answered::State::read;
+            const std::optional<double> read = answered ? value_of(*a) : std::nullopt;
+            const std::string why = answered ? "no series matches" : a->trouble;
             if (!read) remarks.push_back(std::string{to_string(what)} + ": " + why + "; using 0");
-            return read.value_or(0.0);
-        };
-        Values v;
-        v.ttft_s = value(Asked::ttft);
-        v.itl_s = value(Asked::itl);
-        v.isl = value(Asked::isl);
-        v.osl = value(Asked::osl);
-        v.duration_s = value(Asked::duration);
-        v.num_req = value(Asked::completed);
-        v.kv_hit_rate = hit_rate_of(find(answers, Asked::hit_rate));
-        port::TrafficAnswer out = observation(v, window);
+            value = read.value_or(0.0);
+        }
+        port::TrafficAnswer out = observation(values, hit_rate_of(find(answers, Asked::hit_rate)), window);
         out.remarks = std::move(remarks);
         return out;
     }

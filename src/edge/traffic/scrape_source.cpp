@@ -28,15 +28,12 @@ public:
           wanted_{wanted_metrics(options_.pages.of)},
           history_{options_.pages},
           pages_{std::move(pages)} {
-        FetchTimes times;
-        times.each = times.together = first_reading_time;
-        read_pages(times, [] {});
+        read_pages({first_reading_time, first_reading_time}, [] {});
     }
 
     void ask(const port::TrafficQuestion& question, Done done) override {
-        FetchTimes times;
-        times.each = options_.request_timeout;
-        times.together = std::chrono::floor<std::chrono::milliseconds>(question.within);
+        const FetchTimes times{options_.request_timeout,
+                               std::chrono::floor<std::chrono::milliseconds>(question.within)};
         const TimePoint since = clock_.now();
         read_pages(times, [this, window = question.window, since, done = std::move(done)] {
             const port::TrafficAnswer answer = history_.read(clock_.now(), window);
