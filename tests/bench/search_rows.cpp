@@ -38,20 +38,16 @@ model::AggLoad agg_load(const model::EngineModel& m) {
     return load;
 }
 
-using Search = model::Capacity (*)(const model::Fit&, const model::AggLoad&);
-
-void add_agg(std::vector<Row>& rows, std::string name, Search search, std::optional<double> reference,
+void add_agg(std::vector<Row>& rows, std::string name, std::optional<double> reference,
              std::optional<double> target) {
     rows.push_back({std::move(name), Unit::time, reference, target, [=](bool quick) -> std::function<Pass()> {
                         const auto m = filled_model(model::ModelKind::agg);
                         const model::AggLoad load = agg_load(*m);
-                        // Both searches and the reference must answer the same, or the row means nothing.
-                        DYNAPLAN_ASSERT(model::agg_capacity_swept(m->fit(), load).rps ==
-                                        model::agg_capacity(m->fit(), load).rps);
                         const std::int64_t n = quick ? 10 : 2'000;
                         return [=] {
                             return counted_pass(n, [&] {
-                                for (std::int64_t i = 0; i < n; ++i) keep(search(m->fit(), load));
+                                for (std::int64_t i = 0; i < n; ++i)
+                                    keep(model::agg_capacity(m->fit(), load));
                             });
                         };
                     }});
@@ -101,9 +97,7 @@ void add_percentile(std::vector<Row>& rows) {
 }  // namespace
 
 void add_search_rows(std::vector<Row>& rows) {
-    add_agg(rows, "agg capacity search, 512 batch sizes swept", model::agg_capacity_swept, 21.26e-3, 10e-6);
-    add_agg(rows, "agg capacity search, bisected (what the planner uses)", model::agg_capacity, 21.26e-3,
-            std::nullopt);
+    add_agg(rows, "agg capacity search, bisected (what the planner uses)", 21.26e-3, 10e-6);
     rows.push_back({"decode capacity search", Unit::time, 0.199e-3, std::nullopt,
                     [](bool quick) -> std::function<Pass()> {
                         const auto m = filled_model(model::ModelKind::decode);

@@ -118,10 +118,6 @@ std::optional<json> answer(const std::string& fn, const json& a, const model::En
                                   Millis{arg(a, "ttft_sla")},
                                   Millis{arg(a, "itl_sla")}};
         const model::Capacity c = model::agg_capacity(fit, load);
-        const model::Capacity swept = model::agg_capacity_swept(fit, load);
-        if (swept.rps != c.rps || swept.ttft_ms != c.ttft_ms || swept.itl_ms != c.itl_ms) {
-            throw std::runtime_error("bisection and sweep disagree");
-        }
         return capacity_json(c, {c.ttft_ms, c.itl_ms});
     }
     return std::nullopt;

@@ -54,8 +54,5 @@ struct AggLoad {
 };
 // Bisects: an accepted model has no negative coefficient, so neither latency falls as the batch grows.
 [[nodiscard]] Capacity agg_capacity(const Fit&, const AggLoad&);
-// The reference's way, batch by batch up to the first miss; the same answer, kept to be measured and tested
-// against.
-[[nodiscard]] Capacity agg_capacity_swept(const Fit&, const AggLoad&);
 
 }  // namespace dynaplan::model

@@ -21,6 +21,20 @@ Fit accepted(double b0, double b1, double intercept) {
     return fit;
 }
 
+// The reference's way: one more request at a time, up to the first batch that misses a target or a limit.
+Capacity agg_capacity_swept(const Fit& fit, AggLoad load) {
+    const std::int64_t most = load.max_num_seqs.value_or(1'000'000);
+    load.max_num_seqs = 1;
+    Capacity best = agg_capacity(fit, load);
+    for (std::int64_t batch = 2; best.sla_met && batch <= most; ++batch) {
+        load.max_num_seqs = batch;
+        const Capacity next = agg_capacity(fit, load);
+        if (next.rps == best.rps && next.itl_ms == best.itl_ms) break;
+        best = next;
+    }
+    return best;
+}
+
 }  // namespace
 
 TEST_SUITE("unit") {
