@@ -34,12 +34,6 @@ void fit_or_reject(const Moments& m, ModelKind kind, Fit& fit) {
     }
 }
 
-void fit_nonnegative(const Moments& m, ModelKind kind, Fit& fit) {
-    take(nonnegative_least_squares(m, features_of(kind)), fit);
-}
-
-double floor_of_reference(const SampleStore&, double) { return reference_floor; }
-
 // A line that cuts the axis below zero says nothing of passes smaller than those it was drawn through: none
 // is predicted to be faster than the fastest that was seen. A line with an intercept needs no such floor, and
 // must not have one: engines that have only been seen under load would be taken to be as slow when empty.
@@ -52,9 +46,8 @@ double floor_of_range(const SampleStore& store, double intercept) {
 Regression::Regression(const ModelSettings& s)
     : kind_{s.kind},
       min_observations_{s.min_observations},
-      rule_{s.regression_fit == RegressionFit::ols ? fit_or_reject : fit_nonnegative},
-      idle_costs_a_pass_{s.estimate_floor == EstimateFloor::fit_range},
-      floor_{s.estimate_floor == EstimateFloor::reference ? floor_of_reference : floor_of_range},
+      regression_fit_{s.regression_fit},
+      estimate_floor_{s.estimate_floor},
       store_{StoreSettings{features_of(s.kind), s.window, s.buckets, s.retirement, s.axis_bounds}} {}
 
 void Regression::add(std::int64_t x0, std::int64_t x1, double wall) {
@@ -73,9 +66,14 @@ void Regression::refit(Fit& fit) const {
         fit.state = FitState::not_finite;
         return;
     }
-    rule_(m, kind_, fit);
-    fit.floor = floor_(store_, fit.intercept);
-    fit.idle_costs_a_pass = idle_costs_a_pass_;
+    if (regression_fit_ == RegressionFit::ols) {
+        fit_or_reject(m, kind_, fit);
+    } else {
+        take(nonnegative_least_squares(m, features_of(kind_)), fit);
+    }
+    fit.floor =
+        estimate_floor_ == EstimateFloor::reference ? reference_floor : floor_of_range(store_, fit.intercept);
+    fit.idle_costs_a_pass = estimate_floor_ == EstimateFloor::fit_range;
 }
 
 std::optional<double> Regression::residual() const {

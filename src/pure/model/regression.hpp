@@ -81,14 +81,10 @@ public:
     }
 
 private:
-    using FitRule = void (*)(const Moments&, ModelKind, Fit&);
-    using FloorRule = double (*)(const SampleStore&, double intercept);
-
     ModelKind kind_;
     std::int64_t min_observations_;
-    FitRule rule_;
-    bool idle_costs_a_pass_;
-    FloorRule floor_;
+    RegressionFit regression_fit_;
+    EstimateFloor estimate_floor_;
     SampleStore store_;
     mutable Fit fit_;
     mutable bool stale_ = true;

@@ -17,19 +17,14 @@ constexpr double high_quantile = 0.95;
 constexpr std::int64_t windows_between_looks = 8;
 constexpr double move_least = 0.25;  // buckets
 
-std::int64_t root_of(std::int64_t square) {
-    auto r = static_cast<std::int64_t>(std::sqrt(static_cast<double>(square)));
-    while (r * r > square) --r;
-    while ((r + 1) * (r + 1) <= square) ++r;
-    return r;
-}
-
 }  // namespace
 
 SampleStore::SampleStore(const StoreSettings& settings) : settings_{settings} {
     DYNAPLAN_ASSERT(settings.features == 1 || settings.features == 2);
     DYNAPLAN_ASSERT(settings.window >= 1 && settings.buckets >= 1);
-    per_axis_ = settings.features == 1 ? settings.buckets : root_of(settings.buckets);
+    per_axis_ = settings.features == 1
+                    ? settings.buckets
+                    : static_cast<std::int64_t>(std::sqrt(static_cast<double>(settings.buckets)));
     low_.fill(std::numeric_limits<double>::infinity());
     high_.fill(-std::numeric_limits<double>::infinity());
     slots_.resize(static_cast<std::size_t>(settings.window) + 1);
