@@ -95,24 +95,19 @@ LengthDistribution::LengthDistribution(std::vector<Piece> pieces, std::int64_t i
     for (Piece& p : pieces_) p.weight /= weight;
 }
 
-LengthDistribution LengthDistribution::from_buckets(std::span<const LengthBucket> buckets,
-                                                    BucketCounts counts) {
+LengthDistribution LengthDistribution::from_buckets(std::span<const LengthBucket> buckets) {
     std::vector<Piece> pieces;
     std::int64_t ignored = 0;
     double lower = 0.0;
-    double below = 0.0;  // requests in the buckets before
     for (const LengthBucket& b : buckets) {
         const bool open = std::isinf(b.upper) && b.upper > 0.0 && lower > 0.0;
-        const bool rises = b.upper > lower || (b.upper == 0.0 && pieces.empty() && below == 0.0);
+        const bool rises = b.upper > lower || (b.upper == 0.0 && pieces.empty());
         if (!rises || !(open || is_length(b.upper)) || !std::isfinite(b.count) || b.count < 0.0) {
             ++ignored;
             continue;
         }
-        // Cumulative counts that were scraped while they grew may fall; nobody is in such a bucket.
-        const double count = counts == BucketCounts::each ? b.count : std::max(0.0, b.count - below);
-        below += count;
         const double upper = open ? 2.0 * lower : b.upper;
-        if (count > 0.0) pieces.push_back({lower, upper, count});
+        if (b.count > 0.0) pieces.push_back({lower, upper, b.count});
         lower = upper;
     }
     return LengthDistribution{std::move(pieces), ignored};

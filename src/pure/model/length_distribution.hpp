@@ -18,13 +18,12 @@
 
 namespace dynaplan::model {
 
-// Requests up to `upper` tokens: those above the bucket before (`each`), or all of them (`cumulative`, as
-// Prometheus exposes them). The bounds must rise; the last one may be infinite.
+// Requests up to `upper` tokens: those above the bucket before. The bounds must rise; the last one may be
+// infinite.
 struct LengthBucket {
     double upper = 0.0;
     double count = 0.0;
 };
-enum class BucketCounts : std::uint8_t { each, cumulative };
 
 class LengthDistribution {
 public:
@@ -44,7 +43,7 @@ public:
     };
 
     LengthDistribution() = default;
-    static LengthDistribution from_buckets(std::span<const LengthBucket>, BucketCounts);
+    static LengthDistribution from_buckets(std::span<const LengthBucket>);
     static LengthDistribution from_lengths(std::span<const std::int64_t>);
     // Every request has this length; empty unless it is above 0.
     static LengthDistribution fixed(double tokens);

@@ -28,7 +28,7 @@ void RecentLengths::add(const LengthBuckets& window) {
     }
     std::vector<LengthBucket> shape;
     for (std::size_t i = 0; i < buckets; ++i) shape.push_back({bound(i), counts_[i]});
-    distribution_ = LengthDistribution::from_buckets(shape, BucketCounts::each);
+    distribution_ = LengthDistribution::from_buckets(shape);
 }
 
 // Each bucket takes the part of the stretch that lies in it, the last one also what lies beyond.

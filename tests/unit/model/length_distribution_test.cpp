@@ -33,8 +33,8 @@ std::vector<LengthBucket> frontend_buckets(const std::vector<double>& counts) {
 
 TEST_SUITE("unit") {
     TEST_CASE("length distribution: lengths are spread evenly over their bucket") {
-        const std::vector<LengthBucket> buckets{{100.0, 30.0}, {200.0, 40.0}, {400.0, 40.0}};
-        const auto d = LengthDistribution::from_buckets(buckets, BucketCounts::cumulative);
+        const std::vector<LengthBucket> buckets{{100.0, 30.0}, {200.0, 10.0}, {400.0, 0.0}};
+        const auto d = LengthDistribution::from_buckets(buckets);
         REQUIRE(d.pieces().size() == 2);  // nobody is in the last one
         CHECK(d.mean() == doctest::Approx(0.75 * 50.0 + 0.25 * 150.0));
         CHECK(d.second_moment() == doctest::Approx(0.75 * 10000.0 / 3.0 + 0.25 * 70000.0 / 3.0));
@@ -44,17 +44,9 @@ TEST_SUITE("unit") {
         CHECK(d.share_up_to(150.0) == doctest::Approx(0.875));
     }
 
-    TEST_CASE("length distribution: counts of each bucket give the same as cumulative ones") {
+    TEST_CASE("length distribution: an open bucket ends at twice the last finite bound") {
         const std::vector<double> each{0, 0, 0, 60, 130, 97, 12, 1, 0, 0, 0, 0, 2};
-        std::vector<double> cumulative;
-        double sum = 0.0;
-        for (const double n : each) cumulative.push_back(sum += n);
-        const auto a = LengthDistribution::from_buckets(frontend_buckets(each), BucketCounts::each);
-        const auto b =
-            LengthDistribution::from_buckets(frontend_buckets(cumulative), BucketCounts::cumulative);
-        CHECK(a.mean() == doctest::Approx(b.mean()));
-        CHECK(a.quantile(0.95) == doctest::Approx(b.quantile(0.95)));
-        // Beyond the last finite bound: up to twice as much.
+        const auto a = LengthDistribution::from_buckets(frontend_buckets(each));
         CHECK(a.quantile(1.0) == doctest::Approx(260000.0));
         CHECK(a.ignored() == 0);
     }
@@ -64,25 +56,25 @@ TEST_SUITE("unit") {
         const std::vector<LengthBucket> broken{{100.0, not_a_number}, {infinite, not_a_number}};
         const std::vector<LengthBucket> open{{infinite, 10.0}};  // says that there are requests, no more
         for (const auto& buckets : {std::vector<LengthBucket>{}, idle, broken, open}) {
-            const auto d = LengthDistribution::from_buckets(buckets, BucketCounts::cumulative);
+            const auto d = LengthDistribution::from_buckets(buckets);
             CHECK(d.empty());
             CHECK(d.mean() == 0.0);
             CHECK(d.quantile(0.95) == 0.0);
             CHECK(d.share_up_to(10.0) == 0.0);
             CHECK(d.with_mean(500.0).quantile(0.95) == 500.0);
         }
-        CHECK(LengthDistribution::from_buckets(broken, BucketCounts::each).ignored() == 2);
+        CHECK(LengthDistribution::from_buckets(broken).ignored() == 2);
         CHECK(LengthDistribution::from_lengths({}).empty());
         CHECK(LengthDistribution::fixed(not_a_number).empty());
         CHECK(LengthDistribution::fixed(0.0).empty());
     }
 
-    TEST_CASE("length distribution: a bucket that cannot be is left out, its requests go to the next") {
+    TEST_CASE("length distribution: a bucket that cannot be is left out") {
         const std::vector<LengthBucket> buckets{{100.0, 10.0},         {not_a_number, 15.0}, {50.0, 16.0},
-                                                {200.0, not_a_number}, {300.0, 40.0},        {400.0, 30.0}};
-        const auto d = LengthDistribution::from_buckets(buckets, BucketCounts::cumulative);
+                                                {200.0, not_a_number}, {300.0, 30.0},        {400.0, 0.0}};
+        const auto d = LengthDistribution::from_buckets(buckets);
         CHECK(d.ignored() == 3);
-        REQUIRE(d.pieces().size() == 2);  // a count that falls adds nobody
+        REQUIRE(d.pieces().size() == 2);  // nobody is in the last one
         CHECK(d.share_up_to(100.0) == doctest::Approx(0.25));
         CHECK(d.quantile(1.0) == doctest::Approx(300.0));
     }
@@ -123,7 +115,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("length distribution: another mean keeps the shape") {
         const std::vector<LengthBucket> buckets{{100.0, 30.0}, {200.0, 10.0}};
-        const auto d = LengthDistribution::from_buckets(buckets, BucketCounts::each);
+        const auto d = LengthDistribution::from_buckets(buckets);
         const auto longer = d.with_mean(3.0 * d.mean());
         CHECK(longer.mean() == doctest::Approx(3.0 * d.mean()));
         CHECK(longer.second_moment() == doctest::Approx(9.0 * d.second_moment()));
@@ -134,7 +126,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("length distribution: comes back from its bytes; bytes that are none are refused") {
         const std::vector<LengthBucket> buckets{{100.0, 30.0}, {200.0, 10.0}, {infinite, not_a_number}};
-        auto d = LengthDistribution::from_buckets(buckets, BucketCounts::each);
+        auto d = LengthDistribution::from_buckets(buckets);
         StateWriter writer;
         writer(d);
         std::string bytes = writer.take();
