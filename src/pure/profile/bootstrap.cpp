@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "profile/round_half_even.hpp"
-
 namespace dynaplan::profile {
 
 std::vector<ForwardPass> bootstrap_passes(const PrefillSweep& sweep) {
@@ -24,11 +22,11 @@ std::vector<ForwardPass> bootstrap_passes(const DecodeSweep& sweep, std::int64_t
     passes.reserve(sweep.points.size());
     const double max_kv_tokens = sweep.max_kv_tokens / static_cast<double>(ranks);
     for (const DecodePoint& p : sweep.points) {
-        const double kv_tokens = round_half_even(p.kv_usage * max_kv_tokens);
+        const double kv_tokens = std::nearbyint(p.kv_usage * max_kv_tokens);  // halves to even
         ForwardPass& pass = passes.emplace_back();
         pass.wall_time = Seconds{p.itl}.count();
         pass.scheduled.num_decode_requests =
-            static_cast<std::int64_t>(std::max(1.0, round_half_even(kv_tokens / p.context_length)));
+            static_cast<std::int64_t>(std::max(1.0, std::nearbyint(kv_tokens / p.context_length)));
         pass.scheduled.sum_decode_kv_tokens = static_cast<std::int64_t>(kv_tokens);
     }
     return passes;

@@ -1,12 +1,12 @@
 #include "profile/decode_interpolator.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <optional>
 #include <utility>
 
 #include "core/assert.hpp"
 #include "profile/delaunay.hpp"
-#include "profile/round_half_even.hpp"
 #include "profile/surface.hpp"
 
 namespace dynaplan::profile {
@@ -23,7 +23,7 @@ double axis(std::size_t i, double end) {
 
 // The cell nearest to a place on the axis; what is no number is taken as 0.
 std::size_t cell_of(double place, double end) {
-    const double cell = round_half_even(place / axis(1, end));
+    const double cell = std::nearbyint(place / axis(1, end));  // halves to even, as the reference rounds
     if (!(cell > 0.0)) return 0;
     return cell < static_cast<double>(resolution) ? static_cast<std::size_t>(cell) : resolution - 1;
 }

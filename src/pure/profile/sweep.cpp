@@ -72,15 +72,6 @@ bool check_lengths(std::initializer_list<const ProfileColumn*> columns, Findings
     return true;
 }
 
-void note_few(std::size_t points, Findings& findings) {
-    switch (points) {
-        case 1: findings.notes.push_back("only 1 point: using it for every input length"); return;
-        case 2: findings.notes.push_back("only 2 points: using linear interpolation"); return;
-        case 3: findings.notes.push_back("only 3 points: using quadratic interpolation"); return;
-        default: return;
-    }
-}
-
 // True when there is no triangle that deserves the name. Both axes are brought to 0..1 first.
 bool on_one_line(const std::vector<DecodePoint>& points) {
     const auto [left, right] = std::minmax_element(
@@ -152,7 +143,10 @@ std::optional<PrefillSweep> check(const PrefillColumns& c, Findings& findings) {
         findings.notes.push_back(std::string{c.isl.name} +
                                  " is not in ascending order: the points were sorted");
     }
-    note_few(sweep.points.size(), findings);
+    constexpr std::array few{"only 1 point: using it for every input length",
+                             "only 2 points: using linear interpolation",
+                             "only 3 points: using quadratic interpolation"};
+    if (sweep.points.size() <= few.size()) findings.notes.emplace_back(few.at(sweep.points.size() - 1));
     return sweep;
 }
 

@@ -2,18 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "profile/round_half_even.hpp"
-
 namespace dynaplan::profile {
 namespace {
-
-TEST_CASE("round half even: a half goes to the even neighbour") {
-    for (const auto& [x, rounded] : std::vector<std::pair<double, double>>{
-             {0.5, 0}, {1.5, 2}, {2.5, 2}, {2.4999, 2}, {2.5001, 3}, {-0.5, 0}, {-1.5, -2}, {7, 7}}) {
-        CAPTURE(x);
-        CHECK(round_half_even(x) == rounded);
-    }
-}
 
 TEST_CASE("bootstrap: a prompt is one pass, a load is a batch that fills its share of the cache") {
     const auto prompts = bootstrap_passes(PrefillSweep{{{1017.9, Millis{38.5}, 1}}});
