@@ -34,16 +34,10 @@ void Arima::take(double value) {
     history_.push_back(value);
 }
 
-ArimaSource Arima::source() const {
-    if (history_.size() < values_min) return ArimaSource::few_values;
-    if (overflowed_ || !std::isfinite(last_value())) return ArimaSource::failed;
-    if (equal_ >= static_cast<std::int64_t>(history_.size())) return ArimaSource::equal_values;
-    if (model_) return ArimaSource::model;
-    return searched_at_ < 0 ? ArimaSource::not_searched : ArimaSource::failed;
-}
+bool Arima::needs_model() const { return history_.size() >= values_min && equal_ < std::ssize(history_); }
 
 bool Arima::study_due() const {
-    if (history_.size() < values_min || equal_ >= static_cast<std::int64_t>(history_.size())) return false;
+    if (!needs_model()) return false;
     if (!model_) return searched_at_ != points();  // after a search in vain, once more with the next value
     return config_.search_again && points() >= 2 * searched_at_;
 }
@@ -59,7 +53,7 @@ void Arima::study() {
 Result<double> Arima::forecast(std::int64_t windows) {
     const double last = std::max(0.0, last_value());
     overflowed_ = false;
-    if (source() != ArimaSource::model) return last;
+    if (!model_ || !needs_model() || !std::isfinite(last_value())) return last;
     const ArimaSeries series{history_, model_->differencing};
     if (fitted_at_ != points()) {
         follow(*model_, series, rules_.criterion, points() - fitted_at_);

@@ -35,15 +35,6 @@ struct ArimaConfig {
 };
 [[nodiscard]] ArimaConfig arima_config(const PlannerConfig& config);
 
-// Where the forecast comes from.
-enum class ArimaSource : std::uint8_t {
-    few_values,    // the last value
-    equal_values,  // that value
-    not_searched,  // the last value, until a study has been done
-    failed,        // the last value: no model fits, or what it forecasts is no number
-    model,
-};
-
 class Arima final : public Predictor {
 public:
     Arima(const ArimaConfig& config, ForecastBound bound);
@@ -51,12 +42,11 @@ public:
     [[nodiscard]] bool study_due() const override;
     void study() override;
 
-    // For explanations: what the next forecast rests on, and the model (with the orders, scale and criterion
-    // of the last fit) where there is one.
-    [[nodiscard]] ArimaSource source() const;
+    // With the orders, scale and criterion of the last fit; empty until a search has found one.
     [[nodiscard]] const std::optional<ArimaModel>& model() const { return model_; }
 
 private:
+    [[nodiscard]] bool needs_model() const;  // enough values, and not all equal
     void take(double value) override;
     Result<double> forecast(std::int64_t windows) override;
     void archive_own(StateWriter& a) override { archive_members(a); }

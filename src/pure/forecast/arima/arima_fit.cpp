@@ -94,7 +94,7 @@ bool refit(ArmaFit& fit, const ArimaSeries& series, std::size_t steps) {
 
 void forecast_ahead(const ArmaFit& fit, const ArimaSeries& series, std::span<double> ahead) {
     ArmaLikelihood likelihood{series.values()};
-    likelihood.sums(fit.order, fit.unknowns, series.inside(fit.mean), ahead);
+    likelihood.predict(fit.order, fit.unknowns, series.inside(fit.mean), ahead);
     series.restore(ahead);
 }
 

@@ -239,8 +239,8 @@ ArmaScore ArmaLikelihood::score(const ArmaOrder& order, const Unknowns& x) {
     }
 }
 
-ArmaSums ArmaLikelihood::sums(const ArmaOrder& order, const Unknowns& x, double mean,
-                              std::span<double> ahead) {
+void ArmaLikelihood::predict(const ArmaOrder& order, const Unknowns& x, double mean,
+                             std::span<double> ahead) {
     const ArmaState<0> state{order, x};
     const Model model = values_of(state);
     Totals totals;
@@ -251,7 +251,6 @@ ArmaSums ArmaLikelihood::sums(const ArmaOrder& order, const Unknowns& x, double 
         value = mean + next;
         for (std::size_t i = 0; i < state.r; ++i) a[i] = model.phi[i] * next + a[i + 1];
     }
-    return {totals.data_data, totals.log_variances};
 }
 
 }  // namespace dynaplan::forecast

@@ -36,12 +36,6 @@ struct ArmaScore {
     double variance = 0.0;  // of e
 };
 
-// The sums from which the likelihood of a series follows when the mean is given.
-struct ArmaSums {
-    double squares = 0.0;        // v^2 / F
-    double log_variances = 0.0;  // log F
-};
-
 class ArmaLikelihood {
 public:
     // The series stays where it is; it is not empty.
@@ -50,7 +44,7 @@ public:
     ArmaScore score(const ArmaOrder&, const Unknowns&);
 
     // `ahead` receives the forecasts of the values that follow the series.
-    ArmaSums sums(const ArmaOrder&, const Unknowns&, double mean, std::span<double> ahead = {});
+    void predict(const ArmaOrder&, const Unknowns&, double mean, std::span<double> ahead);
 
     // What the pass forwards keeps of a step for the one backwards.
     struct Step {

@@ -57,8 +57,7 @@ TEST_CASE("arma likelihood: is that of the dense covariance, for every order") {
         CHECK(score.variance == doctest::Approx(twin.variance).epsilon(1e-8));
 
         std::vector<double> ahead(4);
-        const ArmaSums sums = likelihood.sums(order, x, score.mean, ahead);
-        CHECK(sums.squares / 40.0 == doctest::Approx(score.variance).epsilon(1e-9));
+        likelihood.predict(order, x, score.mean, ahead);
         for (std::size_t h = 0; h < ahead.size(); ++h) {
             CHECK(ahead[h] == doctest::Approx(twin.ahead[h]).epsilon(1e-7));
         }
@@ -111,7 +110,7 @@ TEST_CASE("arma likelihood: at the edge of the region it comes to the value of t
     CHECK(coefficients_of(order, {unknown_bound}).ma[0] == doctest::Approx(-1.0).epsilon(1e-4));
     CHECK(-14.0 * (score.height.value + series.log_unit()) == doctest::Approx(-26.86412).epsilon(1e-6));
     std::vector<double> ahead(1);
-    likelihood.sums(order, {unknown_bound}, score.mean, ahead);
+    likelihood.predict(order, {unknown_bound}, score.mean, ahead);
     series.restore(ahead);
     CHECK(ahead[0] == doctest::Approx(38.4667).epsilon(1e-5));
 }

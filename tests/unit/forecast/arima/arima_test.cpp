@@ -52,24 +52,22 @@ TEST_CASE("arima: the specification's series give its forecasts, under both sets
           doctest::Approx(7.873575).epsilon(1e-6));
 }
 
-TEST_CASE("arima: few values forecast the last one, equal values themselves, and it says so") {
+TEST_CASE("arima: few values forecast the last one, equal values themselves") {
     Arima a{{}, ForecastBound::zero};
     for (const double value : {7.0, 9.0, 8.0, 8.5}) {
         a.add(value);
         CHECK(a.predict().value() == value);
-        CHECK(a.source() == ArimaSource::few_values);
+        CHECK_FALSE(a.model().has_value());
     }
     a.add(9.5);
-    CHECK(a.source() == ArimaSource::not_searched);
+    CHECK_FALSE(a.model().has_value());
     CHECK(a.predict().has_value());
-    CHECK(a.source() == ArimaSource::model);
     REQUIRE(a.model().has_value());
     CHECK(std::isfinite(a.model()->criterion));
 
     Arima equal{{}, ForecastBound::zero};
     add_all(equal, Series(8, 42.0));
     CHECK(equal.predict(3).value() == 42.0);
-    CHECK(equal.source() == ArimaSource::equal_values);
     CHECK_FALSE(equal.study_due());
 }
 
@@ -188,7 +186,6 @@ TEST_CASE("arima: without a bound an infinite value is answered once and forgott
     REQUIRE(a.predict().value() == without.predict().value());
     a.add(infinity);
     CHECK(a.predict().value() == infinity);
-    CHECK(a.source() == ArimaSource::failed);
     a.add(38.0);
     without.add(38.0);
     CHECK(a.predict().value() == without.predict().value());
@@ -205,7 +202,7 @@ TEST_CASE("arima: apart, the search waits for its owner, who may do it on a copy
     add_all(at_once, rising);
     REQUIRE(a.study_due());
     CHECK(a.predict().value() == 35.0);
-    CHECK(a.source() == ArimaSource::not_searched);
+    CHECK_FALSE(a.model().has_value());
 
     Arima copy{config, ForecastBound::zero};
     load(copy, state_of(a));
@@ -249,7 +246,6 @@ TEST_CASE("arima: of a bounded history the oldest values go") {
     CHECK(bounded.predict().value() == short_one.predict().value());
     // Equal values fill it in time.
     add_all(bounded, Series(40, 7.0));
-    CHECK(bounded.source() == ArimaSource::equal_values);
     CHECK(bounded.predict().value() == 7.0);
 }
 
@@ -304,7 +300,7 @@ TEST_CASE("arima: a long history is followed to its bound") {
     const double forecast = a.predict().value();
     CHECK(forecast > 50.0);
     CHECK(forecast < 150.0);
-    CHECK(a.source() == ArimaSource::model);
+    CHECK(a.model().has_value());
 }
 
 TEST_CASE("arima: the configuration's fields arrive") {
