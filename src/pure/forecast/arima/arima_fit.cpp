@@ -11,15 +11,9 @@ namespace {
 constexpr double infinity = std::numeric_limits<double>::infinity();
 
 // -log L / m over the unknowns of one order.
-class Surface final : public Landscape {
-public:
-    Surface(ArmaLikelihood& likelihood, const ArmaOrder& order) : likelihood_{likelihood}, order_{order} {}
-    Height at(const Unknowns& x) override { return likelihood_.score(order_, x).height; }
-
-private:
-    ArmaLikelihood& likelihood_;
-    ArmaOrder order_;
-};
+Landscape surface_of(ArmaLikelihood& likelihood, const ArmaOrder& order) {
+    return [&likelihood, &order](const Unknowns& x) { return likelihood.score(order, x).height; };
+}
 
 double mean_of(std::span<const double> series) {
     return std::accumulate(series.begin(), series.end(), 0.0) / static_cast<double>(series.size());
@@ -44,10 +38,9 @@ std::optional<Descent> descend_from(const Unknowns& start, const ArmaOrder& orde
     constexpr std::size_t steps_between_looks = 5;
     constexpr std::size_t looks_most = 20;
     const double modulus_lost = 1.0 + 0.2 * (root_modulus_least - 1.0);
-    Surface surface{likelihood, order};
     Descent d{.unknowns = order.p() + order.q(), .place = start};
     for (std::size_t look = 0; look < looks_most && !d.arrived; ++look) {
-        descend(surface, d, steps_between_looks);
+        descend(surface_of(likelihood, order), d, steps_between_looks);
         if (!roots_beyond(order, coefficients_of(order, d.place), modulus_lost)) return std::nullopt;
     }
     if (!d.arrived) return std::nullopt;
@@ -84,9 +77,8 @@ std::optional<ArmaFit> ArmaFitter::fit(const ArmaOrder& order, const ArmaFit* ne
 
 bool refit(ArmaFit& fit, const ArimaSeries& series, std::size_t steps) {
     ArmaLikelihood likelihood{series.values()};
-    Surface surface{likelihood, fit.order};
     Descent d{.unknowns = fit.order.p() + fit.order.q(), .place = fit.unknowns, .curvature = fit.curvature};
-    descend(surface, d, steps);
+    descend(surface_of(likelihood, fit.order), d, steps);
     if (!std::isfinite(d.height.value)) return false;
     take(fit, d, likelihood, series);
     return true;

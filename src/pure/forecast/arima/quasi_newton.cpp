@@ -42,12 +42,12 @@ Unknowns direction(const Descent& d) {
 }
 
 // The next place along `way`, with its height; infinite when no step is short enough.
-Height step_along(Landscape& land, const Descent& d, const Unknowns& way, Unknowns& place) {
+Height step_along(const Landscape& land, const Descent& d, const Unknowns& way, Unknowns& place) {
     const double slope = product(way, d.height.gradient, d.unknowns);
     double length = 1.0;
     for (int i = 0; i < shortenings_max; ++i) {
         for (std::size_t k = 0; k < d.unknowns; ++k) place[k] = d.place[k] + length * way[k];
-        const Height height = land.at(place);
+        const Height height = land(place);
         if (height.value <= d.height.value + decrease_share * length * slope) return height;
         // The lowest point of the parabola through both heights and the slope, within bounds.
         const double above = height.value - d.height.value - length * slope;
@@ -79,9 +79,9 @@ void learn(Curvature& c, const Unknowns& s, const Unknowns& y, std::size_t n) {
 
 }  // namespace
 
-void descend(Landscape& land, Descent& d, std::size_t steps) {
+void descend(const Landscape& land, Descent& d, std::size_t steps) {
     const std::size_t n = d.unknowns;
-    if (std::isinf(d.height.value)) d.height = land.at(d.place);
+    if (std::isinf(d.height.value)) d.height = land(d.place);
     d.arrived = !std::isfinite(d.height.value);
     int small_decreases = 0;
     for (std::size_t step = 0; step < steps && !d.arrived; ++step) {

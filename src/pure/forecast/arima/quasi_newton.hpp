@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <limits>
 
 namespace dynaplan::forecast {
@@ -19,11 +20,7 @@ struct Height {
 };
 
 // The function. Where it is not defined it is infinite: such a place is never taken.
-class Landscape {
-public:
-    virtual ~Landscape() = default;
-    virtual Height at(const Unknowns&) = 0;
-};
+using Landscape = std::function<Height(const Unknowns&)>;
 
 // The inverse of the matrix of second derivatives, by rows, as far as the steps have shown it.
 struct Curvature {
@@ -45,6 +42,6 @@ struct Descent {
 };
 
 // Goes on from where the descent is, `steps` steps at most.
-void descend(Landscape&, Descent&, std::size_t steps);
+void descend(const Landscape&, Descent&, std::size_t steps);
 
 }  // namespace dynaplan::forecast
