@@ -2,6 +2,7 @@
 // It is what a page draws, and what scores about time are made of.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -30,6 +31,10 @@ struct Course {
     TimePoint start{};
     Seconds stretch{10.0};
     std::vector<Stretch> stretches;
+    // May lie beyond the last stretch.
+    [[nodiscard]] std::size_t index(TimePoint at) const {
+        return static_cast<std::size_t>(std::max((at - start) / stretch, 0.0));
+    }
 };
 
 // Of the fleet's run so far, from its start until `end`.

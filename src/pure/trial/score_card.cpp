@@ -22,8 +22,7 @@ std::vector<bool> silent_stretches(const sim::Fleet& fleet, const Course& course
                                    std::span<const TickNote> notes) {
     std::vector<bool> silent(course.stretches.size(), true);
     const auto speak = [&](TimePoint at) {
-        const auto i = static_cast<std::size_t>(std::max((at - course.start) / course.stretch, 0.0));
-        if (i < silent.size()) silent[i] = false;
+        if (const std::size_t i = course.index(at); i < silent.size()) silent[i] = false;
     };
     for (const TickNote& note : notes) {
         if (explains(note)) speak(note.at);
