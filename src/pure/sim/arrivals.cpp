@@ -98,13 +98,11 @@ Arrivals::Arrivals(const TrafficConfig& config, TimePoint start, const Random& r
       gaps_{random.fork(1)},
       lengths_{random.fork(2)} {}
 
-std::optional<Arrival> Arrivals::next_listed() {
-    const auto arrival = listed_.next();
-    return arrival && arrival->at - start_ < load_.until ? arrival : std::nullopt;
-}
-
 std::optional<Arrival> Arrivals::next() {
-    if (is_listed_) return next_listed();
+    if (is_listed_) {
+        const auto arrival = listed_.next();
+        return arrival && arrival->at - start_ < load_.until ? arrival : std::nullopt;
+    }
     const double highest = load_.highest();
     if (!(highest > 0.0)) return std::nullopt;
     while (candidate_ - start_ < load_.until) {

@@ -57,8 +57,6 @@ public:
     std::optional<Arrival> next();
 
 private:
-    std::optional<Arrival> next_listed();
-
     Load load_;
     Lengths isl_;
     Lengths osl_;

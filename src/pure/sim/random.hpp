@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cmath>
 #include <cstdint>
 #include <numbers>
@@ -24,14 +25,14 @@ public:
     }
 
     std::uint64_t bits() {
-        const std::uint64_t result = rotate(state_[1] * 5, 7) * 9;
+        const std::uint64_t result = std::rotl(state_[1] * 5, 7) * 9;
         const std::uint64_t t = state_[1] << 17U;
         state_[2] ^= state_[0];
         state_[3] ^= state_[1];
         state_[1] ^= state_[2];
         state_[0] ^= state_[3];
         state_[2] ^= t;
-        state_[3] = rotate(state_[3], 45);
+        state_[3] = std::rotl(state_[3], 45);
         return result;
     }
     // [0, 1): the upper 53 bits, which is what a double holds.
@@ -55,7 +56,6 @@ private:
         z = (z ^ (z >> 27U)) * 0x94d049bb133111ebU;
         return z ^ (z >> 31U);
     }
-    static std::uint64_t rotate(std::uint64_t x, unsigned by) { return (x << by) | (x >> (64U - by)); }
 
     std::array<std::uint64_t, 4> state_{};
 };
