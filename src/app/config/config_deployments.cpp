@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <utility>
@@ -70,6 +71,13 @@ void add_new(const std::vector<std::string>& from, std::vector<std::string>& to)
     }
 }
 
+// The same text for every spelling of a folder, which need not exist.
+std::string resolved_folder(const std::string& folder) {
+    std::error_code error;
+    const auto resolved = std::filesystem::weakly_canonical(std::filesystem::absolute(folder, error), error);
+    return ((error ? std::filesystem::path{folder} : resolved) / "").lexically_normal().string();
+}
+
 // Two planners that write to one place would take each other's decisions for their own.
 void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
     std::map<std::string, std::string> taken;
@@ -80,17 +88,17 @@ void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string
             problems.push_back("deployments: " + name +
                                ": scale_requests: is not supported with multiple deployments; run a separate "
                                "`dynaplan serve` for scale requests");
-        std::vector<std::string> places;
-        if (c.decisions.store == StoreKind::file) places.push_back("decisions.path " + c.decisions.path);
-        if (c.decisions.store == StoreKind::etcd)
-            places.push_back("namespace " + c.deployment.dynamo_namespace + " in etcd");
-        if (c.journal.dir) places.push_back("journal.dir " + *c.journal.dir);
-        for (const std::string& place : places) {
-            const auto [at, fresh] = taken.emplace(place, name);
+        const auto claim = [&](const std::string& field, const std::string& shown, const std::string& place) {
+            const auto [at, fresh] = taken.emplace(field + place, name);
             if (!fresh)
                 problems.push_back("deployments: " + at->second + " and " + name + " would both write to " +
-                                   place + "; use a different value for each");
-        }
+                                   field + " " + shown + "; use a different value for each");
+        };
+        if (c.decisions.store == StoreKind::file)
+            claim("decisions.path", c.decisions.path, resolved_folder(c.decisions.path));
+        if (c.decisions.store == StoreKind::etcd)
+            claim("namespace", c.deployment.dynamo_namespace + " in etcd", c.deployment.dynamo_namespace);
+        if (c.journal.dir) claim("journal.dir", *c.journal.dir, resolved_folder(*c.journal.dir));
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <filesystem>
+
 #include "app/cli/command_config.hpp"
 #include "config_test_files.hpp"
 
@@ -114,6 +116,24 @@ TEST_SUITE("unit") {
         request.deployment.reset();
         Printed printed;
         CHECK(run_config_check(request, printed) == 0);
+    }
+
+    TEST_CASE("deployments: two spellings of a folder are one place") {
+        const TestFolder folder;
+        std::filesystem::create_directory_symlink(folder.path(), folder.path() + "/link");
+        const auto load_pair = [](const std::string& field, const std::string& a, const std::string& b) {
+            return load_all(
+                R"({"mode": "decode", "decode_engine_num_gpu": 1, "deployments": [{"name": "a", ")" + field +
+                R"(": ")" + a + R"("}, {"name": "b", ")" + field + R"(": ")" + b + "\"}]}");
+        };
+        const std::string absolute = (std::filesystem::current_path() / "d").string();
+        for (const char* field : {"decisions.path", "journal.dir"}) {
+            for (const char* same : {"./d", "d/", "d//.", "x/../d", absolute.c_str()})
+                CHECK(any_has(load_pair(field, "d", same).problems, "would both write to"));
+            CHECK(any_has(load_pair(field, folder.path() + "/d", folder.path() + "/link/d").problems,
+                          "would both write to"));
+            CHECK(load_pair(field, "d", "d2").ok());
+        }
     }
 
     TEST_CASE("deployments: without them there is one, as ever") {
