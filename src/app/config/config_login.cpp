@@ -57,13 +57,19 @@ void check_traffic_login(const AppConfig& config, std::vector<Problem>& problems
 void keep_one_login(Gathered& gathered) {
     const std::vector<std::vector<std::string>> ways{
         {"bus.username", "bus.password"}, {"bus.token"}, {"bus.nkey"}, {"bus.credentials_file"}};
+    const auto given = [&](const std::string& path) {
+        const Setting* setting = gathered.find(path);
+        return setting != nullptr && setting->value != FieldValue{};
+    };
+    if (given("bus.username") && !given("bus.password"))
+        gathered.warn("bus.username", "is ignored without bus.password; set both");
+    if (given("bus.password") && !given("bus.username"))
+        gathered.warn("bus.password", "is ignored without bus.username; set both");
     const auto strength = [&](const std::vector<std::string>& way) {
         Kind strongest = Kind::standard;
         for (const std::string& path : way) {
-            const Setting* setting = gathered.find(path);
-            if (setting == nullptr || setting->value == FieldValue{})
-                return Kind::standard;  // half a login is none
-            strongest = std::max(strongest, setting->origin.kind);
+            if (!given(path)) return Kind::standard;  // half a login is none
+            strongest = std::max(strongest, gathered.find(path)->origin.kind);
         }
         return strongest;
     };

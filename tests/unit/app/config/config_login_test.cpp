@@ -42,3 +42,15 @@ TEST_CASE("configuration: half a login to etcd is refused where it stands") {
           Lines{"ETCD_AUTH_USERNAME: etcd.username: requires etcd.password",
                 "ETCD_AUTH_CLIENT_KEY: etcd.client_key: requires etcd.client_cert"});
 }
+
+TEST_CASE("configuration: half a login to NATS is ignored with a warning") {
+    ConfigRequest request;
+    request.environment = variables({{"NATS_AUTH_USERNAME", "u"}});
+    CHECK(load_config(request).ok());
+    CHECK(any_has(load_config(request).warnings,
+                  "NATS_AUTH_USERNAME: bus.username: is ignored without bus.password; set both"));
+    request.config = R"({"bus": {"password": "p"}})";
+    CHECK_FALSE(any_has(load_config(request).warnings, "is ignored without"));
+    request.environment = variables({{"NATS_AUTH_TOKEN", "t"}});
+    CHECK(any_has(load_config(request).warnings, "bus.password: is ignored without bus.username"));
+}
