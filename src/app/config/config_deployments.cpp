@@ -200,7 +200,12 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
             if (!problems.empty()) return loaded;
         }
     }
-    if (names.empty()) loaded.list.push_back(load_config(request));
+    if (names.empty()) {
+        loaded.list.push_back(load_config(request));
+    } else if (request.deployment && std::ranges::count(names, *request.deployment) == 0) {
+        loaded.warnings.push_back("--deployment: unknown deployment " + *request.deployment +
+                                  "; checking all deployments");
+    }
     for (const std::string& name : names) {
         ConfigRequest one = request;
         one.deployment = name;

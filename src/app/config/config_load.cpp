@@ -254,6 +254,9 @@ private:
         const auto say = [this](const std::string& path, const std::string& message) {
             if (const Setting* s = find(path)) out_.warnings.push_back(line_of(placed(s->origin, message)));
         };
+        if (request_.deployment && !out_.share)
+            out_.warnings.emplace_back(
+                "--deployment: has no effect without deployments in the configuration");
         for (const Field& field : planner_fields()) {
             const Setting* s = find(field.path());
             if (s == nullptr) continue;

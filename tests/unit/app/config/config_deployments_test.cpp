@@ -136,6 +136,18 @@ TEST_SUITE("unit") {
         }
     }
 
+    TEST_CASE("deployments: a name that selects nothing gets a warning") {
+        const TestFolder folder;
+        ConfigRequest request;
+        request.deployment = "nope";
+        request.config = R"({"ttft": 400})";
+        CHECK(any_has(load_deployments(request).warnings, "--deployment: has no effect"));
+        request.config = folder.write("planner.yaml", two);
+        CHECK(any_has(load_deployments(request).warnings, "--deployment: unknown deployment nope"));
+        request.deployment = "code";
+        CHECK_FALSE(any_has(load_deployments(request).warnings, "--deployment"));
+    }
+
     TEST_CASE("deployments: without them there is one, as ever") {
         const LoadedDeployments loaded = load_all(R"({"mode": "decode"})");
         REQUIRE(loaded.list.size() == 1);
