@@ -315,10 +315,11 @@ struct AppConfig {
 
 // "host:port" split at the last colon; empty when there is no port in 0..65535 or no host.
 struct HostPort {
-    std::string host;
+    std::string host;  // without the brackets of an IPv6 address
     std::int64_t port = 0;
 };
 std::optional<HostPort> host_port(const std::string& listen);
+// Agrees with net::is_loopback, which this library does not link.
 bool is_loopback(const std::string& host);
 
 }  // namespace dynaplan::app

@@ -1,5 +1,7 @@
 #include "app/config/config_lists.hpp"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -359,11 +361,15 @@ std::optional<HostPort> host_port(const std::string& listen) {
     if (colon == std::string::npos || colon == 0) return std::nullopt;
     const auto port = parse_exact<std::int64_t>(std::string_view{listen}.substr(colon + 1));
     if (!port || *port < 0 || *port > 65535) return std::nullopt;
-    return HostPort{listen.substr(0, colon), *port};
+    const bool bracketed = colon > 2 && listen.front() == '[' && listen[colon - 1] == ']';
+    return HostPort{bracketed ? listen.substr(1, colon - 2) : listen.substr(0, colon), *port};
 }
 
 bool is_loopback(const std::string& host) {
-    return host == "localhost" || host == "::1" || host == "[::1]" || host.rfind("127.", 0) == 0;
+    const std::string as_v6 = host.find(':') == std::string::npos ? "::ffff:" + host : host;
+    in6_addr address{};
+    if (::inet_pton(AF_INET6, as_v6.c_str(), &address) != 1) return host == "localhost";
+    return IN6_IS_ADDR_LOOPBACK(&address) || (IN6_IS_ADDR_V4MAPPED(&address) && address.s6_addr[12] == 127);
 }
 
 }  // namespace dynaplan::app

@@ -40,8 +40,8 @@ Result<std::string> url_of(const HttpConfig& http) {
     }
     std::string host = listen->host;
     if (host.empty() || host == "0.0.0.0") host = "127.0.0.1";
-    if (host == "[::]" || host == "::") host = "[::1]";
-    if (host.find(':') != std::string::npos && !host.starts_with('[')) host = '[' + host + ']';
+    if (host == "::") host = "::1";
+    if (host.find(':') != std::string::npos) host = '[' + host + ']';
     return "http://" + host + ':' + std::to_string(listen->port);
 }
 

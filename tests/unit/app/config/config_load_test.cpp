@@ -4,6 +4,7 @@
 
 #include "app/config/config_table.hpp"
 #include "config_test_files.hpp"
+#include "net/http/url.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::app;
@@ -319,6 +320,13 @@ TEST_CASE("configuration: one HTTP server, with Dynamo's name for its port") {
           Lines{"--config:1: http.listen: a non-loopback address requires http.token_file"});
     CHECK(load(R"({"http": {"listen": "0.0.0.0:9086", "token_file": "token"}})").problems == Lines{});
     CHECK(load(R"({"http": {"listen": "[::1]:0"}})").problems == Lines{});
+    for (const char* listen :
+         {"[::1]:1", "::1:1", "[0:0:0:0:0:0:0:1]:1", "[::ffff:127.0.0.1]:1", "127.9.9.9:1", "localhost:1",
+          "127.evil.example:1", "127.1:1", "[::]:1", "[::ffff:10.0.0.1]:1"}) {
+        CAPTURE(listen);
+        CHECK(load("{}", {{"--set", "http.listen", listen}}).ok() ==
+              net::is_loopback(host_port(listen).value().host));
+    }
     for (const char* wrong : {"9086", "host:", ":9086", "h:70000", "h:-1", "h:1x", ""}) {
         CAPTURE(wrong);
         CHECK(any_has(load(std::string{R"({"http": {"listen": ")"} + wrong + "\"}}").problems,
