@@ -79,8 +79,9 @@ void expand_merge_keys(Node& map) {
 class TreeBuilder : public YAML::EventHandler {
 public:
     [[nodiscard]] Node take() { return std::move(root_); }
+    [[nodiscard]] const YAML::Mark& start() const { return start_; }
 
-    void OnDocumentStart(const YAML::Mark&) override {}
+    void OnDocumentStart(const YAML::Mark& mark) override { start_ = mark; }
     void OnDocumentEnd() override {}
 
     void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
@@ -211,6 +212,7 @@ private:
         }
     }
 
+    YAML::Mark start_;
     Node root_;
     std::vector<Open> open_;
     std::map<YAML::anchor_t, Node> anchors_;
@@ -243,10 +245,16 @@ Result<Node> parse_yaml(std::string_view text) {
         if (!parser.HandleNextDocument(builder))
             return document_failure(1, "contains no value; write {} for all defaults");
         Node root = builder.take();
-        TreeBuilder second;
-        if (parser.HandleNextDocument(second))
-            return document_failure(1, "contains more than one YAML document");
-        return root;
+        // Empty documents may follow. At a stray comma the parser yields them forever, without advancing.
+        for (int previous = -1;;) {
+            TreeBuilder next;
+            if (!parser.HandleNextDocument(next)) return root;
+            const Node more = next.take();
+            if (more.kind != Node::Kind::scalar || more.scalar != FieldValue{} ||
+                next.start().pos <= previous)
+                throw Refused{next.start(), "contains more than one YAML document"};
+            previous = next.start().pos;
+        }
     } catch (const Refused& e) {
         return document_failure(e.line(), e.what());
     } catch (const YAML::Exception& e) {

@@ -81,7 +81,19 @@ TEST_CASE("document: syntax errors name their line") {
     CHECK(refusal(folder, "e.json", "{\"ttft\": 5} x").rfind("e.json:1: syntax error", 0) == 0);
     CHECK(refusal(folder, "f.json", "{\"ttft\": NaN}").rfind("f.json:1: syntax error", 0) == 0);
     CHECK(refusal(folder, "g.yaml", "ttft: 5\n---\nitl: 5\n") ==
-          "g.yaml:1: contains more than one YAML document");
+          "g.yaml:2: contains more than one YAML document");
+    CHECK(refusal(folder, "h.yaml", "ttft: 5\n---\n---\nitl: 5\n") ==
+          "h.yaml:3: contains more than one YAML document");
+    CHECK(refusal(folder, "i.yaml", "{ttft: 5}\n,\n").starts_with("i.yaml:2: "));
+}
+
+TEST_CASE("document: empty YAML documents may follow the configuration") {
+    const TestFolder folder;
+    for (const char* text : {"ttft: 400\n---", "---\nttft: 400\n---\n# nothing\n---\n"}) {
+        const LoadedConfig loaded = load(folder.write("a.yaml", text));
+        CHECK(loaded.problems == Lines{});
+        CHECK(loaded.config.planner.ttft == Millis{400.0});
+    }
 }
 
 TEST_CASE("document: only plain YAML") {
