@@ -231,6 +231,15 @@ class SimulateProgram(unittest.TestCase):
         self.refused(*QUICK, "--seed", "-1", says="--seed")
         self.assertIn("--help", self.simulate("--seeds", "0", code=2).stderr)
 
+    def test_a_policy_cannot_change_the_fleet(self) -> None:
+        for setting in ("decode_engine_num_gpu=4", "capabilities.decode.max_num_seqs=8", "startup_time_s=5"):
+            done = self.simulate(*QUICK, "--policy", f"p={setting}", "--json")
+            self.assertIn(f"warning: --policy p: {setting.split('=')[0]} does not change the simulated fleet", done.stderr)
+            if "num_gpu" in setting:
+                own, other = json.loads(done.stdout)["rows"]
+                self.assertEqual(own["gpu_hours"], other["gpu_hours"])
+        self.assertNotIn("simulated fleet", self.simulate(*QUICK, "--set", "startup_time_s=5", "--policy", "p=itl=30").stderr)
+
     def test_help_has_examples_and_exit_codes(self) -> None:
         said = self.simulate("--help").stdout
         for part in ("Exit codes: 0 success", "Examples:", "--policy", "--from"):

@@ -37,6 +37,12 @@ void add_once(std::vector<std::string>& lines, const std::string& line) {
     if (std::ranges::count(lines, line) == 0) lines.push_back(line);
 }
 
+// The settings that equip_fleet reads, apart from targets and limits on the number of replicas.
+bool describes_fleet(std::string_view field) {
+    return field.ends_with("_engine_num_gpu") || field.starts_with("capabilities.") ||
+           field == "startup_time_s" || field == "profile_results_dir" || field == "speculative_nextn";
+}
+
 class Maker {
 public:
     explicit Maker(SimulationRequest request)
@@ -101,6 +107,12 @@ private:
         const auto found = load(policy);
         if (!found) return tl::unexpected{found.error()};
         const LoadedConfig& loaded = *found;
+        for (const auto& [field, origin] : loaded.origins) {
+            if (origin.place == "--policy " + policy.name && describes_fleet(field))
+                remarks_.warnings.push_back(fmt::format(
+                    "{}: {} does not change the simulated fleet, which all policies share; use --set",
+                    origin.place, field));
+        }
         Contestant c{policy.name, {}};
         c.setup.planner = loaded.config.planner;
         if (std::exchange(c.setup.planner.advisory, false))
@@ -141,8 +153,9 @@ private:
             return failure("--policy " + policy.name + ": cannot change the mode of the configuration");
         // Another policy may aim lower than what is scored: the fleet keeps the targets of the configuration.
         setup.fleet = own.fleet;
-        trial::match(setup);
-        setup.fleet = own.fleet;
+        // The planner must count the GPUs that are paid for.
+        setup.planner.prefill_engine_num_gpu = own.planner.prefill_engine_num_gpu;
+        setup.planner.decode_engine_num_gpu = own.planner.decode_engine_num_gpu;
         setup.length = own.length;
         made_.contestants.push_back(std::move(*other));
         return {};
