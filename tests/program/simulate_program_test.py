@@ -224,6 +224,8 @@ class SimulateProgram(unittest.TestCase):
         self.refused(*QUICK, "--rate", "0.000001", "--peak", "0.000001", says="no requests arrive")
         self.refused(*QUICK, "--engine", "absent", says="absent")
         self.refused(*QUICK, "--policy", "one=itl=30", "--policy", "one=itl=40", says="duplicate policy name")
+        self.refused("--minutes", "1", "--policy", "dynamo=itl=20", says="a baseline has that name")
+        self.refused(*QUICK, "--policy", "dynaplan=itl=20", says="the configuration's own row has that name")
         self.refused(*QUICK, "--policy", "one=", says="NAME=FIELD=VALUE")
         self.refused("requests.csv", *QUICK, "--rate", "5", says="use --scale")
         self.refused("spike", *QUICK, "--scale", "5", says="use --rate and --peak")

@@ -142,8 +142,11 @@ private:
 
     Result<void> add(const PolicyArgument& policy) {
         for (const Contestant& other : made_.contestants) {
-            if (other.name == policy.name)
-                return failure("--policy " + policy.name + ": duplicate policy name");
+            if (other.name != policy.name) continue;
+            const char* reason = "duplicate policy name";
+            if (request_.with_reference && policy.name == "dynamo") reason = "a baseline has that name";
+            if (&other == &made_.contestants.front()) reason = "the configuration's own row has that name";
+            return failure("--policy " + policy.name + ": " + reason + "; choose another");
         }
         auto other = contestant(policy);
         if (!other) return failure("--policy " + policy.name + ": " + other.error().message);
