@@ -242,6 +242,13 @@ class SimulateProgram(unittest.TestCase):
                 self.assertEqual(own["gpu_hours"], other["gpu_hours"])
         self.assertNotIn("simulated fleet", self.simulate(*QUICK, "--set", "startup_time_s=5", "--policy", "p=itl=30").stderr)
 
+    def test_a_policy_takes_json_values_with_commas(self) -> None:
+        entry = json.dumps({"name": "peak", "cron": "0,30 * * * *", "duration_s": 600, "min_endpoint": 2})
+        said = self.result(*QUICK, "--start-time", "2030-03-01T00:00", "--policy", f"p=itl=40,schedules=[{entry}],ttft=400")
+        self.assertEqual([row["name"] for row in said["rows"]], ["dynaplan", "p"])
+        self.refused(*QUICK, "--policy", f"p=schedules=[{entry}],tfft=400", says="tfft")
+        self.refused(*QUICK, "--policy", f"p=schedules=[{entry},ttft=400", says="invalid JSON")
+
     def test_help_has_examples_and_exit_codes(self) -> None:
         said = self.simulate("--help").stdout
         for part in ("Exit codes: 0 success", "Examples:", "--policy", "--from"):

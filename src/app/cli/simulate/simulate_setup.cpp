@@ -290,12 +290,18 @@ Result<PolicyArgument> parse_policy(const std::string& text) {
     PolicyArgument policy{text.substr(0, equals), {}};
     std::string rest = text.substr(equals + 1);
     while (!rest.empty()) {
-        const std::size_t comma = std::min(rest.find(','), rest.size());
-        const std::string setting = rest.substr(0, comma);
-        const std::size_t sign = setting.find('=');
-        if (sign == std::string::npos || sign == 0) return failure(form);
-        policy.settings.push_back(
-            {"--policy " + policy.name, setting.substr(0, sign), setting.substr(sign + 1)});
+        std::size_t comma = std::min(rest.find(','), rest.size());
+        const std::size_t sign = rest.find('=');
+        if (sign >= comma || sign == 0) return failure(form);
+        const auto value = [&] { return rest.substr(sign + 1, comma - sign - 1); };
+        // A JSON list or object ends at the first comma before which it is complete.
+        const bool structured = comma < rest.size() && value().find_first_of("[{") == 0;
+        while (structured && !nlohmann::json::accept(value())) {
+            if (comma == rest.size())
+                return failure(form + ", but " + rest.substr(0, sign) + " has invalid JSON");
+            comma = std::min(rest.find(',', comma + 1), rest.size());
+        }
+        policy.settings.push_back({"--policy " + policy.name, rest.substr(0, sign), value()});
         rest.erase(0, comma + 1);
     }
     if (policy.settings.empty()) return failure(form);
