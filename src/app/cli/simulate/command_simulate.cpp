@@ -34,6 +34,35 @@ struct Arguments {
     std::optional<std::string> html;
 };
 
+// False if the run had not created the fault's replica in time. Replicas are numbered in order of creation.
+bool fault_may_apply(const sim::Fault& fault, const trial::Setup& setup, const trial::Outcome& outcome) {
+    const sim::FleetConfig& fleet = setup.fleet;
+    const TimePoint last = fleet.start + (fault.kind == sim::Fault::Kind::crash ? fault.from : fault.until);
+    std::int64_t created = fleet.role[fault.role].replicas;
+    for (const sim::Fault& other : fleet.faults) {
+        if (&other != &fault && other.role == fault.role && other.kind == sim::Fault::Kind::crash) ++created;
+    }
+    for (const sim::TargetChange& c : outcome.targets) {
+        if (c.role == fault.role && c.at <= last && c.to > c.from) created += (c.to - c.from).count();
+    }
+    return fault.from < setup.length && fault.replica < created;
+}
+
+void warn_of_unused_faults(const trial::Setup& setup, const Comparison& comparison) {
+    for (const sim::Fault& fault : setup.fleet.faults) {
+        const auto applies = [&](const trial::Outcome& o) { return fault_may_apply(fault, setup, o); };
+        const auto affected = [&](const Comparison::Policy& p) {
+            return std::ranges::any_of(p.outcomes, applies);
+        };
+        if (std::ranges::none_of(comparison.policies, affected))
+            tell_lines(
+                "warning: ",
+                {fmt::format(
+                    "--fault for {} replica {} from {:g} s has no effect: no policy had that replica then",
+                    to_string(fault.role), fault.replica, fault.from.count())});
+    }
+}
+
 int run(Arguments& a, const CLI::App& command) {
     for (const CLI::Option* option : command.parse_order()) a.request.flags.insert(option->get_name());
     tell_lines("warning: ", a.flags.warnings());
@@ -65,6 +94,7 @@ int run(Arguments& a, const CLI::App& command) {
 
     const Comparison comparison = compare(simulation->contestants, a.run);
     if (comparison.interrupted) return exit_code::interrupted;
+    warn_of_unused_faults(simulation->contestants.front().setup, comparison);
     const sim::Scores& scores = comparison.policies.front().outcomes.front().card.requests;
     // `cut` includes requests that arrive outside the scored period.
     if (const auto cut = std::min(scores.cut, scores.arrived); cut > 0) {

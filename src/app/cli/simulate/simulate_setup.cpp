@@ -168,6 +168,9 @@ private:
     Result<Contestant> own_contestant() {
         const auto loaded = load({});
         if (!loaded) return tl::unexpected{loaded.error()};
+        if (request_.config.deployment && !loaded->share)
+            remarks_.warnings.emplace_back(
+                "--deployment has no effect without deployments in the configuration");
         sources_.settings = loaded->origins;
         if (recording_ && !request_.config.config) {
             for (auto& [field, origin] : sources_.settings) origin.place = "journal";

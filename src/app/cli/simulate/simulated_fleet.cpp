@@ -213,8 +213,13 @@ private:
             n[largest] = n[largest] - Replicas{1};
         }
         for (const Role role : all_roles) {
-            if (!has_role(fleet_.mode, role)) continue;
             const std::string name{to_string(role)};
+            if (!has_role(fleet_.mode, role)) {
+                if (o_.replicas[role])
+                    remarks_.warnings.push_back(
+                        fmt::format("--{} has no effect in mode {}", name, to_string(fleet_.mode)));
+                continue;
+            }
             fleet_.role[role].replicas =
                 choose<std::int64_t>(name + ".initial_replicas", "--" + name,
                                      {{o_.replicas[role], InputOrigin::flag},
