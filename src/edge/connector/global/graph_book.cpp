@@ -67,7 +67,8 @@ Result<void> GraphBook::take(const std::string& text) {
         for (PoolReading& pool : graph.pools) {
             const auto count = pools->find(pool.name);
             if (count == pools->end()) continue;
-            if (!count->is_number_unsigned()) return nonsense();
+            if (!count->is_number_unsigned() || !std::in_range<std::int64_t>(count->get<std::uint64_t>()))
+                return nonsense();
             pool.replicas = Replicas{count->get<std::int64_t>()};
         }
     }

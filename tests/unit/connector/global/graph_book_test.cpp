@@ -88,7 +88,9 @@ TEST_CASE("graph book: what cannot be written was not granted") {
 TEST_CASE("graph book: a file that is none is not overwritten") {
     const support::TempFolder folder;
     const std::string path = folder / "granted.json";
-    for (const char* text : {"", "[]", R"({"ns/a": 3})", R"({"ns/a": {"decode": -1}})"}) {
+    for (const char* text :
+         {"", "[]", R"({"ns/a": 3})", R"({"ns/a": {"decode": -1}})",
+          R"({"ns/a": {"decode": 18446744073709551615}})", R"({"ns/a": {"decode": 9223372036854775808}})"}) {
         CAPTURE(text);
         support::write_bytes(path, text);
         const auto book = GraphBook::open(listed(), path);
