@@ -26,7 +26,7 @@ Result<NextQuery> next_query(const net::HttpRequest&);
 Result<DecisionId> decision_id(std::string_view text);
 
 // {"decode": {"ready": 3, "expected": 4, "rolling": true}}: roles of the mode, counts of 0 and more or null;
-// what is left out is not known. gpus_per_replica and watts_per_replica keep their last values instead.
+// what is left out is not known. gpus_per_replica keeps its last value instead.
 Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode);
 
 // {"waiting": 3, "rejected": 1, "requests": 12}, with at least one of them.
