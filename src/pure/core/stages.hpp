@@ -36,7 +36,7 @@ std::string_view to_string(AttainmentSource);
 enum class BreachKind : std::uint8_t { ttft, itl, queue };
 std::string_view to_string(BreachKind);
 
-struct Breach {
+struct EngineBreach {
     BreachKind kind{};
     double value = 0.0;  // in ms, or in requests for `queue`
     double limit = 0.0;
@@ -88,7 +88,7 @@ struct Stages {
     std::optional<EngineKey> slow_engine;      // needs much longer than the others for the same pass
     std::optional<TimePoint> scale_down_at{};  // if the role waits for it, and the load stays as it is
     std::optional<ScheduleResult> schedule{};
-    std::optional<Breach> breach{};  // of one engine, while every engine has one
+    std::optional<EngineBreach> breach{};  // of one engine, while every engine has one
 };
 
 }  // namespace dynaplan

@@ -150,7 +150,7 @@ TEST_CASE("explanations: the detail of a scale-up shows something above its limi
         std::int64_t before = fleet.target;
         rise_and_fall(fleet, [&] {
             const RoleWhy why = fleet.last_report.why.role.decode.value_or(RoleWhy{});
-            const std::optional<Breach> breach = fleet.ticks.back().stages.breach;
+            const std::optional<EngineBreach> breach = fleet.ticks.back().stages.breach;
             if (breach) CHECK(breach->value > breach->limit);
             breaches += breach ? 1 : 0;
             if (std::exchange(before, fleet.target) >= fleet.target) return;

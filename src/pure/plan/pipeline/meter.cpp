@@ -206,14 +206,14 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, dou
         const bool overflowing = queue.requests > max_queue;
         l.ttft += waiting;
         l.backlog = cost_.requests_in(queue.tokens, queue.requests + share_waiting) * cost_.per_waiting;
-        if (overflowing) l.breach = dynaplan::Breach{BreachKind::queue, queue.requests, max_queue};
+        if (overflowing) l.breach = EngineBreach{BreachKind::queue, queue.requests, max_queue};
         if (l.ttft > cost_.planned.ttft)
-            l.breach = dynaplan::Breach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
+            l.breach = EngineBreach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
         l.severe =
             l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, tuning::long_wait_s);
     }
     if (pass > cost_.planned.pass)
-        l.breach = dynaplan::Breach{BreachKind::itl, 1e3 * pass, 1e3 * cost_.planned.pass};
+        l.breach = EngineBreach{BreachKind::itl, 1e3 * pass, 1e3 * cost_.planned.pass};
     return l;
 }
 

@@ -38,10 +38,10 @@ struct Survey {
     Spread backlog;          // engine-seconds of queued load
     bool held_back = false;  // the breach is in front of the engines
     InFlight in_flight;
-    bool breach = false;                    // every engine misses a target
-    bool severe = false;                    // by more than chance explains
-    std::optional<dynaplan::Breach> cause;  // then that of one engine; an ITL is per pass
-    std::optional<std::size_t> hot;         // positions in the snapshot
+    bool breach = false;                // every engine misses a target
+    bool severe = false;                // by more than chance explains
+    std::optional<EngineBreach> cause;  // then that of one engine; an ITL is per pass
+    std::optional<std::size_t> hot;     // positions in the snapshot
     std::optional<std::size_t> slow;
 };
 
@@ -136,7 +136,7 @@ private:
         double ttft = 0.0;
         double pass = 0.0;
         double backlog = 0.0;
-        std::optional<dynaplan::Breach> breach;
+        std::optional<EngineBreach> breach;
         bool severe = false;
     };
     [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;

@@ -239,7 +239,7 @@ std::string stage_sentence(const std::string& name, const StageResult& stage, co
     return out + (passed_on || stage.reason == Reason::no_change ? "." : because(stage.reason));
 }
 
-std::string breach_text(const Breach& breach) {
+std::string breach_text(const EngineBreach& breach) {
     // A breach triggers a tick as soon as it begins, so the two are often close.
     const double digits = brief(breach.value) == brief(breach.limit) ? 6.0 : 3.0;
     const std::string excess = brief(breach.value, digits) + " > " + brief(breach.limit, digits);

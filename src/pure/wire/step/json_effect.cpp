@@ -30,7 +30,7 @@ void json_fields(FieldWriter& field, const StageResult& s) {
     field("reason", s.reason);
 }
 
-void json_fields(FieldWriter& field, const Breach& b) {
+void json_fields(FieldWriter& field, const EngineBreach& b) {
     field("kind", b.kind);
     field("value", b.value);
     field("limit", b.limit);

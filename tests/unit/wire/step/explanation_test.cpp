@@ -129,9 +129,9 @@ TEST_CASE("explanation: the detail of a change gives its cause") {
     s.recommend.reason = Reason::backlog;
     CHECK(detail(4) == "requests are queued");
     s.recommend.reason = Reason::latency_breach;
-    s.breach = Breach{BreachKind::ttft, 2500.0, 2000.0};
+    s.breach = EngineBreach{BreachKind::ttft, 2500.0, 2000.0};
     CHECK(detail(4) == "TTFT behind the queue 2500 > 2000 ms");
-    s.breach = Breach{BreachKind::itl, 20.0125, 20.0};
+    s.breach = EngineBreach{BreachKind::itl, 20.0125, 20.0};
     CHECK(detail(4) == "ITL of recent passes 20.0125 > 20 ms");
     s.recommend = {Replicas{1}, Reason::scale_down};
     s.limit.reason = Reason::minimum_applied;
