@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 namespace dynaplan {
@@ -18,6 +19,13 @@ enum class OptimizationTarget : std::uint8_t { throughput, latency, load, sla };
 constexpr bool has_prefill(Mode m) { return m == Mode::disagg || m == Mode::prefill; }
 constexpr bool has_decode(Mode m) { return m != Mode::prefill; }
 constexpr bool has_role(Mode m, Role r) { return r == Role::prefill ? has_prefill(m) : has_decode(m); }
+
+// The roles that a mode has, prefill first.
+constexpr std::span<const Role> roles_in(Mode m) {
+    return {all_roles.data() + (has_prefill(m) ? 0 : 1), m == Mode::disagg ? 2U : 1U};
+}
+// The role that a request reaches first. Except in mode disagg, it is the only one.
+constexpr Role entry_role(Mode m) { return roles_in(m).front(); }
 
 // One T for each role.
 template <class T>

@@ -110,15 +110,7 @@ struct TickInput {
     const ScheduleSet* schedule = nullptr;  // sorted by begin, without ranges that have ended
 };
 
-struct ScalingTarget {
-    std::optional<Replicas> prefill;  // empty: no opinion
-    std::optional<Replicas> decode;
-    bool operator==(const ScalingTarget&) const = default;
-    [[nodiscard]] const std::optional<Replicas>& operator[](Role r) const {
-        return r == Role::prefill ? prefill : decode;
-    }
-    std::optional<Replicas>& operator[](Role r) { return r == Role::prefill ? prefill : decode; }
-};
+using ScalingTarget = PerRole<std::optional<Replicas>>;  // empty: no opinion
 
 struct TickResult {
     std::optional<ScalingTarget> scale_to;

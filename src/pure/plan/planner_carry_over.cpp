@@ -98,8 +98,7 @@ bool copy_policy(ScalingPolicy& from, ScalingPolicy& to, const Compatible& same,
     const PlannerConfig& before = from.config();
     const PlannerConfig& after = to.config();
     if (same.models && !copy(PolicySection::models)) return false;
-    for (const Role role : all_roles) {
-        if (!has_role(before.mode, role)) continue;
+    for (const Role role : roles_in(before.mode)) {
         const std::vector<ForwardPass> samples = from.samples(role);
         if (samples.empty()) continue;
         const std::string name = std::string{to_string(role)} + " model";

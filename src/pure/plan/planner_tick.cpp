@@ -25,8 +25,7 @@ void Planner::count_before_outage() {
 
 WorkerCounts Planner::counts() {
     WorkerCounts counts;
-    for (const Role role : all_roles) {
-        if (!has_role(config().mode, role)) continue;
+    for (const Role role : roles_in(config().mode)) {
         // Lists that never change say who may run, discovery who does.
         const std::int64_t joined = guard_.listed() ? tracker_.workers_joined(role, TimePoint::max()) : 0;
         const WorkerCensus workers{running(role, now_), Replicas{tracker_.workers(role)}, Replicas{joined}};
@@ -39,14 +38,10 @@ WorkerCounts Planner::counts() {
 
 // A role that the minimum allows to be at zero, and is: only traffic can tell that it is needed.
 bool Planner::at_zero() const {
-    const PlannerConfig& c = config();
-    for (const Role role : all_roles) {
-        if (has_role(c.mode, role) && c.minimum(role) == Replicas{0} &&
-            guard_.expected(role).value_or(ready(role)) == Replicas{0}) {
-            return true;
-        }
-    }
-    return false;
+    return std::ranges::any_of(roles_in(config().mode), [this](Role role) {
+        return config().minimum(role) == Replicas{0} &&
+               guard_.expected(role).value_or(ready(role)) == Replicas{0};
+    });
 }
 
 void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>& traffic) {
@@ -114,8 +109,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     without_budget_ = result.without_budget;
     guard_.asked(result);
     DiagnosticsReport diagnostics;
-    for (const Role role : all_roles) {
-        if (!has_role(config().mode, role)) continue;
+    for (const Role role : roles_in(config().mode)) {
         if (!pipeline_) remember_tick(role, guard_, config(), tick, result);
         diagnostics.ready[role] = input.worker_counts->ready[role];
         diagnostics.expected[role] = input.worker_counts->expected[role];
@@ -154,7 +148,7 @@ void Planner::want_last_traffic(TimePoint now) {
 }
 
 void Planner::propose(const TickResult& result, DiagnosticsReport& diagnostics) {
-    diagnostics.recommended = {result.scale_to->prefill, result.scale_to->decode};
+    diagnostics.recommended = *result.scale_to;
     if (config().advisory || !guard_.leading()) return;
     ScaleTo scale;
     // The last clamp leaves a paused role alone; the reference's clamps know no pause.

@@ -113,8 +113,7 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
     if (c.decode_max_endpoint && (c.mode == Mode::prefill || c.mode == Mode::agg))
         out.push_back({"decode_max_endpoint", refused + (c.mode == Mode::agg ? ": use max_endpoint" : "")});
     double gpus = 0.0;
-    for (const Role role : all_roles) {
-        if (!has_role(c.mode, role)) continue;
+    for (const Role role : roles_in(c.mode)) {
         const auto most = c.maximum(role);
         const auto each = c.gpus(role);
         gpus +=
@@ -139,8 +138,7 @@ void check_budget(const PlannerConfig& c, Problems& out) {
     if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0) return;
     std::string arithmetic;
     double total = 0.0;
-    for (const Role role : all_roles) {
-        if (!has_role(c.mode, role)) continue;
+    for (const Role role : roles_in(c.mode)) {
         const auto n = c.minimum(role).count();
         const auto gpus = c.gpus(role);
         const auto each = gpus ? gpus->count() : 1;

@@ -218,8 +218,7 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
     ClampResult result;
     PerRole<Course> course;
     PerRole<bool> frozen{};
-    for (const Role role : all_roles) {
-        if (!has_role(mode_, role)) continue;
+    for (const Role role : roles_in(mode_)) {
         const RoleFacts& facts = (*in.roles)[role];
         const Restraint& restraint = (*in.restraint)[role];
         std::vector<ClampStage>& clamps = why.role[role]->clamps;
@@ -261,9 +260,7 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
         }
     }
 
-    for (const Role role : all_roles) {
-        if (has_role(mode_, role)) result.without_budget[role] = course[role].target;
-    }
+    for (const Role role : roles_in(mode_)) result.without_budget[role] = course[role].target;
     if (mode_ == Mode::disagg) {
         const PerRole<Replicas> wanted{course.prefill.target, course.decode.target};
         PerRole<Replicas> final =
@@ -279,7 +276,7 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
             if (!frozen[role]) stage(course[role], final[role], ClampStage::budget, why.role[role]->clamps);
         }
     } else {
-        const Role role = mode_ == Mode::prefill ? Role::prefill : Role::decode;
+        const Role role = entry_role(mode_);
         Course& c = course[role];
         const Replicas final =
             shrink_only_ ? budget_single_shrink_only(*in.budget, role, c.target, (*in.roles)[role].ready)
@@ -289,8 +286,7 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
 
     ScalingTarget target;
     bool any = false;
-    for (const Role role : all_roles) {
-        if (!has_role(mode_, role)) continue;
+    for (const Role role : roles_in(mode_)) {
         const Course& c = course[role];
         if (c.target == c.standing) result.held[role] = held_by(c, why.role[role]->clamps);
         why.role[role]->held = result.held[role];

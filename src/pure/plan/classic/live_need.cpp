@@ -21,7 +21,7 @@ constexpr double prompts_in_a_pass = 3.0;
 
 LiveNeed::LiveNeed(const PlannerConfig& c)
     : mode_{c.mode},
-      entry_{has_prefill(c.mode) ? Role::prefill : Role::decode},
+      entry_{entry_role(c.mode)},
       engine_silent_{c.policy.engine_silent},
       ttft_{c.ttft},
       itl_{c.itl} {}
@@ -180,8 +180,7 @@ std::optional<LiveNeed::Answer> LiveNeed::operator()(const ReplicaNeed& need, En
     answer.fallen = arrivals_.fallen();
     double drain = 0.0;
     double handed_on = 0.0;  // what prefill may send to decode each second while it works off a backlog
-    for (const Role role : all_roles) {
-        if (!has_role(mode_, role)) continue;
+    for (const Role role : roles_in(mode_)) {
         learn_service(role, need, load, roles[role]);
         const double service = service_[role];
         if (!(service > 0.0)) return std::nullopt;

@@ -6,8 +6,6 @@ namespace dynaplan::plan {
 
 namespace {
 
-Role role_of(Mode mode) { return mode == Mode::prefill ? Role::prefill : Role::decode; }
-
 const Signal& signal_of(Mode mode, Latency latency) {
     if (mode == Mode::agg) return latency == Latency::ttft ? agg_ttft : agg_itl;
     return latency == Latency::ttft ? prefill_ttft : decode_itl;
@@ -36,8 +34,7 @@ LoadPass::LoadPass(const PlannerConfig& c)
 
 LoadProposal LoadPass::run(const LoadInput& in) {
     LoadProposal proposal;
-    for (const Role role : all_roles) {
-        if (!has_role(mode_, role)) continue;
+    for (const Role role : roles_in(mode_)) {
         roster_rule_.take(in.fpm[role], in.roles[role].ready, in.now, rosters_[role]);
         proposal.silent[role] = rosters_[role].silent;
         proposal.stuck[role] = rosters_[role].stuck;
@@ -83,7 +80,7 @@ Vote& LoadPass::side_vote(const LoadInput& in, Role role, LoadProposal& proposal
 
 // Core semantics 6, and 7.3 for an easy aggregated deployment.
 void LoadPass::combine_single(const LoadInput& in, LoadProposal& proposal) {
-    const Role role = role_of(mode_);
+    const Role role = entry_role(mode_);
     if (const std::optional<Reason> stop = gate(in, role)) {
         proposal.reason = *stop;
         return;
@@ -196,9 +193,7 @@ void LoadPass::combine_per_role(const LoadInput& in, LoadProposal& proposal) {
     if (mode_ == Mode::agg && !easy_) {
         decide_agg_sides(in, proposal);
     } else {
-        for (const Role role : all_roles) {
-            if (has_role(mode_, role)) decide_side(in, role, proposal);
-        }
+        for (const Role role : roles_in(mode_)) decide_side(in, role, proposal);
         // The aggregate: what moves first, else the first reason that is not "no change".
         const auto weight = [](const std::optional<Reason>& r) {
             if (!r) return 0;

@@ -40,7 +40,7 @@ std::optional<ScalingTarget> ReferenceClamp::finish_load(LoadProposal& proposal,
                                                          const Budget& budget) const {
     if (!proposal.decided) return std::nullopt;
     if (mode_ == Mode::disagg) return finish_pair(proposal, roles, budget);
-    const Role role = mode_ == Mode::prefill ? Role::prefill : Role::decode;
+    const Role role = entry_role(mode_);
     return finish_one(proposal, roles[role], role, budget);
 }
 
@@ -111,7 +111,7 @@ ScalingTarget ReferenceClamp::finish_throughput(const ScalingTarget& wanted, con
         target.prefill = pair.prefill;
         target.decode = pair.decode;
     } else {
-        const Role role = mode_ == Mode::prefill ? Role::prefill : Role::decode;
+        const Role role = entry_role(mode_);
         target[role] = single_budget(budget, role, *wanted[role], roles[role]);
     }
     return target;

@@ -231,7 +231,7 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     const Traffic measured = reading.is_known() ? reading.value() : Traffic{};
     result.ttft_over_estimate = ttft_audit_.close(measured.ttft);
     result.itl_over_estimate = itl_audit_.close(measured.itl);
-    if (p.decided) result.needed_with_margin = {p.with_margin.prefill, p.with_margin.decode};
+    if (p.decided) result.needed_with_margin = p.with_margin;
     next_throughput_ = in.now + config_.throughput_adjustment_interval;
     return p;
 }
@@ -249,7 +249,7 @@ void Rules::follow_arrivals(const TickInput& in, ThroughputProposal& throughput,
         }
         floor_known_ = true;
     }
-    result.needed_with_margin = {live.with_margin.prefill, live.with_margin.decode};
+    result.needed_with_margin = live.with_margin;
     throughput = std::move(live);
 }
 
@@ -257,8 +257,7 @@ LoadProposal Rules::run_load(const TickInput& in, TickResult& result) {
     LoadProposal none;
     if (!in.fpm) return none;
     if (!every_ && !config_.easy()) {
-        for (const Role role : all_roles) {
-            if (!has_role(config_.mode, role)) continue;
+        for (const Role role : roles_in(config_.mode)) {
             for (const EngineObservation& e : (*in.fpm)[role])
                 models_[role].observe(e.engine, e.pass, in.now);
         }
@@ -308,8 +307,7 @@ void Rules::finish_reference(LoadProposal& load, const ThroughputProposal& throu
     unlimited.limit = Gpus{-1};
     LoadProposal unclamped = load;
     const auto wanted = finish(unclamped, unlimited);
-    for (const Role role : all_roles) {
-        if (!has_role(config_.mode, role)) continue;
+    for (const Role role : roles_in(config_.mode)) {
         const Replicas standing = roles[role].standing();
         result.without_budget[role] = wanted ? (*wanted)[role].value_or(standing) : standing;
     }
@@ -353,8 +351,7 @@ void Rules::finish_always(const TickInput& in, const ScheduledTick& tick, LoadPr
 
 void Rules::explain(const LoadProposal& load, const ThroughputProposal& throughput,
                     TickResult& result) const {
-    for (const Role role : all_roles) {
-        if (!has_role(config_.mode, role)) continue;
+    for (const Role role : roles_in(config_.mode)) {
         RoleWhy& why = result.why.role[role].emplace();
         why.ready = ready_[role];
         why.minimum = config_.minimum(role);

@@ -84,13 +84,6 @@ private:
     template <class Archive>
     void archive_section(PolicySection, Archive&);
 
-    struct Models {  // of each role; an aggregated deployment has one, under decode
-        model::RoleModel prefill;
-        model::RoleModel decode;
-        model::RoleModel& operator[](Role r) { return r == Role::prefill ? prefill : decode; }
-        const model::RoleModel& operator[](Role r) const { return r == Role::prefill ? prefill : decode; }
-    };
-
     void take_inventory(const WorkerCounts&);
     [[nodiscard]] LastTraffic last_traffic() const;
     [[nodiscard]] PerRole<RoleFacts> facts() const;
@@ -111,9 +104,9 @@ private:
     PlannerConfig config_;
     bool every_;
     bool always_clamp_;
-    bool follows_arrivals_;  // policy `demand: reports`
-    bool engine_isl_;        // regression_scope: engine takes the traffic's ISL where it is known
-    Models models_;
+    bool follows_arrivals_;             // policy `demand: reports`
+    bool engine_isl_;                   // regression_scope: engine takes the traffic's ISL where it is known
+    PerRole<model::RoleModel> models_;  // an aggregated deployment has one, under decode
     ThroughputPass throughput_;
     LoadPass load_;
     ReferenceClamp reference_clamp_;

@@ -167,9 +167,7 @@ ThroughputProposal ThroughputPass::run(const Reading<Traffic>& reading, const Mo
         p.demand_rps = 0.0;
         p.decided = true;
         p.reason = sets_floor_ ? Reason::set_lower_bound : Reason::scale;
-        for (const Role role : all_roles) {
-            if (has_role(mode_, role)) p.replicas[role] = p.with_margin[role] = roles[role].minimum;
-        }
+        for (const Role role : roles_in(mode_)) p.replicas[role] = p.with_margin[role] = roles[role].minimum;
         return p;
     }
     const EngineLoad load{*next, duration, model::clamp_kv_hit_rate(forecast_kv_hit_rate_),
@@ -177,7 +175,7 @@ ThroughputProposal ThroughputPass::run(const Reading<Traffic>& reading, const Mo
     if (mode_ == Mode::disagg) {
         fill_pair(load, roles, p, out);
     } else {
-        fill_single(mode_ == Mode::prefill ? Role::prefill : Role::decode, load, roles, p, out);
+        fill_single(entry_role(mode_), load, roles, p, out);
     }
     return p;
 }

@@ -181,8 +181,7 @@ Seconds Guard::drain_time(const RoleState& s) const {
 
 std::vector<Hold> Guard::holds(TimePoint now, std::optional<TimePoint> next_tick) const {
     std::vector<Hold> list;
-    for (const Role role : all_roles) {
-        if (!has_role(mode_, role)) continue;
+    for (const Role role : roles_in(mode_)) {
         const RoleState& s = roles_[role];
         const Restraint r = restraint(role, now);
         // The retry of a refused proposal is no pending decision.

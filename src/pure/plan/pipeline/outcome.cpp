@@ -149,8 +149,7 @@ void write_decision(const PerRole<Course>& courses, const ScheduledTick& tick, c
     ScalingTarget target;
     bool changed = false;
     int urgency = -1;
-    for (const Role role : all_roles) {
-        if (!has_role(config.mode, role)) continue;
+    for (const Role role : roles_in(config.mode)) {
         const Course& c = courses[role];
         const bool moves = c.limited.result.replicas != c.tick.desired();
         if (moves || config.policy.equal_decision == EqualDecision::reference)

@@ -93,7 +93,7 @@ private:
     void archive(PolicySection, Archive&);
 
     PlannerConfig config_;
-    std::vector<Role> roles_;  // of the mode, prefill first
+    std::span<const Role> roles_;  // of the mode, prefill first
     double step_s_;
     PerRole<Capabilities> capabilities_;
     RoleState prefill_;

@@ -21,13 +21,11 @@ std::int64_t count_of(double value) {
 
 Pipeline::Pipeline(const PlannerConfig& config)
     : config_{config},
+      roles_{roles_in(config.mode)},
       step_s_{step_of(config)},
       prefill_{config, Role::prefill, step_s_},
       decode_{config, Role::decode, step_s_},
       traffic_{config} {
-    for (const Role role : all_roles) {
-        if (has_role(config.mode, role)) roles_.push_back(role);
-    }
     apply_targets();
 }
 

@@ -8,9 +8,6 @@
 
 namespace dynaplan::plan::pipeline {
 
-// The role that a request reaches first.
-constexpr Role entry_role(Mode mode) { return has_prefill(mode) ? Role::prefill : Role::decode; }
-
 // The share of requests that may miss the target that `percentile` belongs to.
 inline double allowed_misses(const std::optional<double>& percentile, const PlannerConfig& config) {
     return 1.0 - percentile.value_or(config.slo_attainment) / 100.0;

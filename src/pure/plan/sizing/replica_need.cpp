@@ -55,9 +55,7 @@ void ReplicaNeed::take_lengths(const Traffic& t) {
 PerRole<std::optional<double>> ReplicaNeed::correction() const {
     PerRole<std::optional<double>> factors;
     if (!interpolates()) return factors;
-    for (const Role role : all_roles) {
-        if (has_role(mode_, role)) factors[role] = profile_.correction(role).factor();
-    }
+    for (const Role role : roles_in(mode_)) factors[role] = profile_.correction(role).factor();
     return factors;
 }
 
@@ -74,8 +72,7 @@ Result<void> ReplicaNeed::use(const std::optional<profile::PrefillSweep>& prefil
 bool ReplicaNeed::interpolates() const {
     if (mode_ == Mode::agg || method_ == ThroughputMethod::regression) return false;
     if (ttft_percentile_ || itl_percentile_) return false;
-    return std::ranges::all_of(all_roles,
-                               [this](Role role) { return !has_role(mode_, role) || profile_.has(role); });
+    return std::ranges::all_of(roles_in(mode_), [this](Role role) { return profile_.has(role); });
 }
 
 Need ReplicaNeed::operator()(Role role, const EngineLoad& load, const RoleFacts& facts) const {
