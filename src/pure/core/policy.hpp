@@ -1,6 +1,6 @@
 // The policy: every point where the default preset departs from the reference planner, one field each.
 // The table in core/fields/policy_fields.cpp has the name, values and help text of each field for the
-// configuration. A field is read in one place, at construction of the part that it shapes.
+// configuration.
 #pragma once
 
 #include <cstdint>

@@ -11,25 +11,15 @@ constexpr Seconds lower_time_needed{180.0};
 
 }  // namespace
 
-FinalClamp::FinalClamp(const PlannerConfig& c)
-    : mode_{c.mode},
-      throughput_{c.enable_throughput_scaling},
-      load_{c.enable_load_scaling},
-      follows_arrivals_{c.follows_arrivals()},
-      step_max_{c.policy.decision_step_max.value_or(default_step_max)},
-      zero_allowed_{c.policy.scale_to_zero != ScaleToZero::never},
-      suppress_equal_{c.policy.equal_decision == EqualDecision::suppress},
-      shrink_only_{c.policy.budget_clamp == BudgetClamp::shrink_only},
-      scales_down_{c.load_scaling_down_sensitivity > 0} {}
-
 // Zero replicas are for traffic that is known to have stopped; any other time a minimum of zero means one.
 Replicas FinalClamp::minimum(const ClampInput& in, Role role) const {
     const Replicas configured = (*in.roles)[role].minimum;
     const auto& silent = (*in.restraint)[role].minimum_at_least;
     if (silent && *silent > configured) return *silent;
     if (configured > Replicas{0}) return configured;
-    return zero_allowed_ && (in.idle || (*in.roles)[role].standing() == Replicas{0}) ? Replicas{0}
-                                                                                     : Replicas{1};
+    const bool zero_allowed = config_.policy.scale_to_zero != ScaleToZero::never;
+    return zero_allowed && (in.idle || (*in.roles)[role].standing() == Replicas{0}) ? Replicas{0}
+                                                                                    : Replicas{1};
 }
 
 // Demand may be far below what there is. Survivors show step by step whether they carry it: what the models
@@ -65,7 +55,8 @@ FinalClamp::Course FinalClamp::proposal(const ClampInput& in, Role role) const {
     } else if (load && *load != facts.ready) {
         c.wanted = *load;
         c.source = *load > facts.ready ? Reason::scale_up : Reason::scale_down;
-    } else if (throughput_ && !load_ && in.throughput->decided && throughput) {
+    } else if (config_.enable_throughput_scaling && !config_.enable_load_scaling && in.throughput->decided &&
+               throughput) {
         c.wanted = *throughput;
         c.source = Reason::scale;
     } else if (pending && in.throughput_tick && in.throughput->decided) {
@@ -83,7 +74,8 @@ FinalClamp::Course FinalClamp::proposal(const ClampInput& in, Role role) const {
 
 bool FinalClamp::lowering_sustained(const ClampInput& in, const Restraint& r) const {
     if (in.throughput_tick) return r.lower_windows + 1 >= lower_windows_needed;
-    return !throughput_ && r.lower_since && in.now - *r.lower_since >= lower_time_needed;
+    return !config_.enable_throughput_scaling && r.lower_since &&
+           in.now - *r.lower_since >= lower_time_needed;
 }
 
 std::optional<Replicas> FinalClamp::needed(const ClampInput& in, Role role) {
@@ -122,8 +114,8 @@ void FinalClamp::guard(const ClampInput& in, Role role, Course& c) const {
     const auto vote = in.load->reason_of[role] ? in.load->reason_of[role] : in.load->reason;
     const bool calm = vote == Reason::no_change || vote == Reason::scale_down ||
                       vote == Reason::scale_down_refused_consolidation;
-    if (r.overdue > Replicas{0} && !r.closed && !r.shrink_blocked && scales_down_ && calm &&
-        c.target <= c.standing) {
+    if (r.overdue > Replicas{0} && !r.closed && !r.shrink_blocked &&
+        config_.load_scaling_down_sensitivity > 0 && calm && c.target <= c.standing) {
         c.target = c.standing - r.overdue;
         c.source = Reason::scale_down;
         c.cancels = true;
@@ -145,7 +137,8 @@ void FinalClamp::guard(const ClampInput& in, Role role, Course& c) const {
         c.held = r.load_shrink_blocked;
     }
     // Until arrivals or a forecast have said what is needed, engines that are idle for a moment do not.
-    if (follows_arrivals_ && !facts.floor_known && c.source == Reason::scale_down && c.target < c.standing) {
+    if (config_.follows_arrivals() && !facts.floor_known && c.source == Reason::scale_down &&
+        c.target < c.standing) {
         c.target = c.standing;
         c.held = Reason::traffic_unknown;
     }
@@ -215,18 +208,20 @@ std::optional<Reason> FinalClamp::held_by(const Course& c, const std::vector<Cla
 }
 
 ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
+    const std::int64_t step_max = config_.policy.decision_step_max.value_or(default_step_max);
+    const bool shrink_only = config_.policy.budget_clamp == BudgetClamp::shrink_only;
     ClampResult result;
     PerRole<Course> course;
     PerRole<bool> frozen{};
-    for (const Role role : roles_in(mode_)) {
+    for (const Role role : roles_in(config_.mode)) {
         const RoleFacts& facts = (*in.roles)[role];
         const Restraint& restraint = (*in.restraint)[role];
         std::vector<ClampStage>& clamps = why.role[role]->clamps;
         Course& c = course[role] = proposal(in, role);
         result.asked[role] = c.wanted;
 
-        const Replicas lowest{step_max_ > 0 ? c.standing.count() - step_max_ : INT64_MIN};
-        const Replicas highest{step_max_ > 0 ? c.standing.count() + step_max_ : INT64_MAX};
+        const Replicas lowest{step_max > 0 ? c.standing.count() - step_max : INT64_MIN};
+        const Replicas highest{step_max > 0 ? c.standing.count() + step_max : INT64_MAX};
         // Arrivals are looked at again and again: all that they ask for between two readings of the traffic
         // is one step, so that a wrong reading cannot drive the fleet up tick by tick.
         const bool between = in.throughput->live && !in.throughput_tick && c.source == Reason::scale;
@@ -252,20 +247,19 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
         } else {
             stage(c, std::max(c.target, least), ClampStage::minimum, clamps);
         }
-        if (throughput_ && load_ && facts.floor_known) {
-            if (floor > c.target) {
-                stage(c, floor, ClampStage::floor, clamps);
-                if (floor != facts.floor) clamps.push_back(ClampStage::step);
-            }
+        if (config_.enable_throughput_scaling && config_.enable_load_scaling && facts.floor_known &&
+            floor > c.target) {
+            stage(c, floor, ClampStage::floor, clamps);
+            if (floor != facts.floor) clamps.push_back(ClampStage::step);
         }
     }
 
-    for (const Role role : roles_in(mode_)) result.without_budget[role] = course[role].target;
-    if (mode_ == Mode::disagg) {
+    for (const Role role : roles_in(config_.mode)) result.without_budget[role] = course[role].target;
+    if (config_.mode == Mode::disagg) {
         const PerRole<Replicas> wanted{course.prefill.target, course.decode.target};
         PerRole<Replicas> final =
-            shrink_only_ ? budget_pair_shrink_only(*in.budget, wanted, spared(in, kept(in, course)))
-                         : budget_pair_reference(*in.budget, wanted);
+            shrink_only ? budget_pair_shrink_only(*in.budget, wanted, spared(in, kept(in, course)))
+                        : budget_pair_reference(*in.budget, wanted);
         if (frozen.decode)
             final.prefill = budget_beside(*in.budget, Role::prefill, wanted.prefill, course.prefill.standing,
                                           course.decode.standing);
@@ -276,22 +270,22 @@ ClampResult FinalClamp::apply(const ClampInput& in, Why& why) const {
             if (!frozen[role]) stage(course[role], final[role], ClampStage::budget, why.role[role]->clamps);
         }
     } else {
-        const Role role = entry_role(mode_);
+        const Role role = entry_role(config_.mode);
         Course& c = course[role];
         const Replicas final =
-            shrink_only_ ? budget_single_shrink_only(*in.budget, role, c.target, (*in.roles)[role].ready)
-                         : budget_single_reference(*in.budget, role, c.target);
+            shrink_only ? budget_single_shrink_only(*in.budget, role, c.target, (*in.roles)[role].ready)
+                        : budget_single_reference(*in.budget, role, c.target);
         if (!frozen[role]) stage(c, final, ClampStage::budget, why.role[role]->clamps);
     }
 
     ScalingTarget target;
     bool any = false;
-    for (const Role role : roles_in(mode_)) {
+    for (const Role role : roles_in(config_.mode)) {
         const Course& c = course[role];
         if (c.target == c.standing) result.held[role] = held_by(c, why.role[role]->clamps);
         why.role[role]->held = result.held[role];
         why.role[role]->needed = c.needed;
-        if (c.target == c.standing && suppress_equal_) continue;
+        if (c.target == c.standing && config_.policy.equal_decision == EqualDecision::suppress) continue;
         target[role] = c.target;
         if (c.target == c.standing) continue;
         const bool up = c.target > c.standing;

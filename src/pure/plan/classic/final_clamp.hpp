@@ -39,7 +39,7 @@ struct ClampResult {
 
 class FinalClamp {
 public:
-    explicit FinalClamp(const PlannerConfig&);
+    explicit FinalClamp(const PlannerConfig& config) : config_{config} {}
     // `why` has an entry for each role of the mode; clamps are appended there.
     [[nodiscard]] ClampResult apply(const ClampInput&, Why& why) const;
 
@@ -66,15 +66,7 @@ private:
     [[nodiscard]] std::optional<Reason> held_by(const Course&, const std::vector<ClampStage>&) const;
     [[nodiscard]] Reason reason_of(const Course&, const std::vector<ClampStage>&) const;
 
-    Mode mode_;
-    bool throughput_;
-    bool load_;
-    bool follows_arrivals_;  // policy `demand: reports`
-    std::int64_t step_max_;
-    bool zero_allowed_;
-    bool suppress_equal_;
-    bool shrink_only_;
-    bool scales_down_;
+    const PlannerConfig& config_;
 };
 
 }  // namespace dynaplan::plan

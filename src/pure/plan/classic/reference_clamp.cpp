@@ -1,29 +1,9 @@
 #include "plan/classic/reference_clamp.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynaplan::plan {
-
-ReferenceClamp::ReferenceClamp(const PlannerConfig& c)
-    : mode_{c.mode},
-      with_floor_{c.enable_throughput_scaling},
-      minimum_always_{c.mode == Mode::agg},
-      minimum_caps_{c.mode == Mode::agg && !c.easy()},
-      emits_unchanged_{!(c.mode == Mode::agg && !c.easy()) &&
-                       c.policy.equal_decision == EqualDecision::reference},
-      shrink_only_{c.policy.budget_clamp == BudgetClamp::shrink_only} {}
-
-PerRole<Replicas> ReferenceClamp::pair_budget(const Budget& budget, PerRole<Replicas> wanted,
-                                              const PerRole<RoleFacts>& roles) const {
-    if (!shrink_only_) return budget_pair_reference(budget, wanted);
-    return budget_pair_shrink_only(budget, wanted, {roles.prefill.ready, roles.decode.ready});
-}
-
-Replicas ReferenceClamp::single_budget(const Budget& budget, Role role, Replicas wanted,
-                                       const RoleFacts& facts) const {
-    if (!shrink_only_) return budget_single_reference(budget, role, wanted);
-    return budget_single_shrink_only(budget, role, std::max(wanted, facts.minimum), facts.ready);
-}
 
 namespace {
 
@@ -33,88 +13,68 @@ Reason label(Replicas current, bool capped, Replicas final) {
     return final < current ? Reason::scale_down : Reason::no_change;
 }
 
+int weight_of_label(Reason r) {
+    switch (r) {
+        case Reason::scale_up: return 4;
+        case Reason::scale_down_capped_by_throughput: return 3;
+        case Reason::scale_down: return 2;
+        default: return 1;
+    }
+}
+
 }  // namespace
 
-std::optional<ScalingTarget> ReferenceClamp::finish_load(LoadProposal& proposal,
-                                                         const PerRole<RoleFacts>& roles,
-                                                         const Budget& budget) const {
-    if (!proposal.decided) return std::nullopt;
-    if (mode_ == Mode::disagg) return finish_pair(proposal, roles, budget);
-    const Role role = entry_role(mode_);
-    return finish_one(proposal, roles[role], role, budget);
-}
-
-std::optional<ScalingTarget> ReferenceClamp::finish_one(LoadProposal& proposal, const RoleFacts& facts,
-                                                        Role role, const Budget& budget) const {
-    const Replicas n = facts.ready;
-    const Replicas load = *proposal.value[role];
-    Replicas desired = load;
-    if (minimum_always_) desired = std::max(desired, facts.minimum);
-    if (with_floor_) desired = std::max(desired, facts.floor);
-    desired = single_budget(budget, role, desired, facts);
-    if (minimum_caps_) {
-        const bool capped = desired > load && load < n;
-        proposal.reason = label(n, capped && desired <= n, desired);
-        if (desired == n) return std::nullopt;
-    } else {
-        proposal.reason = label(n, desired < n && desired > load, desired);
-        if (desired == n && !emits_unchanged_) return std::nullopt;
+ScalingTarget clamp_to_budget(ScalingTarget wanted, const PerRole<RoleFacts>& roles, const Budget& budget,
+                              const PlannerConfig& c) {
+    const bool shrink_only = c.policy.budget_clamp == BudgetClamp::shrink_only;
+    if (c.mode == Mode::disagg) {
+        PerRole<Replicas> pair{*wanted.prefill, *wanted.decode};
+        pair = shrink_only ? budget_pair_shrink_only(budget, pair, {roles.prefill.ready, roles.decode.ready})
+                           : budget_pair_reference(budget, pair);
+        return {pair.prefill, pair.decode};
     }
-    ScalingTarget target;
-    target[role] = desired;
-    return target;
+    const Role role = entry_role(c.mode);
+    const Replicas count = *wanted[role];
+    wanted[role] = shrink_only ? budget_single_shrink_only(budget, role, std::max(count, roles[role].minimum),
+                                                           roles[role].ready)
+                               : budget_single_reference(budget, role, count);
+    return wanted;
 }
 
-std::optional<ScalingTarget> ReferenceClamp::finish_pair(LoadProposal& proposal,
-                                                         const PerRole<RoleFacts>& roles,
-                                                         const Budget& budget) const {
+std::optional<ScalingTarget> clamp_load(LoadProposal& proposal, const PerRole<RoleFacts>& roles,
+                                        const Budget& budget, const PlannerConfig& c) {
+    if (!proposal.decided) return std::nullopt;
+    const bool disagg = c.mode == Mode::disagg;
+    const bool agg_sla = c.mode == Mode::agg && !c.easy();
     PerRole<Replicas> load;
     PerRole<Replicas> floored;
-    for (const Role role : all_roles) {
-        load[role] = proposal.value[role].value_or(roles[role].ready);
-        floored[role] = with_floor_ ? std::max(load[role], roles[role].floor) : load[role];
-    }
-    PerRole<Replicas> wanted;
-    for (const Role role : all_roles) wanted[role] = std::max(floored[role], roles[role].minimum);
-    const PerRole<Replicas> final = pair_budget(budget, wanted, roles);
-
-    bool changed = false;
-    for (const Role role : all_roles) {
-        const Replicas current = roles[role].ready;
-        const bool capped = floored[role] > load[role] && load[role] < current;
-        proposal.reason_of[role] = label(current, capped, final[role]);
-        changed = changed || final[role] != current;
-    }
-    const auto weight = [](Reason r) {
-        switch (r) {
-            case Reason::scale_up: return 4;
-            case Reason::scale_down_capped_by_throughput: return 3;
-            case Reason::scale_down: return 2;
-            default: return 1;
-        }
-    };
-    const bool prefill_first = weight(*proposal.reason_of.prefill) >= weight(*proposal.reason_of.decode);
-    proposal.reason = prefill_first ? proposal.reason_of.prefill : proposal.reason_of.decode;
-    if (!changed) return std::nullopt;
     ScalingTarget target;
-    for (const Role role : all_roles) {
-        if (emits_unchanged_ || final[role] != roles[role].ready) target[role] = final[role];
+    for (const Role role : roles_in(c.mode)) {
+        load[role] = proposal.value[role].value_or(roles[role].ready);
+        floored[role] = c.enable_throughput_scaling ? std::max(load[role], roles[role].floor) : load[role];
+        // In the modes prefill and decode only the budget applies the minimum, so it needs a GPU count.
+        target[role] =
+            disagg || c.mode == Mode::agg ? std::max(floored[role], roles[role].minimum) : floored[role];
     }
-    return target;
-}
+    target = clamp_to_budget(target, roles, budget, c);
 
-ScalingTarget ReferenceClamp::finish_throughput(const ScalingTarget& wanted, const PerRole<RoleFacts>& roles,
-                                                const Budget& budget) const {
-    ScalingTarget target = wanted;
-    if (mode_ == Mode::disagg) {
-        const PerRole<Replicas> pair = pair_budget(budget, {*wanted.prefill, *wanted.decode}, roles);
-        target.prefill = pair.prefill;
-        target.decode = pair.decode;
-    } else {
-        const Role role = entry_role(mode_);
-        target[role] = single_budget(budget, role, *wanted[role], roles[role]);
+    const bool emits_unchanged = !agg_sla && c.policy.equal_decision == EqualDecision::reference;
+    bool changed = false;
+    int weight = 0;
+    for (const Role role : roles_in(c.mode)) {
+        const Replicas current = roles[role].ready;
+        const Replicas final = *target[role];
+        // In mode disagg only the floor counts as capping; otherwise the minimum and the budget do too.
+        const bool raised = (disagg ? floored[role] : final) > load[role];
+        const bool shrinks = (disagg || agg_sla ? load[role] : final) < current;
+        const Reason reason = label(current, raised && shrinks, final);
+        if (disagg) proposal.reason_of[role] = reason;
+        if (weight_of_label(reason) > std::exchange(weight, weight_of_label(reason)))
+            proposal.reason = reason;
+        changed = changed || final != current;
+        if (final == current && !emits_unchanged) target[role].reset();
     }
-    return target;
+    return changed || (emits_unchanged && !disagg) ? std::optional{target} : std::nullopt;
 }
 
 }  // namespace dynaplan::plan

@@ -36,23 +36,15 @@ model::RoleModelSettings model_settings(const PlannerConfig& c, Role role) {
 
 Rules::Rules(const PlannerConfig& c)
     : config_{c},
-      every_{c.policy.fpm_sampling == FpmSampling::every},
-      always_clamp_{c.policy.last_clamp == LastClamp::always},
-      follows_arrivals_{c.follows_arrivals()},
-      engine_isl_{c.policy.regression_scope == RegressionScope::engine},
       models_{model::RoleModel{model_settings(c, Role::prefill)},
               model::RoleModel{model_settings(c, Role::decode)}},
       throughput_{c},
-      load_{c},
-      reference_clamp_{c},
-      final_clamp_{c} {}
+      load_{c} {}
 
 void Rules::reconfigure(const PlannerConfig& c) {
     config_ = c;
     throughput_.reconfigure(c);
     load_ = LoadPass{c};
-    reference_clamp_ = ReferenceClamp{c};
-    final_clamp_ = FinalClamp{c};
 }
 
 void Rules::set_capabilities(const PerRole<Capabilities>& capabilities) { capabilities_ = capabilities; }
@@ -75,10 +67,10 @@ Result<void> Rules::use_profile(const std::optional<profile::PrefillSweep>& pref
     return {};
 }
 
-bool Rules::observe(Role role, EngineIndex engine, const ForwardPass& pass, TimePoint now) {
-    if (config_.easy()) return true;
-    if (follows_arrivals_) throughput_.live_need().passed(role, pass, capabilities_[role]);
-    return models_[role].observe(engine, pass, now);
+bool Rules::take_report(Role role, const EngineObservation& e, TimePoint now) {
+    if (config_.policy.fpm_sampling != FpmSampling::every || config_.easy()) return true;
+    if (config_.follows_arrivals()) throughput_.live_need().passed(role, e.pass, capabilities_[role]);
+    return models_[role].observe(e.engine, e.pass, now);
 }
 
 void Rules::forget(Role role, EngineIndex engine) { models_[role].forget(engine); }
@@ -88,8 +80,10 @@ void Rules::observe_traffic(const Reading<Traffic>& reading, Seconds window) {
 }
 
 LastTraffic Rules::last_traffic() const {
-    return {model::clamp_kv_hit_rate(throughput_.last_kv_hit_rate()),
-            engine_isl_ ? throughput_.last_isl() : std::nullopt, throughput_.last_accept_length()};
+    return {
+        model::clamp_kv_hit_rate(throughput_.last_kv_hit_rate()),
+        config_.policy.regression_scope == RegressionScope::engine ? throughput_.last_isl() : std::nullopt,
+        throughput_.last_accept_length()};
 }
 
 bool Rules::in_breach(Role role, const EngineObservation& engine, TimePoint now) const {
@@ -151,11 +145,9 @@ PerRole<RoleFacts> Rules::facts() const {
 }
 
 Budget Rules::budget() const {
-    Budget b;
-    b.limit = Gpus{config_.max_gpu_budget};
-    b.minimum = {config_.minimum(Role::prefill), config_.minimum(Role::decode)};
-    b.each = {capabilities_.prefill.num_gpu, capabilities_.decode.num_gpu};
-    return b;
+    return {Gpus{config_.max_gpu_budget},
+            {config_.minimum(Role::prefill), config_.minimum(Role::decode)},
+            {capabilities_.prefill.num_gpu, capabilities_.decode.num_gpu}};
 }
 
 TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
@@ -163,13 +155,13 @@ TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
     if (in.worker_counts) take_inventory(*in.worker_counts);
     // By readings alone a replica counts as one engine, as in the reference.
     for (const Role role : all_roles) {
-        if (follows_arrivals_ && in.ranks[role]) ranks_[role] = *in.ranks[role];
+        if (config_.follows_arrivals() && in.ranks[role]) ranks_[role] = *in.ranks[role];
     }
     ThroughputProposal throughput;
     LoadProposal load;
-    if (follows_arrivals_ && in.fpm) throughput_.live_need().look(*in.fpm, facts(), in.now);
+    if (config_.follows_arrivals() && in.fpm) throughput_.live_need().look(*in.fpm, facts(), in.now);
     if (tick.run_throughput) throughput = run_throughput(in, tick, result);
-    if (follows_arrivals_ && tick.run_load) follow_arrivals(in, throughput, result);
+    if (config_.follows_arrivals() && tick.run_load) follow_arrivals(in, throughput, result);
     if (tick.run_load) {
         // Nobody asks for it then; where it is handed in, it feeds what a throughput tick would feed (3.4).
         if (!tick.run_throughput && in.traffic) throughput_.observe(*in.traffic, tick.traffic_duration, true);
@@ -177,12 +169,13 @@ TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
         next_load_ = in.now + config_.load_adjustment_interval;
     }
     explain(load, throughput, result);
-    if (always_clamp_) {
+    if (config_.policy.last_clamp == LastClamp::always) {
         finish_always(in, tick, load, throughput, result);
     } else {
         finish_reference(load, throughput, result);
     }
-    report(load, result.diagnostics);
+    result.diagnostics.load_decision_reason = load.reason;
+    result.diagnostics.load_decision_reason_of = load.reason_of;
     result.diagnostics.throughput_lower_bound = floors_;
     result.next_tick = next_tick();
     return result;
@@ -205,7 +198,7 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     const Seconds window =
         tick.traffic_duration > Seconds{0.0} ? tick.traffic_duration : config_.throughput_adjustment_interval;
     throughput_.observe(reading, window, true);
-    if (follows_arrivals_) throughput_.live_need().read(reading, window, in.now);
+    if (config_.follows_arrivals()) throughput_.live_need().read(reading, window, in.now);
     ThroughputProposal p =
         throughput_.run(reading, {in.now, window, in.startup}, facts(), result.diagnostics);
     for (const Role role : all_roles) {
@@ -217,12 +210,7 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     }
     result.diagnostics.throughput_decision_reason = p.reason;
     result.diagnostics.throughput_decision_reason_of = p.reason_of;
-    if (p.decided && config_.enable_load_scaling) {
-        for (const Role role : all_roles) {
-            if (p.replicas[role]) floors_[role] = *p.replicas[role];
-        }
-        floor_known_ = true;
-    }
+    set_floors(p);
     result.correction = throughput_.need().correction();
     if (p.num_req) {
         result.predicted_num_req_low = p.num_req->low;
@@ -243,12 +231,7 @@ void Rules::follow_arrivals(const TickInput& in, ThroughputProposal& throughput,
     ThroughputProposal live = throughput_.live(
         {in.now, config_.throughput_adjustment_interval, in.startup_expected}, roles, result.diagnostics);
     if (!live.decided || idle()) return;
-    if (config_.enable_load_scaling) {
-        for (const Role role : all_roles) {
-            if (live.replicas[role]) floors_[role] = *live.replicas[role];
-        }
-        floor_known_ = true;
-    }
+    set_floors(live);
     result.needed_with_margin = live.with_margin;
     throughput = std::move(live);
 }
@@ -256,7 +239,7 @@ void Rules::follow_arrivals(const TickInput& in, ThroughputProposal& throughput,
 LoadProposal Rules::run_load(const TickInput& in, TickResult& result) {
     LoadProposal none;
     if (!in.fpm) return none;
-    if (!every_ && !config_.easy()) {
+    if (config_.policy.fpm_sampling != FpmSampling::every && !config_.easy()) {
         for (const Role role : roles_in(config_.mode)) {
             for (const EngineObservation& e : (*in.fpm)[role])
                 models_[role].observe(e.engine, e.pass, in.now);
@@ -284,12 +267,13 @@ LoadProposal Rules::run_load(const TickInput& in, TickResult& result) {
 
 // Engines know of requests before the next reading does.
 bool Rules::idle() const {
-    return throughput_.idle() && !(follows_arrivals_ && throughput_.live_need().arriving());
+    return throughput_.idle() && !(config_.follows_arrivals() && throughput_.live_need().arriving());
 }
 
-void Rules::report(const LoadProposal& load, Diagnostics& out) {
-    out.load_decision_reason = load.reason;
-    out.load_decision_reason_of = load.reason_of;
+void Rules::set_floors(const ThroughputProposal& p) {
+    if (!p.decided || !config_.enable_load_scaling) return;
+    for (const Role role : all_roles) floors_[role] = p.replicas[role].value_or(floors_[role]);
+    floor_known_ = true;
 }
 
 // The reference: the load decision if there is one, else the throughput decision.
@@ -298,9 +282,8 @@ void Rules::finish_reference(LoadProposal& load, const ThroughputProposal& throu
     const PerRole<RoleFacts> roles = facts();
     const bool by_throughput = throughput.decided && !config_.enable_load_scaling;
     const auto finish = [&](LoadProposal& proposal, const Budget& limits) {
-        auto target = reference_clamp_.finish_load(proposal, roles, limits);
-        if (!target && by_throughput)
-            target = reference_clamp_.finish_throughput(throughput.replicas, roles, limits);
+        auto target = clamp_load(proposal, roles, limits, config_);
+        if (!target && by_throughput) target = clamp_to_budget(throughput.replicas, roles, limits, config_);
         return target;
     };
     Budget unlimited = budget();
@@ -332,7 +315,7 @@ void Rules::finish_always(const TickInput& in, const ScheduledTick& tick, LoadPr
     clamp.roles = &roles;
     clamp.restraint = &in.restraint;
     clamp.budget = &limits;
-    ClampResult done = final_clamp_.apply(clamp, result.why);
+    ClampResult done = FinalClamp{config_}.apply(clamp, result.why);
     result.scale_to = done.target;
     result.reason = done.reason;
     result.cancels = done.cancels;

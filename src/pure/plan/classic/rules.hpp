@@ -3,7 +3,7 @@
 //
 // State: models, predictors, floors, the last KV hit rate, the last counts, and when the next load and
 // throughput ticks are due. Nothing else: engines, guard and decisions are the Planner's, who hands in what
-// they say. Both presets are this one code path; the policy fields choose the parts at construction.
+// they say. Both presets are this one code path; the policy fields choose the parts.
 //
 // One thread. Nothing fails: what cannot be decided has a Reason.
 #pragma once
@@ -48,11 +48,8 @@ public:
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     // fpm_sampling: every. A report as it arrives; false if it was set aside as a warm-up outlier.
-    bool observe(Role, EngineIndex, const ForwardPass&, TimePoint now);
+    bool take_report(Role, const EngineObservation&, TimePoint now) override;
     void forget(Role, EngineIndex) override;
-    bool take_report(Role role, const EngineObservation& e, TimePoint now) override {
-        return !every_ || observe(role, e.engine, e.pass, now);
-    }
 
     // True when the engine's own estimate is above its target now: what pulls a load tick nearer.
     [[nodiscard]] bool in_breach(Role, const EngineObservation&, TimePoint now) const override;
@@ -96,21 +93,15 @@ private:
     void finish_reference(LoadProposal&, const ThroughputProposal&, TickResult&) const;
     void finish_always(const TickInput&, const ScheduledTick&, LoadProposal&, const ThroughputProposal&,
                        TickResult&);
-    static void report(const LoadProposal&, Diagnostics&);
+    void set_floors(const ThroughputProposal&);
     [[nodiscard]] bool idle() const;
 
     static constexpr TimePoint never = at_seconds(std::numeric_limits<double>::infinity());
 
     PlannerConfig config_;
-    bool every_;
-    bool always_clamp_;
-    bool follows_arrivals_;             // policy `demand: reports`
-    bool engine_isl_;                   // regression_scope: engine takes the traffic's ISL where it is known
     PerRole<model::RoleModel> models_;  // an aggregated deployment has one, under decode
     ThroughputPass throughput_;
     LoadPass load_;
-    ReferenceClamp reference_clamp_;
-    FinalClamp final_clamp_;
 
     PerRole<Replicas> ready_;
     PerRole<std::optional<Replicas>> expected_;
