@@ -17,37 +17,33 @@ bool is(const std::optional<Replicas>& desired, auto compare, Replicas n) {
 
 }  // namespace
 
-LoadPass::LoadPass(const PlannerConfig& c)
-    : mode_{c.mode},
-      easy_{c.easy()},
-      wait_in_progress_{c.policy.scaling_guard == ScalingGuard::reference && c.mode != Mode::disagg},
-      growth_from_standing_{c.policy.scaling_guard == ScalingGuard::always},
-      combine_{&LoadPass::combine_per_role},
-      roster_rule_{c.policy},
-      voting_{c} {
-    if (c.policy.partial_knowledge == PartialKnowledge::reference) {
-        combine_ = c.mode == Mode::disagg ? &LoadPass::combine_disagg
-                   : c.mode == Mode::agg  ? &LoadPass::combine_agg
-                                          : &LoadPass::combine_single;
-    }
-}
-
 LoadProposal LoadPass::run(const LoadInput& in) {
     LoadProposal proposal;
-    for (const Role role : roles_in(mode_)) {
+    for (const Role role : roles_in(config_.mode)) {
         roster_rule_.take(in.fpm[role], in.roles[role].ready, in.now, rosters_[role]);
         proposal.silent[role] = rosters_[role].silent;
         proposal.stuck[role] = rosters_[role].stuck;
     }
-    (this->*combine_)(in, proposal);
+    if (config_.policy.partial_knowledge != PartialKnowledge::reference) {
+        combine_per_role(in, proposal);
+    } else if (config_.mode == Mode::disagg) {
+        combine_disagg(in, proposal);
+    } else if (config_.mode == Mode::agg && !config_.easy()) {
+        combine_agg(in, proposal);
+    } else {
+        combine_single(in, proposal);
+    }
     return proposal;
 }
 
 std::optional<Reason> LoadPass::gate(const LoadInput& in, Role role) {
     const RoleFacts& facts = in.roles[role];
-    const bool in_progress = wait_in_progress_ && facts.expected && *facts.expected != facts.ready;
+    const bool waits =
+        config_.policy.scaling_guard == ScalingGuard::reference && config_.mode != Mode::disagg;
+    const bool in_progress = waits && facts.expected && *facts.expected != facts.ready;
     const bool empty = rosters_[role].engines.empty();
-    if (empty && mode_ == Mode::agg) return Reason::no_fpm_data;  // 7.2 asks in this order, 6 in the other
+    if (empty && config_.mode == Mode::agg)
+        return Reason::no_fpm_data;  // 7.2 asks in this order, 6 in the other
     if (in_progress) return Reason::scaling_in_progress;
     if (empty) return Reason::no_fpm_data;
     if (rosters_[role].mismatch) return Reason::worker_count_mismatch;
@@ -59,7 +55,8 @@ Electorate LoadPass::electorate(const LoadInput& in, Role role) const {
     Electorate who;
     who.role = role;
     who.ready = facts.ready;
-    who.base = growth_from_standing_ ? std::max(facts.ready, facts.standing()) : facts.ready;
+    who.base = config_.policy.scaling_guard == ScalingGuard::always ? std::max(facts.ready, facts.standing())
+                                                                    : facts.ready;
     who.minimum = facts.minimum;
     if (facts.floor_known) who.demand_floor = facts.floor;
     who.roster = &rosters_[role];
@@ -68,19 +65,20 @@ Electorate LoadPass::electorate(const LoadInput& in, Role role) const {
 }
 
 Vote LoadPass::vote(const LoadInput& in, Role role, const Signal& signal) const {
-    return easy_ ? voting_.easy(electorate(in, role)) : voting_.sla(signal, electorate(in, role));
+    const Voting voting{config_};
+    return config_.easy() ? voting.easy(electorate(in, role)) : voting.sla(signal, electorate(in, role));
 }
 
 // The vote of a role that is one side of a deployment, kept for the explanation.
 Vote& LoadPass::side_vote(const LoadInput& in, Role role, LoadProposal& proposal) const {
     const Latency latency = role == Role::prefill ? Latency::ttft : Latency::itl;
     std::optional<Vote>& place = latency == Latency::ttft ? proposal.ttft : proposal.itl;
-    return place.emplace(vote(in, role, signal_of(mode_, latency)));
+    return place.emplace(vote(in, role, signal_of(config_.mode, latency)));
 }
 
 // Core semantics 6, and 7.3 for an easy aggregated deployment.
 void LoadPass::combine_single(const LoadInput& in, LoadProposal& proposal) {
-    const Role role = entry_role(mode_);
+    const Role role = entry_role(config_.mode);
     if (const std::optional<Reason> stop = gate(in, role)) {
         proposal.reason = *stop;
         return;
@@ -115,7 +113,6 @@ void LoadPass::combine_disagg(const LoadInput& in, LoadProposal& proposal) {
 
 // Core semantics 7.2. "None" covers "no change" as well as "signal missing" (Q01): so it is in the reference.
 void LoadPass::combine_agg(const LoadInput& in, LoadProposal& proposal) {
-    if (easy_) return combine_single(in, proposal);
     if (const std::optional<Reason> stop = gate(in, Role::decode)) {
         proposal.reason = *stop;
         return;
@@ -190,10 +187,10 @@ void LoadPass::decide_agg_sides(const LoadInput& in, LoadProposal& proposal) {
 }
 
 void LoadPass::combine_per_role(const LoadInput& in, LoadProposal& proposal) {
-    if (mode_ == Mode::agg && !easy_) {
+    if (config_.mode == Mode::agg && !config_.easy()) {
         decide_agg_sides(in, proposal);
     } else {
-        for (const Role role : roles_in(mode_)) decide_side(in, role, proposal);
+        for (const Role role : roles_in(config_.mode)) decide_side(in, role, proposal);
         // The aggregate: what moves first, else the first reason that is not "no change".
         const auto weight = [](const std::optional<Reason>& r) {
             if (!r) return 0;
@@ -206,7 +203,7 @@ void LoadPass::combine_per_role(const LoadInput& in, LoadProposal& proposal) {
         };
         const bool prefill_first = weight(proposal.reason_of.prefill) >= weight(proposal.reason_of.decode);
         proposal.reason = prefill_first ? proposal.reason_of.prefill : proposal.reason_of.decode;
-        if (mode_ != Mode::disagg) proposal.reason_of = {};
+        if (config_.mode != Mode::disagg) proposal.reason_of = {};
     }
     proposal.decided = proposal.value.prefill || proposal.value.decode;
 }

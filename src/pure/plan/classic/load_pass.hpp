@@ -39,11 +39,10 @@ struct LoadProposal {
 
 class LoadPass {
 public:
-    explicit LoadPass(const PlannerConfig&);
+    explicit LoadPass(const PlannerConfig& config) : config_{config}, roster_rule_{config.policy} {}
     [[nodiscard]] LoadProposal run(const LoadInput&);
 
 private:
-    using Combine = void (LoadPass::*)(const LoadInput&, LoadProposal&);
     void combine_single(const LoadInput&, LoadProposal&);
     void combine_disagg(const LoadInput&, LoadProposal&);
     void combine_agg(const LoadInput&, LoadProposal&);
@@ -57,13 +56,8 @@ private:
     [[nodiscard]] Vote vote(const LoadInput&, Role, const Signal&) const;
     Vote& side_vote(const LoadInput&, Role, LoadProposal&) const;
 
-    Mode mode_;
-    bool easy_;
-    bool wait_in_progress_;      // scaling_guard: reference
-    bool growth_from_standing_;  // scaling_guard: always
-    Combine combine_;
+    PlannerConfig config_;
     RosterRule roster_rule_;
-    Voting voting_;
     PerRole<Roster> rosters_;
 };
 

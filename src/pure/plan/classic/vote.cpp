@@ -7,23 +7,9 @@
 
 namespace dynaplan::plan {
 
-Voting::Voting(const PlannerConfig& c)
-    : mode_{c.mode},
-      optimization_target_{c.optimization_target},
-      ttft_{c.ttft},
-      itl_{c.itl},
-      sensitivity_{static_cast<double>(c.load_scaling_down_sensitivity) / 100.0},
-      step_max_{c.policy.decision_step_max.value_or(default_step_max)},
-      ignore_unreachable_{c.policy.unreachable_sla == UnreachableSla::ignore},
-      check_survivors_{c.policy.scale_down_check == ScaleDownCheck::consolidation},
-      survive_{check_survivors_ ? survive_consolidation : survive_always},
-      step_{c.policy.load_step == LoadStep::queue ? step_queue : step_one},
-      queue_up_{c.prefill_scale_up_queue_tokens},
-      queue_down_{c.prefill_scale_down_queue_tokens},
-      kv_up_{c.decode_scale_up_kv_rate},
-      kv_down_{c.decode_scale_down_kv_rate} {}
-
-Millis Voting::target_of(Latency latency) const { return latency == Latency::ttft ? ttft_ : itl_; }
+Millis Voting::target_of(Latency latency) const {
+    return latency == Latency::ttft ? config_.ttft : config_.itl;
+}
 
 namespace {
 
@@ -56,7 +42,7 @@ bool has_capabilities(const Signal& signal, const Electorate& who) {
 Vote Voting::sla(const Signal& signal, const Electorate& who) const {
     Vote vote;
     vote.target = target_of(signal.latency);
-    vote.threshold = vote.target * sensitivity_;
+    vote.threshold = vote.target * sensitivity();
     if (who.ready <= Replicas{0}) return vote;
     if (!has_capabilities(signal, who)) {
         vote.missing_capability = "max_num_batched_tokens";
@@ -73,27 +59,28 @@ Vote Voting::sla(const Signal& signal, const Electorate& who) const {
     vote.estimate_min = Millis{smallest};
     vote.estimate_mean = Millis{sum / static_cast<double>(engines)};
     vote.reason = Reason::no_change;
-    if (check_survivors_) vote.room = Room::none;
+    if (checks_survivors()) vote.room = Room::none;
 
-    if (ignore_unreachable_ && largest > vote.target.count()) {
+    const bool ignore_unreachable = config_.policy.unreachable_sla == UnreachableSla::ignore;
+    if (ignore_unreachable && largest > vote.target.count()) {
         judge_unreachable(signal, who, vote);
         if (vote.best_reachable) return vote;
     }
-    if (ignore_unreachable_ && who.ready > one && sensitivity_ > 0.0 && largest >= vote.threshold.count() &&
+    if (ignore_unreachable && who.ready > one && sensitivity() > 0.0 && largest >= vote.threshold.count() &&
         largest < vote.target.count())
         vote.threshold = within_reach(signal, who, vote.threshold);
     if (smallest > vote.target.count()) {
-        vote.desired = who.base + step_(*this, who);
+        vote.desired = who.base + step(who);
         vote.reason = Reason::scale_up;
     } else if (who.ready > one && largest < vote.threshold.count()) {
         const double threshold = vote.threshold.count();
-        if (!survive_(*this, signal, who, 1.0, threshold)) {
+        if (!survive(signal, who, 1.0, threshold)) {
             vote.reason = Reason::scale_down_refused_consolidation;
         } else {
             vote.desired = std::max(who.ready - one, who.minimum);
             vote.reason = Reason::scale_down;
-            if (check_survivors_)
-                vote.room = survive_(*this, signal, who, ample_load, threshold) ? Room::ample : Room::enough;
+            if (checks_survivors())
+                vote.room = survive(signal, who, ample_load, threshold) ? Room::ample : Room::enough;
         }
     }
     return vote;
@@ -135,7 +122,7 @@ void Voting::judge_unreachable(const Signal& signal, const Electorate& who, Vote
     vote.reason = Reason::sla_unreachable;
     vote.room.reset();  // demand alone vouches for the survivors
     if (all_grow) {
-        vote.desired = who.base + step_(*this, who);
+        vote.desired = who.base + step(who);
         vote.reason = Reason::scale_up;
     } else if (all_idle && who.ready > one && who.demand_floor && *who.demand_floor < who.ready) {
         vote.desired = std::max(who.ready - one, who.minimum);
@@ -143,22 +130,20 @@ void Voting::judge_unreachable(const Signal& signal, const Electorate& who, Vote
     }
 }
 
-bool Voting::survive_always(const Voting&, const Signal&, const Electorate&, double, double) { return true; }
-
 // Would the survivors, with n/(n-1) of `load` times the present load, stay inside? (core semantics 13; cases
 // A11, A13)
-bool Voting::survive_consolidation(const Voting& voting, const Signal& signal, const Electorate& who,
-                                   double load, double threshold) {
+bool Voting::survive(const Signal& signal, const Electorate& who, double load, double threshold) const {
+    if (!checks_survivors()) return true;
     const std::int64_t survivors = std::min(who.roster->workers, who.ready.count()) - 1;
     if (survivors < 1) return false;
     const double share = load * static_cast<double>(survivors + 1) / static_cast<double>(survivors);
-    const double target = voting.target_of(signal.latency).count();
+    const double target = target_of(signal.latency).count();
     for (const EngineObservation* e : who.roster->engines) {
         const std::optional<double> after = signal.estimate(who.input, *e, share);
         if (!after) continue;
         if (signal.latency == Latency::ttft) {
             const std::optional<double> own = signal.estimate(who.input, *e, 0.0);
-            const double room = (target - own.value_or(0.0)) * voting.sensitivity_;
+            const double room = (target - own.value_or(0.0)) * sensitivity();
             if (!(room > 0.0) || *after - own.value_or(0.0) >= room) return false;
         } else {
             const auto limit = e->capabilities.max_kv_tokens ? e->capabilities.max_kv_tokens
@@ -217,10 +202,9 @@ bool Voting::rates_fit(const Electorate& who, double share, const Queueing& queu
     return true;
 }
 
-Replicas Voting::step_one(const Voting&, const Electorate&) { return one; }
-
 // As many replicas as the queued work needs, at what one replica clears within the target (case A14).
-Replicas Voting::step_queue(const Voting& voting, const Electorate& who) {
+Replicas Voting::step(const Electorate& who) const {
+    if (config_.policy.load_step != LoadStep::queue) return one;
     double needed = 1.0;
     const model::Fit& fit = who.input.models->fleet().fit();
     double prompt_tokens = 0.0;
@@ -230,10 +214,10 @@ Replicas Voting::step_queue(const Voting& voting, const Electorate& who) {
         kv_tokens += static_cast<double>(e->pass.queued.sum_decode_kv_tokens);
     }
     const auto batched = who.input.capabilities->max_num_batched_tokens;
-    if (voting.mode_ != Mode::decode && prompt_tokens > 0.0 && fit.accepted() && batched.value_or(0) > 0 &&
-        (who.role == Role::prefill || voting.mode_ == Mode::agg)) {
+    if (config_.mode != Mode::decode && prompt_tokens > 0.0 && fit.accepted() && batched.value_or(0) > 0 &&
+        (who.role == Role::prefill || config_.mode == Mode::agg)) {
         const auto full = static_cast<double>(*batched);
-        const double cleared = full / fit(full, 0.0) * std::chrono::duration<double>(voting.ttft_).count();
+        const double cleared = full / fit(full, 0.0) * std::chrono::duration<double>(config_.ttft).count();
         needed = std::max(needed, std::ceil(prompt_tokens * (1.0 - who.input.kv_hit_rate) / cleared));
     }
     const auto room = who.input.capabilities->max_kv_tokens;
@@ -241,7 +225,8 @@ Replicas Voting::step_queue(const Voting& voting, const Electorate& who) {
         needed = std::max(needed, std::ceil(kv_tokens / static_cast<double>(*room)));
     }
     constexpr double unbounded = 1e6;
-    const double bound = voting.step_max_ > 0 ? static_cast<double>(voting.step_max_) : unbounded;
+    const std::int64_t step_max = config_.policy.decision_step_max.value_or(default_step_max);
+    const double bound = step_max > 0 ? static_cast<double>(step_max) : unbounded;
     return Replicas{static_cast<std::int64_t>(std::clamp(needed, 1.0, bound))};
 }
 
@@ -261,7 +246,7 @@ std::optional<Voting::EasyRule> Voting::easy_rule(const Electorate& who) const {
     const bool prefill = who.role == Role::prefill;
     const auto scale =
         static_cast<long double>((prefill ? caps.context_length : caps.max_kv_tokens).value_or(0));
-    switch (optimization_target_) {
+    switch (config_.optimization_target) {
         case OptimizationTarget::throughput:
             if (scale == 0) return std::nullopt;
             return prefill ? EasyRule{1.0, true, 0.1, false, scale} : EasyRule{1.0, false, 0.6, false, scale};
@@ -270,11 +255,13 @@ std::optional<Voting::EasyRule> Voting::easy_rule(const Electorate& who) const {
             return prefill ? EasyRule{0.1, true, 0.0, true, scale} : EasyRule{0.4, false, 0.1, false, scale};
         case OptimizationTarget::load:
             if (prefill) {
-                return EasyRule{static_cast<double>(queue_up_.value_or(0)), true,
-                                static_cast<double>(queue_down_.value_or(0)), true, 1.0};
+                return EasyRule{static_cast<double>(config_.prefill_scale_up_queue_tokens.value_or(0)), true,
+                                static_cast<double>(config_.prefill_scale_down_queue_tokens.value_or(0)),
+                                true, 1.0};
             }
             if (scale == 0) return std::nullopt;
-            return EasyRule{kv_up_.value_or(0.0), true, kv_down_.value_or(0.0), true, scale / 100};
+            return EasyRule{config_.decode_scale_up_kv_rate.value_or(0.0), true,
+                            config_.decode_scale_down_kv_rate.value_or(0.0), true, scale / 100};
         case OptimizationTarget::sla: break;
     }
     return std::nullopt;
@@ -294,7 +281,7 @@ Vote Voting::easy(const Electorate& who) const {
     double largest = 0.0;
     for (const EngineObservation* e : who.roster->engines) {
         __int128 tokens = 0;  // sums of 64-bit counts, compared exactly
-        if (who.role == Role::prefill || mode_ == Mode::agg) {
+        if (who.role == Role::prefill || config_.mode == Mode::agg) {
             tokens += e->pass.queued.sum_prefill_tokens;
         }
         if (who.role == Role::decode) {
@@ -307,14 +294,14 @@ Vote Voting::easy(const Electorate& who) const {
         all_below = all_below && rule->below(value);
     }
     vote.engines = static_cast<std::int64_t>(who.roster->engines.size());
-    if (check_survivors_) vote.room = Room::none;
+    if (checks_survivors()) vote.room = Room::none;
     if (any_above) {
-        vote.desired = who.base + step_(*this, who);
+        vote.desired = who.base + step(who);
         vote.reason = Reason::scale_up;
     } else if (who.ready > one && all_below) {
         const std::int64_t survivors = std::min(who.roster->workers, who.ready.count()) - 1;
         const auto carry = [&](double load) {
-            if (!check_survivors_) return true;
+            if (!checks_survivors()) return true;
             if (survivors < 1) return false;
             const double share = load * static_cast<double>(survivors + 1) / static_cast<double>(survivors);
             return !rule->above(largest * share) && rates_fit(who, share, {});
@@ -325,7 +312,7 @@ Vote Voting::easy(const Electorate& who) const {
         }
         vote.desired = std::max(who.ready - one, who.minimum);
         vote.reason = Reason::scale_down;
-        if (check_survivors_) vote.room = carry(ample_load) ? Room::ample : Room::enough;
+        if (checks_survivors()) vote.room = carry(ample_load) ? Room::ample : Room::enough;
     }
     return vote;
 }

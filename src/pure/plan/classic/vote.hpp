@@ -51,22 +51,22 @@ struct Electorate {
 
 class Voting {
 public:
-    explicit Voting(const PlannerConfig&);
+    explicit Voting(const PlannerConfig& config) : config_{config} {}
     [[nodiscard]] Vote sla(const Signal&, const Electorate&) const;
     [[nodiscard]] Vote easy(const Electorate&) const;
 
 private:
-    using Survive = bool (*)(const Voting&, const Signal&, const Electorate&, double load,
-                             double threshold_ms);
-    using Step = Replicas (*)(const Voting&, const Electorate&);
+    [[nodiscard]] double sensitivity() const {  // share of the target
+        return static_cast<double>(config_.load_scaling_down_sensitivity) / 100.0;
+    }
+    [[nodiscard]] bool checks_survivors() const {
+        return config_.policy.scale_down_check == ScaleDownCheck::consolidation;
+    }
 
     [[nodiscard]] Millis target_of(Latency) const;
     void judge_unreachable(const Signal&, const Electorate&, Vote&) const;
     [[nodiscard]] Millis within_reach(const Signal&, const Electorate&, Millis threshold) const;
-    static bool survive_always(const Voting&, const Signal&, const Electorate&, double load,
-                               double threshold_ms);
-    static bool survive_consolidation(const Voting&, const Signal&, const Electorate&, double load,
-                                      double threshold_ms);
+    [[nodiscard]] bool survive(const Signal&, const Electorate&, double load, double threshold_ms) const;
     struct Queueing {  // what a wait is judged by; without an estimate only the rate itself is
         Estimate estimate = nullptr;
         double survivors = 1.0;
@@ -75,24 +75,12 @@ private:
     static bool settles_within(const Signal&, const Electorate&, const EngineObservation&, double share,
                                double target_ms);
     static bool rates_fit(const Electorate&, double share, const Queueing&);
-    static Replicas step_one(const Voting&, const Electorate&);
-    static Replicas step_queue(const Voting&, const Electorate&);
+    [[nodiscard]] Replicas step(const Electorate&) const;
 
     struct EasyRule;
     [[nodiscard]] std::optional<EasyRule> easy_rule(const Electorate&) const;
 
-    Mode mode_;
-    OptimizationTarget optimization_target_;
-    Millis ttft_;
-    Millis itl_;
-    double sensitivity_;  // share of the target
-    std::int64_t step_max_;
-    bool ignore_unreachable_;
-    bool check_survivors_;
-    Survive survive_;
-    Step step_;
-    std::optional<std::int64_t> queue_up_, queue_down_;
-    std::optional<double> kv_up_, kv_down_;
+    const PlannerConfig& config_;
 };
 
 }  // namespace dynaplan::plan

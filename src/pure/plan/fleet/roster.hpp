@@ -29,25 +29,13 @@ struct Roster {
 
 class RosterRule {
 public:
-    explicit RosterRule(const Policy&);
+    explicit RosterRule(const Policy& policy) : policy_{policy} {}
     // Fills `roster`, reusing its room. O(engines).
     void take(std::span<const EngineObservation> reported, Replicas ready, TimePoint now, Roster& roster);
 
 private:
-    using Rule = void (RosterRule::*)(std::span<const EngineObservation>, Replicas, TimePoint, Roster&);
-    void take_strict(std::span<const EngineObservation>, Replicas, TimePoint, Roster&);
-    void take_tolerant(std::span<const EngineObservation>, Replicas, TimePoint, Roster&);
-    std::int64_t& ranks_of(WorkerIndex);
-
-    Rule rule_;
-    Seconds engine_silent_;
-    Seconds engine_stuck_;
-    struct RankCount {
-        std::uint64_t round = 0;
-        std::int64_t ranks = 0;
-    };
-    std::vector<RankCount> ranks_;  // by worker index; counts of another round are void
-    std::uint64_t round_ = 0;
+    Policy policy_;
+    std::vector<std::int64_t> ranks_;  // by worker index
 };
 
 }  // namespace dynaplan::plan
