@@ -24,22 +24,10 @@ PlannerConfig for_hit_rate(PlannerConfig c) {
 }  // namespace
 
 ThroughputPass::ThroughputPass(const PlannerConfig& c)
-    : mode_{c.mode},
-      enabled_{c.enable_throughput_scaling},
-      sets_floor_{c.enable_load_scaling},
-      carries_lengths_{c.policy.traffic_idle == TrafficIdle::carry_lengths},
-      forecasts_hit_rate_{c.policy.hit_rate == HitRate::forecast},
-      classify_{c.policy.traffic_unknown == TrafficUnknown::hold ? classify_strict : classify_reference},
-      interval_{c.throughput_adjustment_interval},
-      covers_startup_{c.policy.forecast_horizon == ForecastHorizon::startup},
-      idle_after_{static_cast<double>(c.policy.idle_windows) * c.throughput_adjustment_interval},
-      hold_unknown_{c.policy.traffic_unknown == TrafficUnknown::hold},
-      need_{c},
-      live_{c},
-      demand_{c},
-      kv_hit_rate_{forecast::make_predictor(for_hit_rate(c))} {}
+    : config_{c}, need_{c}, live_{c}, demand_{c}, kv_hit_rate_{forecast::make_predictor(for_hit_rate(c))} {}
 
 void ThroughputPass::reconfigure(const PlannerConfig& c) {
+    config_ = c;
     need_.reconfigure(c);
     live_.reconfigure(c);
 }
@@ -52,7 +40,7 @@ void ThroughputPass::reset_forecasts(const PlannerConfig& c) {
 void ThroughputPass::warm(std::span<const Traffic> observations) {
     for (const Traffic& t : observations) {
         need_.take_lengths(t);
-        if (t.num_req == 0.0 && carries_lengths_) {
+        if (t.num_req == 0.0 && carries_lengths()) {
             demand_.add_idle();
         } else {
             demand_.add(t.num_req, t.isl, t.osl);
@@ -62,15 +50,12 @@ void ThroughputPass::warm(std::span<const Traffic> observations) {
     kv_hit_rate_->reset_idle_skip();
 }
 
-ThroughputPass::Verdict ThroughputPass::classify_reference(const Reading<Traffic>& r) {
-    if (r.is_unknown()) return Verdict::unknown;
-    return r.is_idle() ? Verdict::idle : Verdict::take;
-}
-
-// Something that is not a count, or busy traffic without lengths, is no reading.
-ThroughputPass::Verdict ThroughputPass::classify_strict(const Reading<Traffic>& r) {
+// Under `traffic_unknown: hold`, something that is not a count, or busy traffic without lengths, is no
+// reading.
+ThroughputPass::Verdict ThroughputPass::classify(const Reading<Traffic>& r) const {
     if (r.is_unknown()) return Verdict::unknown;
     if (r.is_idle()) return Verdict::idle;
+    if (!holds_unknown()) return Verdict::take;
     const Traffic& t = r.value();
     const auto sound = [](double x) { return std::isfinite(x) && x >= 0.0; };
     if (!sound(t.num_req)) return Verdict::unknown;
@@ -79,12 +64,12 @@ ThroughputPass::Verdict ThroughputPass::classify_strict(const Reading<Traffic>& 
 }
 
 void ThroughputPass::observe(const Reading<Traffic>& reading, Seconds window, bool throughput_tick) {
-    const Verdict verdict = classify_(reading);
+    const Verdict verdict = classify(reading);
     arrivals_ = verdict == Verdict::take && reading.value().num_req > 0.0;
     if (verdict == Verdict::take && reading.value().kv_hit_rate &&
         !std::isnan(*reading.value().kv_hit_rate)) {
         // With a forecast of its own the hit rate goes to its predictor; else the last one is used as it is.
-        if (enabled_ && forecasts_hit_rate_) {
+        if (config_.enable_throughput_scaling && config_.policy.hit_rate == HitRate::forecast) {
             kv_hit_rate_->add(*reading.value().kv_hit_rate);
         } else {
             last_kv_hit_rate_ = reading.value().kv_hit_rate;
@@ -101,12 +86,12 @@ void ThroughputPass::observe(const Reading<Traffic>& reading, Seconds window, bo
         live_isl_ = last_isl_;
         live_osl_ = last_osl_;
     }
-    if (!enabled_ || !throughput_tick) return;
-    unknown_ = hold_unknown_ && verdict == Verdict::unknown;
+    if (!config_.enable_throughput_scaling || !throughput_tick) return;
+    unknown_ = holds_unknown() && verdict == Verdict::unknown;
     if (verdict == Verdict::take) {
         demand_.add(reading.value().num_req, reading.value().isl, reading.value().osl);
     } else if (verdict == Verdict::idle) {
-        if (carries_lengths_) {
+        if (carries_lengths()) {
             demand_.add_idle();
         } else {
             demand_.add(0.0, 0.0, 0.0);
@@ -114,47 +99,38 @@ void ThroughputPass::observe(const Reading<Traffic>& reading, Seconds window, bo
     }
 }
 
-// Capacity that is ordered now serves from the window in which it has started; until then what there is has
-// to do, and what the windows before need is not worth less.
-std::optional<ThroughputPass::Forecast> ThroughputPass::forecast(std::optional<Seconds> startup,
-                                                                 Diagnostics& out) {
-    if (!covers_startup_) startup.reset();
-    const std::optional<Forecast> next = demand_.busiest(windows_covered(interval_, startup));
-    if (!next) return std::nullopt;
-    out.predicted_num_req = next->num_req;
-    out.predicted_isl = next->isl;
-    out.predicted_osl = next->osl;
-    return next;
-}
-
-void ThroughputPass::forecast_hit_rate(Diagnostics& out) {
-    forecast_kv_hit_rate_ = last_kv_hit_rate_;
-    if (forecasts_hit_rate_) {
-        const Result<double> rate = kv_hit_rate_->predict();
-        forecast_kv_hit_rate_ = rate ? std::optional{*rate} : std::nullopt;
-        if (rate && !std::isnan(*rate)) last_kv_hit_rate_ = *rate;
-    }
-    out.predicted_kv_hit_rate = forecast_kv_hit_rate_;
+std::optional<double> ThroughputPass::forecast_hit_rate() {
+    if (config_.policy.hit_rate != HitRate::forecast) return last_kv_hit_rate_;
+    const Result<double> rate = kv_hit_rate_->predict();
+    if (rate && !std::isnan(*rate)) last_kv_hit_rate_ = *rate;
+    return rate ? std::optional{*rate} : std::nullopt;
 }
 
 ThroughputProposal ThroughputPass::run(const Reading<Traffic>& reading, const Moment& moment,
                                        const PerRole<RoleFacts>& roles, Diagnostics& out) {
     ThroughputProposal p;
-    const Verdict verdict = classify_(reading);
-    if (!enabled_) {
+    const Verdict verdict = classify(reading);
+    if (!config_.enable_throughput_scaling) {
         if (verdict != Verdict::unknown) p.reason = Reason::disabled;
         return p;
     }
     if (verdict == Verdict::unknown) {
-        if (hold_unknown_) p.reason = Reason::traffic_unknown;
+        if (holds_unknown()) p.reason = Reason::traffic_unknown;
         return p;
     }
     need_.observe(reading, roles.decode);
-    const std::optional<Forecast> next = forecast(moment.startup, out);
+    // Capacity that is ordered now serves from the window in which it has started; until then what there is
+    // has to do, and what the windows before need is not worth less.
+    const auto startup =
+        config_.policy.forecast_horizon == ForecastHorizon::startup ? moment.startup : std::nullopt;
+    const auto next = demand_.busiest(windows_covered(config_.throughput_adjustment_interval, startup));
     if (!next) {
         p.reason = Reason::predict_failed;
         return p;
     }
+    out.predicted_num_req = next->num_req;
+    out.predicted_isl = next->isl;
+    out.predicted_osl = next->osl;
     p.num_req = demand_.interval(next->ahead);
     const Seconds duration = reading.is_known() ? reading.value().duration : moment.window;
     if (!(duration > Seconds{0.0})) {
@@ -162,28 +138,25 @@ ThroughputProposal ThroughputPass::run(const Reading<Traffic>& reading, const Mo
         return p;
     }
     p.demand_rps = next->num_req / duration.count();
-    forecast_hit_rate(out);
-    if (idle() && carries_lengths_) {  // known to be idle: demand is 0, whatever the forecast still says
+    out.predicted_kv_hit_rate = forecast_hit_rate();
+    if (idle() && carries_lengths()) {  // known to be idle: demand is 0, whatever the forecast still says
         p.demand_rps = 0.0;
         p.decided = true;
-        p.reason = sets_floor_ ? Reason::set_lower_bound : Reason::scale;
-        for (const Role role : roles_in(mode_)) p.replicas[role] = p.with_margin[role] = roles[role].minimum;
+        p.reason = decided_reason();
+        for (const Role role : roles_in(config_.mode))
+            p.replicas[role] = p.with_margin[role] = roles[role].minimum;
         return p;
     }
-    const EngineLoad load{*next, duration, model::clamp_kv_hit_rate(forecast_kv_hit_rate_),
+    const EngineLoad load{*next, duration, model::clamp_kv_hit_rate(out.predicted_kv_hit_rate),
                           last_accept_length_, moment.now};
-    if (mode_ == Mode::disagg) {
-        fill_pair(load, roles, p, out);
-    } else {
-        fill_single(entry_role(mode_), load, roles, p, out);
-    }
+    fill(load, roles, p, out);
     return p;
 }
 
 ThroughputProposal ThroughputPass::live(const Moment& moment, const PerRole<RoleFacts>& roles,
                                         Diagnostics& out) {
     ThroughputProposal p;
-    if (!enabled_ || unknown_ || !live_isl_ || !live_osl_) return p;
+    if (!config_.enable_throughput_scaling || unknown_ || !live_isl_ || !live_osl_) return p;
     const EngineLoad load{{0.0, *live_isl_, *live_osl_, 1},
                           moment.window,
                           model::clamp_kv_hit_rate(last_kv_hit_rate_),
@@ -197,55 +170,35 @@ ThroughputProposal ThroughputPass::live(const Moment& moment, const PerRole<Role
     p.with_margin = answer->with_margin;
     p.demand_rps = answer->demand_rps;
     p.fallen = answer->fallen;
-    p.reason = sets_floor_ ? Reason::set_lower_bound : Reason::scale;
+    p.reason = decided_reason();
     for (const Role role : all_roles) {
         if (answer->engine_rps[role]) out.engine_rps[role] = answer->engine_rps[role];
     }
     return p;
 }
 
-Need ThroughputPass::ask(Role role, const EngineLoad& load, const PerRole<RoleFacts>& roles,
-                         ThroughputProposal& p, Diagnostics& out) const {
-    const Need need = need_(role, load, roles[role]);
-    if (!(need.engine_rps > 0.0)) return need;
-    out.engine_rps[role] = need.engine_rps * roles[role].ranks;  // what a replica carries
-    p.replicas[role] = need.replicas;
+void ThroughputPass::fill(const EngineLoad& load, const PerRole<RoleFacts>& roles, ThroughputProposal& p,
+                          Diagnostics& out) const {
     EngineLoad more = load;
     more.traffic.num_req *= shrink_margin;
-    p.with_margin[role] = need_(role, more, roles[role]).replicas;
-    return need;
-}
-
-void ThroughputPass::fill_single(Role role, const EngineLoad& load, const PerRole<RoleFacts>& roles,
-                                 ThroughputProposal& p, Diagnostics& out) const {
-    const double rps = ask(role, load, roles, p, out).engine_rps;
-    if (!(rps > 0.0)) {
-        p.reason = Reason::model_not_ready;
-        return;
-    }
-    if (mode_ == Mode::agg) out.engine_rps.prefill = out.engine_rps.decode;
-    p.decided = p.replicas[role].has_value();
-    p.reason = !p.decided ? Reason::input_not_finite : sets_floor_ ? Reason::set_lower_bound : Reason::scale;
-}
-
-void ThroughputPass::fill_pair(const EngineLoad& load, const PerRole<RoleFacts>& roles, ThroughputProposal& p,
-                               Diagnostics& out) const {
-    PerRole<bool> ready;
+    PerRole<bool> ready{true, true};
     bool finite = true;
-    for (const Role role : all_roles) {
-        ready[role] = ask(role, load, roles, p, out).engine_rps > 0.0;
-        if (ready[role]) finite = finite && p.replicas[role].has_value();
+    for (const Role role : roles_in(config_.mode)) {
+        const Need need = need_(role, load, roles[role]);
+        ready[role] = need.engine_rps > 0.0;
+        if (!ready[role]) continue;
+        out.engine_rps[role] = need.engine_rps * roles[role].ranks;  // what a replica carries
+        if (config_.mode == Mode::agg) out.engine_rps.prefill = out.engine_rps.decode;
+        p.replicas[role] = need.replicas;
+        p.with_margin[role] = need_(role, more, roles[role]).replicas;
+        finite = finite && need.replicas.has_value();
     }
-    if (!ready.prefill || !ready.decode) {
-        p.reason = Reason::model_not_ready;
-        for (const Role role : all_roles) {
-            p.reason_of[role] = ready[role] ? Reason::partner_not_ready : Reason::model_not_ready;
-        }
-        return;
-    }
-    p.decided = finite;
-    p.reason = !finite ? Reason::input_not_finite : sets_floor_ ? Reason::set_lower_bound : Reason::scale;
-    p.reason_of = {p.reason, p.reason};
+    const bool all_ready = ready.prefill && ready.decode;
+    p.decided = all_ready && finite;
+    p.reason = p.decided ? decided_reason() : all_ready ? Reason::input_not_finite : Reason::model_not_ready;
+    if (config_.mode != Mode::disagg) return;
+    for (const Role role : all_roles)
+        p.reason_of[role] = ready[role] && !all_ready ? Reason::partner_not_ready : *p.reason;
 }
 
 }  // namespace dynaplan::plan

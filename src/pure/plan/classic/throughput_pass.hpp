@@ -66,7 +66,10 @@ public:
     // Mean input length of the last known traffic; empty while it is idle or unknown.
     [[nodiscard]] std::optional<double> last_isl() const { return last_isl_; }
     // Idle for idle_windows throughput windows.
-    [[nodiscard]] bool idle() const { return idle_time_ >= idle_after_; }
+    [[nodiscard]] bool idle() const {
+        return idle_time_ >=
+               static_cast<double>(config_.policy.idle_windows) * config_.throughput_adjustment_interval;
+    }
     [[nodiscard]] Seconds idle_time() const { return idle_time_; }
     [[nodiscard]] bool arrivals() const {
         return arrivals_;
@@ -85,35 +88,27 @@ public:
 
 private:
     enum class Verdict : std::uint8_t { take, unknown, idle };
-    using Classify = Verdict (*)(const Reading<Traffic>&);
-    static Verdict classify_reference(const Reading<Traffic>&);
-    static Verdict classify_strict(const Reading<Traffic>&);
+    [[nodiscard]] Verdict classify(const Reading<Traffic>&) const;
+    [[nodiscard]] std::optional<double> forecast_hit_rate();
+    void fill(const EngineLoad&, const PerRole<RoleFacts>&, ThroughputProposal&, Diagnostics&) const;
+    [[nodiscard]] bool carries_lengths() const {
+        return config_.policy.traffic_idle == TrafficIdle::carry_lengths;
+    }
+    [[nodiscard]] bool holds_unknown() const {
+        return config_.policy.traffic_unknown == TrafficUnknown::hold;
+    }
+    // Beside load scaling, the result is a lower bound and no decision.
+    [[nodiscard]] Reason decided_reason() const {
+        return config_.enable_load_scaling ? Reason::set_lower_bound : Reason::scale;
+    }
 
-    using Forecast = DemandForecast::Window;
-    [[nodiscard]] std::optional<Forecast> forecast(std::optional<Seconds> startup, Diagnostics&);
-    void forecast_hit_rate(Diagnostics&);
-    Need ask(Role, const EngineLoad&, const PerRole<RoleFacts>&, ThroughputProposal&, Diagnostics&) const;
-    void fill_single(Role, const EngineLoad&, const PerRole<RoleFacts>&, ThroughputProposal&,
-                     Diagnostics&) const;
-    void fill_pair(const EngineLoad&, const PerRole<RoleFacts>&, ThroughputProposal&, Diagnostics&) const;
-
-    Mode mode_;
-    bool enabled_;
-    bool sets_floor_;  // load scaling is on as well: the result is a lower bound, not a decision
-    bool carries_lengths_;
-    bool forecasts_hit_rate_;
-    Classify classify_;
-    Seconds interval_;
-    bool covers_startup_;
-    Seconds idle_after_;
-    bool hold_unknown_;
+    PlannerConfig config_;
 
     ReplicaNeed need_;
     LiveNeed live_;
     DemandForecast demand_;
     std::unique_ptr<forecast::Predictor> kv_hit_rate_;
     std::optional<double> last_kv_hit_rate_;
-    std::optional<double> forecast_kv_hit_rate_;  // of this pass; capacities use it
     std::optional<double> last_accept_length_;
     std::optional<double> last_isl_;
     std::optional<double> last_osl_;

@@ -22,22 +22,7 @@ profile::SizingSettings sizing_settings(const PlannerConfig& c) {
 
 }  // namespace
 
-ReplicaNeed::ReplicaNeed(const PlannerConfig& c)
-    : mode_{c.mode},
-      method_{c.throughput_method},
-      relaxes_unreachable_{c.policy.unreachable_sla == UnreachableSla::ignore},
-      ttft_{c.ttft},
-      itl_{c.itl},
-      ttft_percentile_{c.ttft_percentile},
-      itl_percentile_{c.itl_percentile},
-      profile_{sizing_settings(c)} {}
-
-void ReplicaNeed::reconfigure(const PlannerConfig& c) {
-    ttft_ = c.ttft;
-    itl_ = c.itl;
-    ttft_percentile_ = c.ttft_percentile;
-    itl_percentile_ = c.itl_percentile;
-}
+ReplicaNeed::ReplicaNeed(const PlannerConfig& c) : config_{c}, profile_{sizing_settings(c)} {}
 
 void ReplicaNeed::observe(const Reading<Traffic>& reading, const RoleFacts& decode) {
     if (!reading.is_known()) return;
@@ -55,7 +40,7 @@ void ReplicaNeed::take_lengths(const Traffic& t) {
 PerRole<std::optional<double>> ReplicaNeed::correction() const {
     PerRole<std::optional<double>> factors;
     if (!interpolates()) return factors;
-    for (const Role role : roles_in(mode_)) factors[role] = profile_.correction(role).factor();
+    for (const Role role : roles_in(config_.mode)) factors[role] = profile_.correction(role).factor();
     return factors;
 }
 
@@ -70,14 +55,15 @@ Result<void> ReplicaNeed::use(const std::optional<profile::PrefillSweep>& prefil
 }
 
 bool ReplicaNeed::interpolates() const {
-    if (mode_ == Mode::agg || method_ == ThroughputMethod::regression) return false;
-    if (ttft_percentile_ || itl_percentile_) return false;
-    return std::ranges::all_of(roles_in(mode_), [this](Role role) { return profile_.has(role); });
+    if (config_.mode == Mode::agg || config_.throughput_method == ThroughputMethod::regression) return false;
+    if (config_.ttft_percentile || config_.itl_percentile) return false;
+    return std::ranges::all_of(roles_in(config_.mode), [this](Role role) { return profile_.has(role); });
 }
 
 Need ReplicaNeed::operator()(Role role, const EngineLoad& load, const RoleFacts& facts) const {
     if (interpolates()) return interpolated(role, load, facts);
-    if (method_ == ThroughputMethod::interpolation && mode_ != Mode::agg) return {};  // no profile
+    if (config_.throughput_method == ThroughputMethod::interpolation && config_.mode != Mode::agg)
+        return {};  // no profile
     const double rps = regressed_rps(role, load, facts);
     if (!(rps > 0.0)) return {};
     return {rps,
@@ -89,10 +75,10 @@ Need ReplicaNeed::interpolated(Role role, const EngineLoad& load, const RoleFact
     profile::Terms terms{
         .gpus = std::max(Gpus{1}, facts.capabilities.num_gpu.value_or(Gpus{1})),
         .minimum = facts.minimum,
-        .target = role == Role::prefill ? ttft_ : itl_,
+        .target = role == Role::prefill ? config_.ttft : config_.itl,
         .accept_length = model::tokens_per_pass(load.accept_length, facts.capabilities.speculative_nextn)};
     auto need = profile_.need(role, demand, terms);
-    if (need && !need->target_met && relaxes_unreachable_) {
+    if (need && !need->target_met && relaxes()) {
         terms.target += need->latency;
         need = profile_.need(role, demand, terms);
     }
@@ -100,11 +86,11 @@ Need ReplicaNeed::interpolated(Role role, const EngineLoad& load, const RoleFact
 }
 
 double ReplicaNeed::regressed_rps(Role role, const EngineLoad& load, const RoleFacts& facts) const {
-    const Millis target = role == Role::prefill ? ttft_ : itl_;
+    const Millis target = role == Role::prefill ? config_.ttft : config_.itl;
     model::Fit fit = facts.models->fleet().fit();
     // Where only loaded passes were seen, the floor of the fit must not make the target look unreachable.
     fit.floor = std::min(fit.floor, std::chrono::duration<double>(target).count());
-    if (mode_ == Mode::agg) return agg_rps(fit, load, facts);
+    if (config_.mode == Mode::agg) return agg_rps(fit, load, facts);
     return role == Role::prefill ? prefill_rps(fit, load, facts) : decode_rps(fit, load, facts);
 }
 
@@ -117,26 +103,26 @@ double ReplicaNeed::agg_rps(const model::Fit& fit, const EngineLoad& load, const
                        caps.max_num_batched_tokens,
                        caps.max_kv_tokens,
                        caps.max_num_seqs,
-                       ttft_,
-                       itl_,
+                       config_.ttft,
+                       config_.itl,
                        model::tokens_per_pass(load.accept_length, caps.speculative_nextn)};
     const model::Capacity c = model::agg_capacity(fit, agg);
-    if (c.sla_met || !relaxes_unreachable_) return c.rps;
-    if (c.ttft_ms > ttft_.count()) agg.ttft_target = ttft_ + Millis{c.ttft_ms};
-    if (c.itl_ms > itl_.count()) agg.itl_target = itl_ + Millis{c.itl_ms};
+    if (c.sla_met || !relaxes()) return c.rps;
+    if (c.ttft_ms > config_.ttft.count()) agg.ttft_target = config_.ttft + Millis{c.ttft_ms};
+    if (c.itl_ms > config_.itl.count()) agg.itl_target = config_.itl + Millis{c.itl_ms};
     return model::agg_capacity(fit, agg).rps;
 }
 
 // One prompt after the other: the mean asks nothing of the target, a percentile does.
 double ReplicaNeed::prefill_rps(const model::Fit& fit, const EngineLoad& load, const RoleFacts& facts) const {
     model::PrefillLoad prefill{load.traffic.isl, load.kv_hit_rate, facts.capabilities.max_num_batched_tokens,
-                               ttft_};
-    if (!ttft_percentile_) return model::prefill_capacity(fit, prefill).rps;
+                               config_.ttft};
+    if (!config_.ttft_percentile) return model::prefill_capacity(fit, prefill).rps;
     const auto capacity = [&] {
-        return model::prefill_capacity(fit, prefill, isl_.distribution(), *ttft_percentile_);
+        return model::prefill_capacity(fit, prefill, isl_.distribution(), *config_.ttft_percentile);
     };
     const model::Capacity c = capacity();
-    if (c.sla_met || !relaxes_unreachable_) return c.rps;
+    if (c.sla_met || !relaxes()) return c.rps;
     prefill.ttft_target += Millis{c.ttft_ms};
     return capacity().rps;
 }
@@ -148,17 +134,17 @@ double ReplicaNeed::decode_rps(const model::Fit& fit, const EngineLoad& load, co
                              caps.max_kv_tokens,
                              caps.max_num_seqs,
                              facts.models->fleet().max_observed_kv(),
-                             itl_,
+                             config_.itl,
                              model::tokens_per_pass(load.accept_length, caps.speculative_nextn)};
     const auto capacity = [&] {
-        if (!itl_percentile_) return model::decode_capacity(fit, decode);
+        if (!config_.itl_percentile) return model::decode_capacity(fit, decode);
         return model::decode_capacity(fit, decode, isl_.distribution(), osl_.distribution(),
-                                      *itl_percentile_);
+                                      *config_.itl_percentile);
     };
     const model::Capacity c = capacity();
-    if (c.sla_met || !relaxes_unreachable_) return c.rps;
+    if (c.sla_met || !relaxes()) return c.rps;
     // Far below what an empty engine takes, the target no longer says how much more may be added.
-    decode.itl_target = Millis{c.itl_ms} + std::max(itl_, Millis{c.itl_ms / 2.0});
+    decode.itl_target = Millis{c.itl_ms} + std::max(config_.itl, Millis{c.itl_ms / 2.0});
     return capacity().rps;
 }
 

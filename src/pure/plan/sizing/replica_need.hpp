@@ -43,7 +43,7 @@ struct Need {
 class ReplicaNeed {
 public:
     explicit ReplicaNeed(const PlannerConfig&);
-    void reconfigure(const PlannerConfig&);
+    void reconfigure(const PlannerConfig& config) { config_ = config; }
 
     // Profiles, before anything else; fails where the decode sweep cannot be interpolated.
     Result<void> use(const std::optional<profile::PrefillSweep>&, const std::optional<profile::DecodeSweep>&);
@@ -65,19 +65,14 @@ public:
     }
 
 private:
+    [[nodiscard]] bool relaxes() const { return config_.policy.unreachable_sla == UnreachableSla::ignore; }
     [[nodiscard]] double regressed_rps(Role, const EngineLoad&, const RoleFacts&) const;
     [[nodiscard]] double agg_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
     [[nodiscard]] double prefill_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
     [[nodiscard]] double decode_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
     [[nodiscard]] Need interpolated(Role, const EngineLoad&, const RoleFacts&) const;
 
-    Mode mode_;
-    std::optional<ThroughputMethod> method_;
-    bool relaxes_unreachable_;
-    Millis ttft_;
-    Millis itl_;
-    std::optional<double> ttft_percentile_;
-    std::optional<double> itl_percentile_;
+    PlannerConfig config_;
     profile::Sizing profile_;
     model::RecentLengths isl_;
     model::RecentLengths osl_;
