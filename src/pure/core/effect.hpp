@@ -97,18 +97,12 @@ struct TrafficWanted {
 struct StudyWanted {
     Series series{};
 };
-struct DiagnosticsReport {
+// What a policy finds at a tick, and the planner reports unchanged.
+struct TickFindings {
     Diagnostics diagnostics;
-    PerRole<std::optional<Replicas>> ready;
-    PerRole<std::optional<Replicas>> expected;
-    PerRole<std::optional<Replicas>> recommended;  // advisory: what would have been proposed
-    // Where replicas cannot buy the target: what an empty engine takes at batch 1 (case A08).
+    // Where replicas cannot buy the target: what an empty engine takes at batch 1.
     std::optional<Millis> best_reachable_ttft;
     std::optional<Millis> best_reachable_itl;
-    // The longest measured start-up, and for how long everything has to speak for less because of it, before
-    // the fleet shrinks.
-    std::optional<Seconds> startup;
-    std::optional<Seconds> shrink_after;
     // Throughput ticks only: by what factor the fleet's latencies differ from its profile's.
     PerRole<std::optional<double>> correction;
     // Throughput ticks only: between which numbers of requests eight of ten such windows lie.
@@ -119,16 +113,26 @@ struct DiagnosticsReport {
     std::optional<double> itl_over_estimate;
     std::optional<MeasuredOutcomes> measured;  // pipeline policy, while a source reports
     Why why;                                   // also of a tick that changes nothing
+    std::int64_t engines_stuck = 0;            // left out of the load pass
+    std::int64_t engines_silent = 0;
+};
+
+struct DiagnosticsReport : TickFindings {
+    PerRole<std::optional<Replicas>> ready;
+    PerRole<std::optional<Replicas>> expected;
+    PerRole<std::optional<Replicas>> recommended;  // advisory: what would have been proposed
+    // The longest measured start-up, and for how long everything has to speak for less because of it, before
+    // the fleet shrinks.
+    std::optional<Seconds> startup;
+    std::optional<Seconds> shrink_after;
     std::vector<Hold> holds;
     bool ran_load = false;
     bool ran_throughput = false;
     // Counts since the start: what entered the models and what was set aside.
     std::int64_t fpm_observed = 0;
-    std::int64_t fpm_repeated = 0;    // counter_id seen before
-    std::int64_t fpm_outliers = 0;    // warm-up passes set aside
-    std::int64_t fpm_ignored = 0;     // of a role that the mode does not have
-    std::int64_t engines_stuck = 0;   // now
-    std::int64_t engines_silent = 0;  // now
+    std::int64_t fpm_repeated = 0;  // counter_id seen before
+    std::int64_t fpm_outliers = 0;  // warm-up passes set aside
+    std::int64_t fpm_ignored = 0;   // of a role that the mode does not have
 };
 struct WakeAt {
     TimePoint at{};

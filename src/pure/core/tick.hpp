@@ -112,7 +112,7 @@ struct TickInput {
 
 using ScalingTarget = PerRole<std::optional<Replicas>>;  // empty: no opinion
 
-struct TickResult {
+struct TickResult : TickFindings {
     std::optional<ScalingTarget> scale_to;
     Reason reason = Reason::no_change;       // of scale_to
     bool cancels = false;                    // scale_to takes back capacity that is still pending
@@ -122,28 +122,12 @@ struct TickResult {
     // What the forecast needs, with a margin; empty without a throughput pass that decided.
     PerRole<std::optional<Replicas>> needed_with_margin;
     PerRole<std::optional<Room>> room;  // empty: the load pass did not run, or knows nothing
-    // Of throughput ticks: by what factor the fleet's latencies differ from its profile's, where there is
-    // one.
-    PerRole<std::optional<double>> correction;
-    // Of throughput ticks: the forecast's interval, and what was measured over what was estimated.
-    std::optional<double> predicted_num_req_low;
-    std::optional<double> predicted_num_req_high;
-    std::optional<double> ttft_over_estimate;
-    std::optional<double> itl_over_estimate;
-    // What an empty engine takes at batch 1, where that misses the target.
-    std::optional<Millis> best_reachable_ttft;
-    std::optional<Millis> best_reachable_itl;
-    std::int64_t engines_silent = 0;  // left out of the load pass
-    std::int64_t engines_stuck = 0;
     // Pipeline policy only. Engines are positions in the FPM snapshot; the planner adds their names.
     PerRole<std::optional<std::size_t>> hot_engine;
     PerRole<std::optional<std::size_t>> slow_engine;
     std::vector<Hold> holds;  // in addition to those of the guard
     std::optional<Seconds> scale_down_window;
-    std::optional<MeasuredOutcomes> measured;
     ScheduledTick next_tick;
-    Diagnostics diagnostics;
-    Why why;
 };
 
 }  // namespace dynaplan

@@ -146,7 +146,7 @@ private:
     void propose(const TickResult&, DiagnosticsReport&);
     [[nodiscard]] RolePlan plan_of(Role, const Restraint&) const;
     void record_limits(const PerRole<RolePlan>&, TickResult&);
-    void report(const TickResult&, const Agenda::Due&, DiagnosticsReport);
+    void report(const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
 
     template <class Archive>

@@ -109,6 +109,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     without_budget_ = result.without_budget;
     guard_.asked(result);
     DiagnosticsReport diagnostics;
+    static_cast<TickFindings&>(diagnostics) = static_cast<const TickFindings&>(result);
     for (const Role role : roles_in(config().mode)) {
         if (!pipeline_) remember_tick(role, guard_, config(), tick, result);
         diagnostics.ready[role] = input.worker_counts->ready[role];
@@ -118,7 +119,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     if (result.scale_down_window || input.startup)
         diagnostics.shrink_after = result.scale_down_window.value_or(shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);
-    report(result, due, std::move(diagnostics));
+    report(due, std::move(diagnostics));
     if (due.throughput || result.diagnostics.predicted_num_req) want_studies(now);
     if (due.load) want_last_traffic(now);
     announce_wake(now);
@@ -170,8 +171,7 @@ std::vector<Hold> Planner::holds(TimePoint now) const {
     return all;
 }
 
-void Planner::report(const TickResult& result, const Agenda::Due& due, DiagnosticsReport diagnostics) {
-    diagnostics.diagnostics = result.diagnostics;
+void Planner::report(const Agenda::Due& due, DiagnosticsReport diagnostics) {
     diagnostics.holds = holds(now_);
     diagnostics.ran_load = due.load;
     diagnostics.ran_throughput = due.throughput;
@@ -179,17 +179,6 @@ void Planner::report(const TickResult& result, const Agenda::Due& due, Diagnosti
     diagnostics.fpm_repeated = repeated_;
     diagnostics.fpm_outliers = outliers_;
     diagnostics.fpm_ignored = ignored_;
-    diagnostics.best_reachable_ttft = result.best_reachable_ttft;
-    diagnostics.best_reachable_itl = result.best_reachable_itl;
-    diagnostics.correction = result.correction;
-    diagnostics.predicted_num_req_low = result.predicted_num_req_low;
-    diagnostics.predicted_num_req_high = result.predicted_num_req_high;
-    diagnostics.ttft_over_estimate = result.ttft_over_estimate;
-    diagnostics.itl_over_estimate = result.itl_over_estimate;
-    diagnostics.measured = result.measured;
-    diagnostics.why = result.why;
-    diagnostics.engines_silent = result.engines_silent;
-    diagnostics.engines_stuck = result.engines_stuck;
     emit(now_, std::move(diagnostics));
 }
 
