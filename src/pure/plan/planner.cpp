@@ -86,14 +86,14 @@ void Planner::take(const EngineJoined& e) {
 
 void Planner::take(const EngineLeft& e) {
     bool known = false;
-    const auto gone = [&](EngineIndex engine) {
-        forget(e.role, engine);
+    const auto gone = [&](Role role, EngineIndex engine) {
+        forget(role, engine);
         known = true;
     };
     if (e.all_ranks) {
         tracker_.leave_worker(e.role, e.engine.worker_id, gone);
     } else if (const auto engine = tracker_.leave(e.role, e.engine)) {
-        gone(*engine);
+        gone(e.role, *engine);
     }
     if (known) refresh_capabilities();
 }
@@ -106,7 +106,7 @@ void Planner::take(const FpmArrived& e) {
     const Tracker::Report seen = tracker_.observe(e.role, e.fpm, now_);
     if (config().policy.algorithm != Algorithm::classic)
         seen.engine->pass.queued = canonical_queue(kind_of(config().mode, e.role), e.fpm.pass.queued);
-    if (seen.freshness == Tracker::Freshness::repeated) {
+    if (seen.repeated) {
         ++repeated_;
         return;
     }

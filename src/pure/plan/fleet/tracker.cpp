@@ -71,15 +71,16 @@ std::optional<EngineIndex> Tracker::leave(Role role, const EngineKey& key) {
     return engine;
 }
 
-void Tracker::leave_worker(Role role, const std::string& worker_id,
-                           const std::function<void(EngineIndex)>& gone) {
-    std::vector<EngineKey> ranks;
+void Tracker::leave_if(Role role, const std::function<bool(const Entry&)>& leaves, const Gone& gone) {
     for (const Entry& e : roles_[role].entries) {
-        if (e.known && e.key.worker_id == worker_id) ranks.push_back(e.key);
+        if (!e.known || !leaves(e)) continue;
+        if (const auto index = leave(role, EngineKey{e.key})) gone(role, *index);
     }
-    for (const EngineKey& key : ranks) {
-        if (const auto index = leave(role, key)) gone(*index);
-    }
+}
+
+void Tracker::leave_worker(Role role, const std::string& worker_id, const Gone& gone) {
+    leave_if(
+        role, [&](const Entry& e) { return e.key.worker_id == worker_id; }, gone);
 }
 
 void Tracker::count_rank(RoleEngines& r, WorkerIndex worker) {
@@ -108,7 +109,7 @@ Tracker::Report Tracker::observe(Role role, const Fpm& fpm, TimePoint now) {
     e.heard_at = now;
     if (!repeated && makes_progress(fpm.pass)) e.advanced_at = now;
     e.pass = fpm.pass;
-    return {&e, repeated ? Freshness::repeated : Freshness::fresh};
+    return {&e, repeated};
 }
 
 void Tracker::forget_joined() {
@@ -124,11 +125,8 @@ void Tracker::keep_joined(const Gone& gone) {
         for (const Entry& e : roles_[role].entries) {
             if (e.joined) joined[number_of(e.worker)] = true;
         }
-        for (const Entry& e : roles_[role].entries) {
-            if (!e.known || joined[number_of(e.worker)]) continue;
-            const EngineKey key = e.key;
-            if (const auto index = leave(role, key)) gone(role, *index);
-        }
+        leave_if(
+            role, [&](const Entry& e) { return !joined[number_of(e.worker)]; }, gone);
     }
 }
 
@@ -150,11 +148,8 @@ void Tracker::forget_silent(TimePoint now, bool joined_stay, const Gone& gone) {
     for (const Role role : all_roles) {
         RoleEngines& r = roles_[role];
         if (now < r.forget_from) continue;
-        for (const Entry& e : r.entries) {
-            if (!e.known || e.joined || e.position != not_reported) continue;
-            const EngineKey key = e.key;
-            if (const auto index = leave(role, key)) gone(role, *index);
-        }
+        leave_if(
+            role, [](const Entry& e) { return !e.joined && e.position == not_reported; }, gone);
         TimePoint oldest = now;  // of those that stay; times of hearing only grow
         for (std::size_t i = r.reported.size(); i-- > 0;) {
             if (joined_stay && r.entries[number_of(r.reported[i].engine)].joined) continue;

@@ -24,13 +24,9 @@ public:
     // An engine that nobody removed and that said nothing for so long is forgotten: names must not pile up.
     static constexpr Seconds forget_after{3600.0};
 
-    enum class Freshness : std::uint8_t {
-        fresh,     // a new message
-        repeated,  // the counter_id of the last one
-    };
     struct Report {
         EngineObservation* engine = nullptr;  // valid until the next change of the list
-        Freshness freshness{};
+        bool repeated = false;                // has the counter_id of the last message
     };
 
     // `counts_from`: when its worker is among those that joined, if it has not reported before. Of an engine
@@ -38,10 +34,10 @@ public:
     void join(Role, const EngineKey&, const Capabilities&, TimePoint counts_from = {});
     // The index of the engine that left, for whoever keeps state under it; empty if it was not known.
     std::optional<EngineIndex> leave(Role, const EngineKey&);
-    // All ranks of a worker, however they became known; `gone(index)` is called for each.
-    void leave_worker(Role, const std::string& worker_id, const std::function<void(EngineIndex)>& gone);
-    Report observe(Role, const Fpm&, TimePoint now);
     using Gone = std::function<void(Role, EngineIndex)>;  // called for each that leaves
+                                                          // All ranks of a worker, however they became known.
+    void leave_worker(Role, const std::string& worker_id, const Gone&);
+    Report observe(Role, const Fpm&, TimePoint now);
     // Engines that have been silent for forget_after leave, and those that neither report nor joined; with
     // `joined_stay` nobody else.
     void forget_silent(TimePoint now, bool joined_stay, const Gone&);
@@ -118,6 +114,7 @@ private:
     }
     std::uint32_t index_of(Role, const std::string& worker_id, std::int64_t dp_rank);
     WorkerIndex intern(const std::string&);
+    void leave_if(Role, const std::function<bool(const Entry&)>&, const Gone&);
     static void count_rank(RoleEngines&, WorkerIndex);
 
     template <class Archive>

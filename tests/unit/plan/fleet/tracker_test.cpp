@@ -43,15 +43,12 @@ TEST_SUITE("unit") {
 
     TEST_CASE("tracker: the counter of the last message again is a repeat, and still a sign of life") {
         Tracker t;
-        CHECK(t.observe(Role::decode, report("1", 7), at_seconds(1.0)).freshness ==
-              Tracker::Freshness::fresh);
-        CHECK(t.observe(Role::decode, report("1", 7), at_seconds(2.0)).freshness ==
-              Tracker::Freshness::repeated);
+        CHECK_FALSE(t.observe(Role::decode, report("1", 7), at_seconds(1.0)).repeated);
+        CHECK(t.observe(Role::decode, report("1", 7), at_seconds(2.0)).repeated);
         CHECK(t.reported(Role::decode)[0].heard_at == at_seconds(2.0));
         CHECK(t.reported(Role::decode)[0].advanced_at == at_seconds(1.0));
         // A smaller counter means that the publisher restarted.
-        CHECK(t.observe(Role::decode, report("1", 0), at_seconds(3.0)).freshness ==
-              Tracker::Freshness::fresh);
+        CHECK_FALSE(t.observe(Role::decode, report("1", 0), at_seconds(3.0)).repeated);
     }
 
     TEST_CASE("tracker: a heartbeat is heard but is no progress") {
@@ -86,13 +83,13 @@ TEST_SUITE("unit") {
         t.observe(Role::decode, report("11", 1), at_seconds(1.0));
         t.observe(Role::prefill, report("1", 1), at_seconds(1.0));
         int gone = 0;
-        t.leave_worker(Role::decode, "1", [&](EngineIndex) { ++gone; });
+        t.leave_worker(Role::decode, "1", [&](Role, EngineIndex) { ++gone; });
         CHECK(gone == 3);
         CHECK(order(t, Role::decode) == std::vector<std::string>{"11"});
         CHECK(t.known(Role::decode) == 1);
         CHECK(t.workers(Role::decode) == 1);
         CHECK(order(t, Role::prefill) == std::vector<std::string>{"1"});
-        t.leave_worker(Role::decode, "1", [&](EngineIndex) { ++gone; });
+        t.leave_worker(Role::decode, "1", [&](Role, EngineIndex) { ++gone; });
         CHECK(gone == 3);
     }
 
