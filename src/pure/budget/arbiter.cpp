@@ -5,6 +5,7 @@
 
 #include "core/archive.hpp"
 #include "core/assert.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::budget {
 
@@ -34,23 +35,10 @@ std::string problem_of(const ArbiterConfig& config) {
 
 }  // namespace
 
-std::string_view to_string(Standing s) {
-    switch (s) {
-        case Standing::satisfied: return "satisfied";
-        case Standing::waiting: return "waiting";
-        case Standing::outranked: return "outranked";
-    }
-    return "?";
-}
+std::string_view to_string(Standing s) { return enum_name(s, {"satisfied", "waiting", "outranked"}); }
 
 std::string_view to_string(Permission p) {
-    switch (p) {
-        case Permission::granted: return "granted";
-        case Permission::settling: return "settling";
-        case Permission::above_limit: return "above_limit";
-        case Permission::below_least: return "below_least";
-    }
-    return "?";
+    return enum_name(p, {"granted", "settling", "above_limit", "below_least"});
 }
 
 Result<Arbiter> Arbiter::create(ArbiterConfig config) {

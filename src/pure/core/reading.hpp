@@ -7,18 +7,13 @@
 #include <string_view>
 #include <utility>
 
+#include "core/text.hpp"
+
 namespace dynaplan {
 
 enum class Knowledge : std::uint8_t { unknown, idle, known };
 
-constexpr std::string_view to_string(Knowledge k) {
-    switch (k) {
-        case Knowledge::unknown: return "unknown";
-        case Knowledge::idle: return "idle";
-        case Knowledge::known: return "known";
-    }
-    return "?";
-}
+constexpr std::string_view to_string(Knowledge k) { return enum_name(k, {"unknown", "idle", "known"}); }
 
 template <class T>
 class Reading {

@@ -1,37 +1,27 @@
 #include "core/stages.hpp"
 
-#include <array>
-
 #include "core/effect.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan {
 
 std::string_view to_string(DemandBasis basis) {
-    constexpr auto names = std::to_array<std::string_view>(
-        {"unknown", "idle", "measured", "saturation", "recurrence", "predictor", "traffic", "unserved"});
-    return names[static_cast<std::size_t>(basis)];
+    return enum_name(basis, {"unknown", "idle", "measured", "saturation", "recurrence", "predictor",
+                             "traffic", "unserved"});
 }
 
 std::string_view to_string(Bottleneck bottleneck) {
-    constexpr auto names =
-        std::to_array<std::string_view>({"compute", "itl", "ttft", "sequences", "kv_cache"});
-    return names[static_cast<std::size_t>(bottleneck)];
+    return enum_name(bottleneck, {"compute", "itl", "ttft", "sequences", "kv_cache"});
 }
 
 std::string_view to_string(AttainmentSource source) {
-    constexpr auto names = std::to_array<std::string_view>({"estimated", "measured", "unknown"});
-    return names[static_cast<std::size_t>(source)];
+    return enum_name(source, {"estimated", "measured", "unknown"});
 }
 
-std::string_view to_string(BreachKind kind) {
-    constexpr auto names = std::to_array<std::string_view>({"ttft", "itl", "queue"});
-    return names[static_cast<std::size_t>(kind)];
-}
+std::string_view to_string(BreachKind kind) { return enum_name(kind, {"ttft", "itl", "queue"}); }
 
 std::string_view to_string(ClampStage stage) {
-    constexpr auto names =
-        std::to_array<std::string_view>({"step", "guard", "minimum", "floor", "budget", "maximum"});
-    return names[static_cast<std::size_t>(stage)];
+    return enum_name(stage, {"step", "guard", "minimum", "floor", "budget", "maximum"});
 }
 
 }  // namespace dynaplan

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <charconv>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,14 @@ template <class T>
     T value{};
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, format...);
     return error == std::errc{} && end == text.data() + text.size() ? std::optional{value} : std::nullopt;
+}
+
+// `names` are in the order of the enum. A value that has none, as from corrupt state, gives "?".
+template <class Enum>
+[[nodiscard]] constexpr std::string_view enum_name(Enum value,
+                                                   std::initializer_list<std::string_view> names) {
+    const auto index = static_cast<std::size_t>(value);
+    return index < names.size() ? names.begin()[index] : "?";
 }
 
 [[nodiscard]] inline std::string ascii_lower(std::string_view text) {

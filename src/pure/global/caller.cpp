@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/text.hpp"
+
 namespace dynaplan::global {
 
 std::string_view to_string(RequestFault::Kind kind) {
@@ -9,13 +11,7 @@ std::string_view to_string(RequestFault::Kind kind) {
 }
 
 std::string_view to_string(Verdict verdict) {
-    switch (verdict) {
-        case Verdict::applied: return "applied";
-        case Verdict::on_its_way: return "on_its_way";
-        case Verdict::rejected: return "rejected";
-        case Verdict::failed: return "failed";
-    }
-    return "";
+    return enum_name(verdict, {"applied", "on_its_way", "rejected", "failed"});
 }
 
 std::string endpoint_name(std::string_view global_planner_namespace) {

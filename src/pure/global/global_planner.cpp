@@ -5,6 +5,7 @@
 
 #include "core/assert.hpp"
 #include "core/result.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::global {
 
@@ -136,15 +137,8 @@ bool only_shrinks(const std::vector<PoolChange>& changes) {
 }  // namespace
 
 std::string_view to_string(RulingKind kind) {
-    switch (kind) {
-        case RulingKind::scaled: return "scaled";
-        case RulingKind::no_operation: return "no_operation";
-        case RulingKind::not_authorized: return "not_authorized";
-        case RulingKind::budget_exceeded: return "budget_exceeded";
-        case RulingKind::invalid: return "invalid";
-        case RulingKind::graph_unknown: return "graph_unknown";
-    }
-    return "";
+    return enum_name(
+        kind, {"scaled", "no_operation", "not_authorized", "budget_exceeded", "invalid", "graph_unknown"});
 }
 
 ScaleStatus Ruling::status() const {

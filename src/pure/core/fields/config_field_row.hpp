@@ -19,6 +19,13 @@ namespace dynaplan::fields {
 template <class E>
 struct Names;
 
+// One line per enum: its names in its order.
+#define DYNAPLAN_NAMES(Enum, ...)                                                    \
+    template <>                                                                      \
+    struct Names<Enum> {                                                             \
+        static constexpr auto list = std::to_array<std::string_view>({__VA_ARGS__}); \
+    }
+
 template <class T>
 inline constexpr bool is_optional = false;
 template <class T>

@@ -154,14 +154,7 @@ Result<FieldValue> coerce_number(const FieldInfo& f, const FieldValue& v) {
 }  // namespace
 
 std::string_view to_string(FieldType t) {
-    switch (t) {
-        case FieldType::boolean: return "boolean";
-        case FieldType::integer: return "integer";
-        case FieldType::number: return "number";
-        case FieldType::text: return "text";
-        case FieldType::enumeration: return "one of";
-    }
-    return "?";
+    return enum_name(t, {"boolean", "integer", "number", "text", "one of"});
 }
 
 Result<FieldValue> coerce(const FieldInfo& f, const FieldValue& v) {

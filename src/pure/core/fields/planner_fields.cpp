@@ -4,26 +4,11 @@
 
 namespace dynaplan::fields {
 
-template <>
-struct Names<Preset> {
-    static constexpr std::array<std::string_view, 2> list{"dynamo", "dynaplan"};
-};
-template <>
-struct Names<Mode> {
-    static constexpr std::array<std::string_view, 4> list{"disagg", "prefill", "decode", "agg"};
-};
-template <>
-struct Names<OptimizationTarget> {
-    static constexpr std::array<std::string_view, 4> list{"throughput", "latency", "load", "sla"};
-};
-template <>
-struct Names<ThroughputMethod> {
-    static constexpr std::array<std::string_view, 2> list{"regression", "interpolation"};
-};
-template <>
-struct Names<LoadPredictor> {
-    static constexpr std::array<std::string_view, 5> list{"constant", "arima", "kalman", "prophet", "auto"};
-};
+DYNAPLAN_NAMES(Preset, "dynamo", "dynaplan");
+DYNAPLAN_NAMES(Mode, "disagg", "prefill", "decode", "agg");
+DYNAPLAN_NAMES(OptimizationTarget, "throughput", "latency", "load", "sla");
+DYNAPLAN_NAMES(ThroughputMethod, "regression", "interpolation");
+DYNAPLAN_NAMES(LoadPredictor, "constant", "arima", "kalman", "prophet", "auto");
 
 namespace {
 

@@ -3,13 +3,6 @@
 
 namespace dynaplan::fields {
 
-// One line per enum: its names in its order.
-#define DYNAPLAN_NAMES(Enum, ...)                                                    \
-    template <>                                                                      \
-    struct Names<Enum> {                                                             \
-        static constexpr auto list = std::to_array<std::string_view>({__VA_ARGS__}); \
-    }
-
 DYNAPLAN_NAMES(Algorithm, "auto", "classic");
 DYNAPLAN_NAMES(FpmSampling, "latest_per_tick", "every");
 DYNAPLAN_NAMES(RegressionScope, "fleet", "engine");
@@ -41,7 +34,6 @@ DYNAPLAN_NAMES(InfeasibleBudget, "zero", "refuse");
 DYNAPLAN_NAMES(ScaleToZero, "never", "with_minimum_zero", "always");
 DYNAPLAN_NAMES(EqualDecision, "reference", "suppress");
 DYNAPLAN_NAMES(EstimateFloor, "reference", "fit_range");
-#undef DYNAPLAN_NAMES
 
 namespace {
 
