@@ -42,6 +42,7 @@ struct FieldInfo {
     bool secret = false;                     // never shown
     std::string_view environment{};          // variable that gives the default
     std::string_view help{};                 // what it does and why
+    bool whole = false;                      // a duration in whole units, as Dynamo's intervals are
 
     [[nodiscard]] std::string path() const;  // section and name, dotted
 };

@@ -104,25 +104,14 @@ constexpr auto& member(C& c) {
     }
 }
 
-// What the member's type cannot tell. `whole` keeps a duration to whole units, as Dynamo's intervals are.
-struct Traits {
-    std::vector<std::string_view> aliases{};
-    std::string_view unit{};
-    std::optional<double> minimum{};
-    bool above_minimum = false;
-    std::optional<double> maximum{};
-    std::string_view zero_word{};
-    bool while_running = false;
-    bool secret = false;
-    std::string_view environment{};
-    bool whole = false;
-};
+// What the member's type cannot tell: aliases, unit, bounds and flags. row_of() sets the rest.
+using Traits = FieldInfo;
 
 template <class Config, auto... path>
 FieldOf<Config> row_of(std::string_view section, std::string_view name, Traits traits,
                        std::string_view help) {
     using T = std::remove_cvref_t<decltype(member<path...>(std::declval<Config&>()))>;
-    FieldOf<Config> row;
+    FieldOf<Config> row{std::move(traits)};
     row.section = section;
     row.name = name;
     row.help = help;
@@ -131,17 +120,8 @@ FieldOf<Config> row_of(std::string_view section, std::string_view name, Traits t
     row.type = type_of<Value>();
     if constexpr (std::is_enum_v<Value>)
         row.values.assign(Names<Value>::list.begin(), Names<Value>::list.end());
-    if (traits.whole) row.type = FieldType::integer;
-    row.aliases = std::move(traits.aliases);
-    row.unit = traits.unit;
-    row.minimum = traits.minimum;
-    row.above_minimum = traits.above_minimum;
-    row.maximum = traits.maximum;
-    row.zero_word = traits.zero_word;
-    row.while_running = traits.while_running;
-    row.secret = traits.secret;
-    row.environment = traits.environment;
-    if (traits.whole) {
+    if (row.whole) {
+        row.type = FieldType::integer;
         row.get = [](const Config& c) { return to_value(member<path...>(c), FieldType::integer); };
     } else {
         row.get = [](const Config& c) { return to_value(member<path...>(c), FieldType::number); };

@@ -5,15 +5,12 @@
 
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field.hpp"
+#include "core/plural.hpp"
 
 namespace dynaplan {
 namespace {
 
 using Problems = std::vector<Problem>;
-
-std::string count_of(std::int64_t n, std::string_view one) {
-    return std::to_string(n) + " " + std::string{one} + (n == 1 ? "" : "s");
-}
 
 void check_bounds(const PlannerConfig& c, Problems& out) {
     for (const Field& f : planner_fields()) {
@@ -96,22 +93,15 @@ void check_thresholds(const PlannerConfig& c, Problems& out) {
     }
 }
 
-void check_minimum(const PlannerConfig& c, Problems& out) {
-    const std::string mode{to_string(c.mode)};
-    if (c.prefill_min_endpoint && (!has_prefill(c.mode))) {
-        out.push_back({"prefill_min_endpoint", "is not allowed in mode " + mode});
-    }
-    if (c.decode_min_endpoint && (c.mode == Mode::prefill || c.mode == Mode::agg)) {
-        out.push_back({"decode_min_endpoint",
-                       "is not allowed in mode " + mode + (c.mode == Mode::agg ? ": use min_endpoint" : "")});
-    }
+// `general` is the field for all roles, which those for one role override.
+void check_overrides(Mode mode, const std::string& general, bool prefill, bool decode, Problems& out) {
+    const std::string refused = "is not allowed in mode " + std::string{to_string(mode)};
+    if (prefill && !has_prefill(mode)) out.push_back({"prefill_" + general, refused});
+    if (decode && (mode == Mode::prefill || mode == Mode::agg))
+        out.push_back({"decode_" + general, refused + (mode == Mode::agg ? ": use " + general : "")});
 }
 
 void check_maximum(const PlannerConfig& c, Problems& out) {
-    const std::string refused = "is not allowed in mode " + std::string{to_string(c.mode)};
-    if (c.prefill_max_endpoint && !has_prefill(c.mode)) out.push_back({"prefill_max_endpoint", refused});
-    if (c.decode_max_endpoint && (c.mode == Mode::prefill || c.mode == Mode::agg))
-        out.push_back({"decode_max_endpoint", refused + (c.mode == Mode::agg ? ": use max_endpoint" : "")});
     double gpus = 0.0;
     for (const Role role : roles_in(c.mode)) {
         const auto most = c.maximum(role);
@@ -124,7 +114,7 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
         out.push_back(
             {own ? name + "_max_endpoint" : "max_endpoint",
              "is " + std::to_string(most->count()) + ", below the minimum of " +
-                 count_of(c.minimum(role).count(), c.mode == Mode::agg ? "replica" : name + " replica") +
+                 pluralized(c.minimum(role).count(), c.mode == Mode::agg ? "replica" : name + " replica") +
                  "; raise it or lower the minimum"});
     }
     if (static_cast<double>(c.min_gpu_budget) > gpus)
@@ -145,8 +135,8 @@ void check_budget(const PlannerConfig& c, Problems& out) {
         total += static_cast<double>(n) * static_cast<double>(each);
         if (!arithmetic.empty()) arithmetic += " + ";
         arithmetic +=
-            count_of(n, c.mode == Mode::agg ? "replica" : std::string{to_string(role)} + " replica") + " x " +
-            (gpus ? "" : "at least ") + count_of(each, "GPU");
+            pluralized(n, c.mode == Mode::agg ? "replica" : std::string{to_string(role)} + " replica") +
+            " x " + (gpus ? "" : "at least ") + pluralized(each, "GPU");
     }
     if (total <= static_cast<double>(c.max_gpu_budget)) return;
     out.push_back({"max_gpu_budget", "the minimum does not fit: " + arithmetic + " = " + text_of(total) +
@@ -172,7 +162,10 @@ std::vector<Problem> find_problems(const PlannerConfig& c) {
     check_schedule(c, problems);
     check_percentiles(c, problems);
     check_thresholds(c, problems);
-    check_minimum(c, problems);
+    check_overrides(c.mode, "min_endpoint", c.prefill_min_endpoint.has_value(),
+                    c.decode_min_endpoint.has_value(), problems);
+    check_overrides(c.mode, "max_endpoint", c.prefill_max_endpoint.has_value(),
+                    c.decode_max_endpoint.has_value(), problems);
     check_maximum(c, problems);
     check_budget(c, problems);
     check_other_budgets(c, problems);
