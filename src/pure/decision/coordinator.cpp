@@ -12,12 +12,8 @@ Coordinator::Coordinator(DecisionStore& store, CoordinatorConfig config)
 
 Events Coordinator::restore(TimePoint now, std::int64_t wall_ms) {
     now_ = now;
-    Work work;
-    work.task = Task::restore;
-    work.now = now;
-    work.wall_ms = wall_ms;
     // A full queue means that the store does not answer; the caller sees restored() and tries again.
-    (void)enqueue(std::move(work));
+    (void)enqueue({Task::restore, now, wall_ms});
     return take_events();
 }
 
@@ -41,19 +37,9 @@ Events Coordinator::propose(const ScaleTo& proposal, TimePoint now, std::int64_t
     DYNAPLAN_ASSERT(proposal.prefill.value_or(Replicas{0}).count() >= 0);
     DYNAPLAN_ASSERT(proposal.decode.value_or(Replicas{0}).count() >= 0);
     now_ = now;
-    Work work;
-    work.task = Task::publish;
-    work.now = now;
-    work.wall_ms = wall_ms;
-    work.proposal = proposal.proposal;
-    work.prefill = proposal.prefill;
-    work.decode = proposal.decode;
-    work.observed = proposal.observed;
-    work.reason = proposal.reason;
-    work.cancels = proposal.cancels;
-    work.why_json = std::move(why_json);
     // A proposal must not wait for the first read: it was made without what that read will bring.
-    if (!restored_ || !enqueue(std::move(work))) emit(DecisionRefused{proposal.proposal, Refusal::store});
+    if (!restored_ || !enqueue({Task::publish, now, wall_ms, proposal, std::move(why_json)}))
+        emit(DecisionRefused{proposal.proposal, Refusal::store});
     return take_events();
 }
 
@@ -64,16 +50,10 @@ Settlement Coordinator::fail(DecisionId id, TimePoint now) { return settle(id, D
 
 Settlement Coordinator::settle(DecisionId id, DecisionState to, TimePoint now) {
     now_ = now;
-    Work work;
-    work.task = Task::settle;
-    work.now = now;
-    work.id = id;
-    work.to = to;
-    work.ticket = tickets_++;
+    Work work{.task = Task::settle, .now = now, .id = id, .to = to, .ticket = tickets_++};
     Settlement answer{Settlement::Status::deferred, work.ticket, std::nullopt, {}};
     if (!enqueue(std::move(work))) answer.status = Settlement::Status::unavailable;
-    const auto mine = std::find_if(settled_.begin(), settled_.end(),
-                                   [&](const Settlement& s) { return s.ticket == answer.ticket; });
+    const auto mine = std::ranges::find(settled_, answer.ticket, &Settlement::ticket);
     if (mine != settled_.end()) {
         answer = std::move(*mine);
         settled_.erase(mine);
@@ -86,14 +66,9 @@ Events Coordinator::tick(TimePoint now, std::int64_t wall_ms) {
     now_ = now;
     const auto deadline = next_deadline();
     const bool due = deadline && *deadline <= now;
-    const bool queued =
-        std::any_of(work_.begin(), work_.end(), [](const Work& w) { return w.task == Task::tick; });
+    const bool queued = std::ranges::find(work_, Task::tick, &Work::task) != work_.end();
     if ((due || owes_the_store()) && !queued) {
-        Work work;
-        work.task = Task::tick;
-        work.now = now;
-        work.wall_ms = wall_ms;
-        (void)enqueue(std::move(work));  // a full queue: the next tick finds the same
+        (void)enqueue({Task::tick, now, wall_ms});  // a full queue: the next tick finds the same
     }
     return take_events();
 }
@@ -106,11 +81,7 @@ Events Coordinator::observe(const StoredState& seen, TimePoint now, std::int64_t
     } else {
         // What was seen may be older than the answer that is on its way, so the store is asked after it.
         stale_ = true;
-        Work work;
-        work.task = Task::refresh;
-        work.now = now;
-        work.wall_ms = wall_ms;
-        (void)enqueue(std::move(work));
+        (void)enqueue({Task::refresh, now, wall_ms});
     }
     return take_events();
 }
@@ -228,7 +199,7 @@ void Coordinator::give_up(Refusal reason) {
 }
 
 void Coordinator::finish_publish(Refusal reason) {
-    emit(DecisionRefused{work_.front().proposal, reason});
+    emit(DecisionRefused{work_.front().proposal.proposal, reason});
     work_.pop_front();
 }
 

@@ -145,20 +145,15 @@ private:
         TimePoint now{};
         std::int64_t wall_ms = 0;
         // publish
-        ProposalId proposal{};
-        std::optional<Replicas> prefill;
-        std::optional<Replicas> decode;
-        PerRole<std::optional<Replicas>> observed;
-        Reason reason{};
-        bool cancels = false;
-        std::string why_json;
+        ScaleTo proposal{};
+        std::string why_json{};
         // settle
         DecisionId id{};
         DecisionState to{};
         std::int64_t ticket = 0;
 
-        bool conflicted = false;  // has had its second chance
-        Transaction transaction;  // what is being committed
+        bool conflicted = false;    // has had its second chance
+        Transaction transaction{};  // what is being committed
     };
 
     // coordinator.cpp: calls, and the traffic with the store.
@@ -186,7 +181,7 @@ private:
     [[nodiscard]] std::optional<TimePoint> timeout_at() const;
     void expire(TimePoint now);
     void put_unwritten(Transaction& transaction) const;
-    [[nodiscard]] bool differs(const Work& work) const;
+    [[nodiscard]] bool differs(const ScaleTo&) const;
     [[nodiscard]] Seconds age_of(const DecisionRecord& record, std::int64_t wall_ms) const;
     void emit_outcome(DecisionId id, DecisionState state);
     DecisionRecord* record_of(DecisionId id);

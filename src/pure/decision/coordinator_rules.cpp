@@ -21,9 +21,7 @@ OutcomeKind outcome_of(DecisionState state) {
 
 template <class Records>
 auto lookup(Records& records, DecisionId id) -> decltype(records.data()) {
-    const auto place =
-        std::lower_bound(records.begin(), records.end(), id,
-                         [](const DecisionRecord& r, DecisionId i) { return r.decision_id < i; });
+    const auto place = std::ranges::lower_bound(records, id, {}, &DecisionRecord::decision_id);
     return place != records.end() && place->decision_id == id ? &*place : nullptr;
 }
 
@@ -36,9 +34,7 @@ DecisionRecord* Coordinator::record_of(DecisionId id) { return lookup(known_.rec
 
 const DecisionRecord* Coordinator::first_after(DecisionId id) const {
     const auto& records = known_.records;
-    const auto place =
-        std::upper_bound(records.begin(), records.end(), id,
-                         [](DecisionId i, const DecisionRecord& r) { return i < r.decision_id; });
+    const auto place = std::ranges::upper_bound(records, id, {}, &DecisionRecord::decision_id);
     return place != records.end() ? &*place : nullptr;
 }
 
@@ -66,8 +62,8 @@ std::optional<TimePoint> Coordinator::timeout_at() const {
 
 // Connectors 1.4, step 1. A role that is not given never asks for a change. After a decision that failed or
 // timed out nobody knows what stands, so the same target may be proposed again (DESIGN 6).
-bool Coordinator::differs(const Work& work) const {
-    if (!work.prefill && !work.decode) return false;
+bool Coordinator::differs(const ScaleTo& scale) const {
+    if (!scale.prefill && !scale.decode) return false;
     const DecisionRecord* newest = current();
     if (newest && (newest->state == DecisionState::failed || newest->state == DecisionState::timed_out)) {
         return true;
@@ -77,18 +73,19 @@ bool Coordinator::differs(const Work& work) const {
         return target && observed && target != observed;
     };
     if (!open() &&
-        (changes(work.prefill, work.observed.prefill) || changes(work.decode, work.observed.decode)))
+        (changes(scale.prefill, scale.observed.prefill) || changes(scale.decode, scale.observed.decode)))
         return true;
-    return (work.prefill && work.prefill != known_.prefill) || (work.decode && work.decode != known_.decode);
+    return (scale.prefill && scale.prefill != known_.prefill) ||
+           (scale.decode && scale.decode != known_.decode);
 }
 
 // Connectors 1.4, steps 1 to 6.
 void Coordinator::consider_publish(Work& work) {
     expire(work.now);
-    if (!differs(work)) return finish_publish(Refusal::unchanged);
+    if (!differs(work.proposal)) return finish_publish(Refusal::unchanged);
     const DecisionRecord* pending = open();
     bool forced = false;
-    if (pending && !work.cancels) {
+    if (pending && !work.proposal.cancels) {
         if (config_.timeout_from == TimeoutFrom::publication) return finish_publish(Refusal::not_ready);
         if (!refused_since_) refused_since_ = work.now;
         if (work.now < *refused_since_ + config_.timeout) return finish_publish(Refusal::not_ready);
@@ -107,15 +104,15 @@ void Coordinator::consider_publish(Work& work) {
     t.current = next_id();
     // A role that the proposal leaves alone stays as it is, which may not be as it was last decided.
     const auto unchanged = [&work](Role role, const std::optional<Replicas>& decided) {
-        return decided && work.observed[role] ? work.observed[role] : decided;
+        return decided && work.proposal.observed[role] ? work.proposal.observed[role] : decided;
     };
-    t.prefill = work.prefill ? work.prefill : unchanged(Role::prefill, known_.prefill);
-    t.decode = work.decode ? work.decode : unchanged(Role::decode, known_.decode);
+    t.prefill = work.proposal.prefill ? work.proposal.prefill : unchanged(Role::prefill, known_.prefill);
+    t.decode = work.proposal.decode ? work.proposal.decode : unchanged(Role::decode, known_.decode);
     t.put.push_back(DecisionRecord{.decision_id = *t.current,
-                                   .proposal = work.proposal,
+                                   .proposal = work.proposal.proposal,
                                    .prefill = t.prefill,
                                    .decode = t.decode,
-                                   .reason = work.reason,
+                                   .reason = work.proposal.reason,
                                    .state = DecisionState::published,
                                    .published_wall_ms = work.wall_ms,
                                    .timeout = config_.timeout,
@@ -166,7 +163,7 @@ void Coordinator::committed(const Work& work) {
             highest_ = id;
             published_at_ = work.now;
             refused_since_.reset();
-            emit(DecisionPublished{work.proposal, id});
+            emit(DecisionPublished{work.proposal.proposal, id});
             return work_.pop_front();
         }
         case Task::settle:
@@ -221,17 +218,15 @@ void Coordinator::adopt(const StoredState& state, std::int64_t wall_ms, bool ann
 // and no older one open.
 void Coordinator::complete_records(StoredState& state) const {
     auto& records = state.records;
-    std::sort(records.begin(), records.end(),
-              [](const DecisionRecord& a, const DecisionRecord& b) { return a.decision_id < b.decision_id; });
+    std::ranges::sort(records, {}, &DecisionRecord::decision_id);
     if (state.current && !lookup(records, *state.current)) {
         DecisionRecord record;
         record.decision_id = *state.current;
         record.prefill = state.prefill;
         record.decode = state.decode;
         record.timeout = config_.timeout;
-        const auto place = std::find_if(records.begin(), records.end(), [&](const DecisionRecord& r) {
-            return r.decision_id > record.decision_id;
-        });
+        const auto place =
+            std::ranges::upper_bound(records, *state.current, {}, &DecisionRecord::decision_id);
         records.insert(place, std::move(record));
     }
     for (DecisionRecord& record : records) {

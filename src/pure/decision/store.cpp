@@ -9,8 +9,7 @@ bool apply(const Transaction& t, StoredState& state) {
     auto& records = state.records;
     for (const DecisionRecord& put : t.put) {
         const auto place =
-            std::lower_bound(records.begin(), records.end(), put.decision_id,
-                             [](const DecisionRecord& r, DecisionId id) { return r.decision_id < id; });
+            std::ranges::lower_bound(records, put.decision_id, {}, &DecisionRecord::decision_id);
         if (place != records.end() && place->decision_id == put.decision_id) {
             *place = put;
         } else {
