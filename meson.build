@@ -17,8 +17,10 @@ add_project_arguments(
   # Decisions must not depend on how a compiler fuses or reorders arithmetic.
   ['-ffp-contract=off', '-Wconversion', '-Wno-pedantic', '-DMSGPACK_NO_BOOST'],
   language: 'cpp')
-# Binutils' second linker takes half the time of its first one.
-add_project_link_arguments(cxx.get_supported_link_arguments('-fuse-ld=gold'), language: 'cpp')
+# Binutils' second linker takes half the time of its first one, but warns about each symbol of clang's sanitizers.
+if not get_option('fuzzers')
+  add_project_link_arguments(cxx.get_supported_link_arguments('-fuse-ld=gold'), language: 'cpp')
+endif
 if cxx.get_id() == 'gcc'
   # Debug information follows no variable through optimised code: that takes a fifth of the time to compile.
   add_project_arguments('-fno-var-tracking', language: 'cpp')
