@@ -60,7 +60,7 @@ struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
 enum class Series : std::uint8_t { num_req, isl, osl };
 inline constexpr std::array all_series{Series::num_req, Series::isl, Series::osl};
 // The study that study_wanted asked for is done: the predictor takes up what it found. The event holds no
-// result, since a study follows from the predictor's state alone (plan/studies.hpp).
+// result, since a study follows from the predictor's state alone.
 struct SeriesStudied {
     Series series{};
 };

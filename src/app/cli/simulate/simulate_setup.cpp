@@ -168,12 +168,14 @@ private:
     Result<Contestant> own_contestant() {
         const auto loaded = load({});
         if (!loaded) return tl::unexpected{loaded.error()};
-        if (request_.config.deployment && !loaded->share)
-            remarks_.warnings.emplace_back(
-                "--deployment has no effect without deployments in the configuration");
         sources_.settings = loaded->origins;
         if (recording_ && !request_.config.config) {
             for (auto& [field, origin] : sources_.settings) origin.place = "journal";
+        }
+        // A journal lists every setting, also those that nobody chose.
+        for (const std::string& warning : loaded->warnings) {
+            if (!recording_ || request_.config.config || warning.starts_with("--"))
+                remarks_.warnings.push_back(warning);
         }
         const WorkloadOptions& w = request_.workload;
         auto workload =

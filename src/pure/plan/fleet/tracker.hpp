@@ -35,7 +35,8 @@ public:
     // The index of the engine that left, for whoever keeps state under it; empty if it was not known.
     std::optional<EngineIndex> leave(Role, const EngineKey&);
     using Gone = std::function<void(Role, EngineIndex)>;  // called for each that leaves
-                                                          // All ranks of a worker, however they became known.
+
+    // All ranks of a worker, however they became known.
     void leave_worker(Role, const std::string& worker_id, const Gone&);
     Report observe(Role, const Fpm&, TimePoint now);
     // Engines that have been silent for forget_after leave, and those that neither report nor joined; with

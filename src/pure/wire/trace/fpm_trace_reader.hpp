@@ -48,9 +48,8 @@ public:
     [[nodiscard]] TraceRecord& record() { return record_; }  // the caller may take its strings
     [[nodiscard]] std::string_view text() const { return text_; }
     [[nodiscard]] TraceLineError error() const { return error_; }
-    [[nodiscard]] std::uint64_t line_number() const {
-        return lines_.number();
-    }  // from 1, empty lines counted
+    // From 1, empty lines counted.
+    [[nodiscard]] std::uint64_t line_number() const { return lines_.number(); }
 
     [[nodiscard]] TraceCounts counts() const { return {records_, lines_.damages()}; }
     // Empty if the file was sound.
