@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "bus/nats/nats_key.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::bus {
 
@@ -45,9 +46,7 @@ std::vector<NatsOptions> one_by_one(const NatsOptions& options) {
     for (;;) {
         const std::size_t end = rest.find(',');
         list.push_back(options);
-        const std::string_view part = rest.substr(0, end);
-        const std::size_t first = std::min(part.find_first_not_of(' '), part.size());
-        list.back().server = part.substr(first, part.find_last_not_of(' ') + 1 - first);
+        list.back().server = trim_blanks(rest.substr(0, end), " ");
         if (end == std::string_view::npos) return list;
         rest.remove_prefix(end + 1);
     }
@@ -56,22 +55,18 @@ std::vector<NatsOptions> one_by_one(const NatsOptions& options) {
 namespace {
 
 Result<void> check_server(const NatsOptions& options) {
+    const auto wrong = [&](const std::string& what) {
+        return failure("NATS server '" + shown(options.server) + "': " + what);
+    };
     const bool tls = options.server.starts_with("tls://");
-    if (!tls && !options.server.starts_with("nats://")) {
-        return failure("NATS server '" + shown(options.server) +
-                       "': address must start with nats:// or tls://");
-    }
-    if (host_of(options.server).empty())
-        return failure("NATS server '" + shown(options.server) + "': missing host");
-    if (!tls && options.tls_client_cert_path) {
-        return failure("NATS server '" + shown(options.server) +
-                       "': a client certificate is set, which requires a tls:// address");
-    }
-    if (!tls && (options.tls_ca_path || options.tls_insecure)) {
-        return failure("NATS server '" + shown(options.server) +
-                       "': " + (options.tls_ca_path ? "a CA certificate is" : "insecure TLS is") +
-                       " set, which requires a tls:// address");
-    }
+    if (!tls && !options.server.starts_with("nats://"))
+        return wrong("address must start with nats:// or tls://");
+    if (host_of(options.server).empty()) return wrong("missing host");
+    if (tls) return {};
+    const std::string needs_tls = " is set, which requires a tls:// address";
+    if (options.tls_client_cert_path) return wrong("a client certificate" + needs_tls);
+    if (options.tls_ca_path) return wrong("a CA certificate" + needs_tls);
+    if (options.tls_insecure) return wrong("insecure TLS" + needs_tls);
     return {};
 }
 

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/text.hpp"
 #include "net/http/url.hpp"
 
 namespace dynaplan::net {
@@ -18,13 +19,6 @@ namespace {
 constexpr std::size_t token_max = 4096;  // bytes of the file; a token has tens to a few hundred
 
 std::string reason() { return std::strerror(errno); }
-
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view white = " \t\r\n";
-    const std::size_t first = text.find_first_not_of(white);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(white) - first + 1);
-}
 
 Result<std::string> read_small(const std::string& path) {
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -67,11 +61,8 @@ std::string_view without_port(std::string_view authority) {
 // "Planner.Example.:9086" -> "planner.example"
 std::string host_name(std::string_view authority) {
     const bool bare_ipv6 = !authority.starts_with('[') && std::ranges::count(authority, ':') > 1;
-    std::string name{bare_ipv6 ? authority : without_port(authority)};
+    std::string name = ascii_lower(bare_ipv6 ? authority : without_port(authority));
     if (name.ends_with('.')) name.pop_back();
-    for (char& c : name) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
     return name;
 }
 
@@ -98,7 +89,7 @@ Result<Access> Access::create(std::string_view listen_host, std::string token_fi
 Result<Access::Digest> Access::token() const {
     const auto text = read_small(token_file_);
     if (!text) return tl::unexpected{text.error()};
-    const std::string_view token = trimmed(*text);
+    const std::string_view token = trim_blanks(*text);
     if (token.empty()) return failure("token_file " + token_file_ + ": file is empty");
     const bool printable =
         std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });

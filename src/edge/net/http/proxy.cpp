@@ -10,6 +10,8 @@
 #include <mutex>
 #include <set>
 
+#include "core/text.hpp"
+
 namespace dynaplan::net {
 
 namespace {
@@ -27,12 +29,6 @@ std::optional<IpBytes> ip_bytes(const std::string& text) {
     IpBytes bytes{};
     if (::inet_pton(AF_INET6, address.substr(0, address.find('%')).c_str(), bytes.data()) != 1) return {};
     return bytes;
-}
-
-std::string lower_case(std::string_view text) {
-    std::string out{text};
-    for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return out;
 }
 
 bool in_network(const IpBytes& address, const std::string& base, std::string_view length) {
@@ -63,7 +59,7 @@ bool entry_matches(const std::string& entry, const HostPort& server) {
 }
 
 std::string first_variable(const char* name) {
-    for (const std::string& spelling : {std::string{name}, lower_case(name)}) {
+    for (const std::string& spelling : {std::string{name}, ascii_lower(name)}) {
         if (const char* value = std::getenv(spelling.c_str()); value != nullptr && *value != '\0')
             return value;
     }
@@ -77,14 +73,14 @@ std::atomic<void (*)(const std::string&)> log_proxy{
 
 std::string proxy_setting(const Url& server, const ProxyVariables& variables) {
     const std::string& setting = server.tls ? variables.https_proxy : variables.http_proxy;
-    HostPort at{lower_case(server.at.host), server.at.port};
+    HostPort at{ascii_lower(server.at.host), server.at.port};
     if (at.host.ends_with('.')) at.host.pop_back();
     // In a pod, SERVICE.NAMESPACE is a name in the cluster. A cluster's domain need not be cluster.local.
     const int local_dots = variables.kubernetes_service_host.empty() ? 0 : 1;
     if (!ip_bytes(at.host) &&
         (std::ranges::count(at.host, '.') <= local_dots || at.host.find(".svc.") != std::string::npos))
         return "";
-    std::string list = lower_case(variables.no_proxy + "," + variables.kubernetes_service_host + ",");
+    std::string list = ascii_lower(variables.no_proxy + "," + variables.kubernetes_service_host + ",");
     std::ranges::replace_if(
         list, [](char c) { return c == ' ' || c == '\t' || c == '\n'; }, ',');
     list.append(never_proxied).append(",");
@@ -96,7 +92,7 @@ std::string proxy_setting(const Url& server, const ProxyVariables& variables) {
 
 std::optional<Proxy> parse_proxy(std::string_view text) {
     const std::size_t mark = text.find("://");
-    std::string scheme = mark == std::string_view::npos ? "http" : lower_case(text.substr(0, mark));
+    std::string scheme = mark == std::string_view::npos ? "http" : ascii_lower(text.substr(0, mark));
     if (mark != std::string_view::npos) text.remove_prefix(mark + 3);
     if (scheme == "socks5") scheme = "socks5h";  // as in Go, the proxy looks up the server's name
     if (scheme != "http" && scheme != "https" && scheme != "socks5h") return {};

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
-#include <charconv>
 
+#include "core/text.hpp"
 #include "wire/base/percent.hpp"
 
 namespace dynaplan::net {
@@ -20,14 +20,6 @@ std::string quoted(std::string_view text) {
     return out + (text.size() > shown ? "...'" : "'");
 }
 
-std::optional<std::uint16_t> port_of(std::string_view text) {
-    std::uint16_t port = 0;
-    const char* end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, port);
-    if (error != std::errc{} || stop != end) return std::nullopt;
-    return port;
-}
-
 bool is_name(std::string_view host) {
     return !host.empty() && host.size() <= 253 && std::all_of(host.begin(), host.end(), [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
@@ -39,12 +31,6 @@ bool is_ipv6(std::string_view host) {
     boost::system::error_code error;
     ip::make_address_v6(std::string{host}, error);
     return !error;
-}
-
-bool starts_with_nocase(std::string_view text, std::string_view prefix) {
-    return text.size() >= prefix.size() &&
-           std::equal(prefix.begin(), prefix.end(), text.begin(),
-                      [](char a, char b) { return a == ((b >= 'A' && b <= 'Z') ? b - 'A' + 'a' : b); });
 }
 
 }  // namespace
@@ -76,7 +62,8 @@ Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint1
         const std::size_t colon = text.find(':');
         if (colon != std::string_view::npos && text.find(':', colon + 1) != std::string_view::npos)
             return bad("an IPv6 address must be in brackets");
-        const bool only_port = colon == std::string_view::npos && !default_port && port_of(text).has_value();
+        const bool only_port =
+            colon == std::string_view::npos && !default_port && parse_exact<std::uint16_t>(text);
         host = only_port ? std::string_view{} : text.substr(0, colon);
         if (only_port) port_text = text;
         if (colon != std::string_view::npos) port_text = text.substr(colon + 1);
@@ -86,7 +73,7 @@ Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint1
         if (!default_port) return bad("missing port");
         return HostPort{std::string{host}, *default_port};
     }
-    const auto port = port_of(*port_text);
+    const auto port = parse_exact<std::uint16_t>(*port_text);
     if (!port) return bad("port must be a number from 0 to 65535");
     return HostPort{std::string{host}, *port};
 }
@@ -95,15 +82,11 @@ std::string Url::text() const { return (tls ? "https://" : "http://") + at.autho
 
 Result<Url> parse_url(std::string_view text) {
     Url url;
-    std::string_view rest = text;
-    if (starts_with_nocase(text, "http://")) {
-        rest.remove_prefix(7);
-    } else if (starts_with_nocase(text, "https://")) {
-        rest.remove_prefix(8);
-        url.tls = true;
-    } else {
+    const std::string scheme = ascii_lower(text.substr(0, text.find('/') + 2));
+    if (scheme != "http://" && scheme != "https://")
         return failure(quoted(text) + ": must start with http:// or https://");
-    }
+    url.tls = scheme == "https://";
+    const std::string_view rest = text.substr(scheme.size());
     const std::size_t slash = std::min(rest.find_first_of("/?#"), rest.size());
     const std::string_view authority = rest.substr(0, slash);
     std::string_view path = rest.substr(slash);
