@@ -27,7 +27,6 @@ struct HttpRequest {
     std::vector<QueryItem> query;  // decoded, in the order in which it was sent
     Headers headers;
     std::string body;
-    std::string peer;                   // the client's address and port
     std::optional<std::string> bearer;  // the token of "Authorization: Bearer ..."
 
     // The first value of this name; null when the query does not have it.

@@ -81,8 +81,6 @@ void HttpSession::start() {
     error_code ignored;
     // An answer is one write: waiting for more would only delay it.
     socket_.set_option(asio::ip::tcp::no_delay{true}, ignored);
-    const auto remote = socket_.remote_endpoint(ignored);
-    if (!ignored) peer_ = HostPort{remote.address().to_string(), remote.port()}.authority();
     arm(Deadline::idle);
     read();
 }
@@ -158,7 +156,6 @@ void HttpSession::dispatch() {
     HttpServerCounts& counts = context_->counts;
     ++counts.requests;
     HttpRequest request = reader_.take();
-    request.peer = peer_;
     keep_alive_ = reader_.keep_alive() && !half_closed_;
     head_only_ = request.method == "HEAD";
     if (context_->stopping) {
@@ -223,7 +220,7 @@ void HttpSession::begin_stream(const HttpResponse& head) {
     phase_ = Phase::streaming;
     keep_alive_ = false;
     ++context_->counts.by_status[head.status];
-    next_parts_ = stream_head_bytes(head) + head.body;
+    next_parts_ = head_bytes(head, false, false) + head.body;
     flush();
 }
 

@@ -87,7 +87,6 @@ private:
     std::string out_;         // being written
     HttpResponse answer_;     // whose head is in out_; its body is written from here
     std::string next_parts_;  // of a stream, behind what is being written
-    std::string peer_;
     Phase phase_ = Phase::reading;
     Deadline deadline_ = Deadline::none;
     std::size_t discarded_ = 0;  // bytes read while lingering

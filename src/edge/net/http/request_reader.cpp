@@ -19,8 +19,6 @@ namespace http = boost::beast::http;
 
 std::string text_of(beast::string_view view) { return {view.data(), view.size()}; }
 
-bool equals_nocase(beast::string_view a, beast::string_view b) { return beast::iequals(a, b); }
-
 }  // namespace
 
 struct RequestReader::Impl {
@@ -57,7 +55,7 @@ struct RequestReader::Impl {
         if (message.find(http::field::transfer_encoding) != message.end() && !parser.chunked())
             return refuse(400, "unsupported Transfer-Encoding; only chunked is supported");
         const auto expect = message.find(http::field::expect);
-        if (expect != message.end() && !equals_nocase(expect->value(), "100-continue"))
+        if (expect != message.end() && !beast::iequals(expect->value(), "100-continue"))
             return refuse(400, "unsupported Expect header; only 100-continue is supported");
         std::string target = text_of(message.target());
         if (target.size() > limits.target_max)
@@ -150,7 +148,7 @@ HttpRequest RequestReader::take() {
     request.body = std::move(message.body());
     if (const std::string* authorization = find_header(request.headers, "Authorization")) {
         constexpr std::size_t scheme = 7;
-        if (authorization->size() > scheme && equals_nocase({authorization->data(), scheme}, "Bearer ")) {
+        if (authorization->size() > scheme && beast::iequals({authorization->data(), scheme}, "Bearer ")) {
             const std::size_t token = authorization->find_first_not_of(' ', scheme);
             if (token != std::string::npos) request.bearer = authorization->substr(token);
         }
@@ -166,9 +164,7 @@ const HttpResponse& RequestReader::refusal() const { return impl_->refusal; }
 
 bool has_body(const HttpResponse& response) { return response.status != 204 && response.status != 304; }
 
-namespace {
-
-std::string head_of(const HttpResponse& response, bool keep_alive, bool length_known) {
+std::string head_bytes(const HttpResponse& response, bool keep_alive, bool length_known) {
     const auto one_line = [](std::string text) {
         std::replace_if(
             text.begin(), text.end(), [](char c) { return c == '\r' || c == '\n' || c == '\0'; }, ' ');
@@ -189,13 +185,5 @@ std::string head_of(const HttpResponse& response, bool keep_alive, bool length_k
         bytes += text_of(field.name_string()) + ": " + text_of(field.value()) + "\r\n";
     return bytes + "\r\n";
 }
-
-}  // namespace
-
-std::string head_bytes(const HttpResponse& response, bool keep_alive) {
-    return head_of(response, keep_alive, true);
-}
-
-std::string stream_head_bytes(const HttpResponse& response) { return head_of(response, false, false); }
 
 }  // namespace dynaplan::net

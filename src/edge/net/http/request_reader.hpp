@@ -36,7 +36,7 @@ public:
     // True once, when the client waits for "100 Continue" before it sends the body.
     [[nodiscard]] bool wants_continue();
 
-    // After complete. The peer is left empty.
+    // After complete.
     [[nodiscard]] HttpRequest take();
     [[nodiscard]] bool keep_alive() const;
 
@@ -49,9 +49,8 @@ private:
 };
 
 // The answer's head, as it is sent. Characters that would end a header line become spaces.
-std::string head_bytes(const HttpResponse& response, bool keep_alive);
-// Of an answer that ends with its connection: without a length.
-std::string stream_head_bytes(const HttpResponse& response);
+// Without `length_known`, the answer ends with its connection.
+std::string head_bytes(const HttpResponse& response, bool keep_alive, bool length_known = true);
 // What follows the head, where the request was not HEAD.
 bool has_body(const HttpResponse& response);
 

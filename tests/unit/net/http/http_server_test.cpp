@@ -60,7 +60,6 @@ TEST_CASE("server: one connection carries request after request, also those sent
     run_ready(f.loop);
     CHECK(f.requests.size() == 4);  // the one behind the waiting one waits as well
     CHECK(f.requests[2].body == "ab");
-    CHECK(f.requests[0].peer.starts_with("127.0.0.1:"));
     f.waiting.front().answer({200, "text/plain", "late"});
     REQUIRE(f.until([&] { return client->received.ends_with("answer to /4 "); }));
     const std::string& all = client->received;

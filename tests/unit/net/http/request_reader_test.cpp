@@ -189,7 +189,7 @@ TEST_CASE("response: a head for each kind of answer, and no way to add a line to
     CHECK(kept.find("Connection: keep-alive\r\n") != std::string::npos);
     CHECK(kept.find("\nInjected") == std::string::npos);
     CHECK(head_bytes(response, false).find("Connection: close\r\n") != std::string::npos);
-    const std::string stream = stream_head_bytes(response);
+    const std::string stream = head_bytes(response, false, false);
     CHECK(stream.find("Content-Length") == std::string::npos);
     CHECK(stream.find("Connection: close\r\n") != std::string::npos);
     response.shared_body = std::make_shared<const std::string>("longer body");
