@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "bus/nats/nats_publisher.hpp"
-#include "bus/zmq/event_publisher.hpp"
 #include "bus/zmq/zmq_publisher.hpp"
 #include "core/result.hpp"
 

@@ -7,7 +7,6 @@
 #include <zmq.hpp>
 
 #include "bus/nats/nats_publisher.hpp"
-#include "bus/zmq/event_publisher.hpp"
 #include "bus/zmq/zmq_publisher.hpp"
 #include "wire/plane/broker_url.hpp"
 #include "wire/plane/nats_subject.hpp"

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-#include "bus/zmq/event_publisher.hpp"
+#include "bus/zmq/zmq_publisher.hpp"
 #include "unit/bus/rig.hpp"
 #include "wire/plane/nats_subject.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "bus/zmq/event_publisher.hpp"
+#include "bus/zmq/zmq_publisher.hpp"
 #include "unit/bus/rig.hpp"
 
 using namespace dynaplan;
