@@ -6,7 +6,7 @@ namespace dynaplan::bus {
 
 const wire::EventMessage* EventIntake::read(wire::Frames frames) {
     ++counts_.received;
-    if (const auto event = wire::read_event(frames, topic_, message_); !event) {
+    if (const auto event = wire::read_event(frames, wire::fpm_topic, message_); !event) {
         counts_.refuse(wire::to_string(event.error()));
         return nullptr;
     }
@@ -20,7 +20,7 @@ const wire::Envelope* EventIntake::read(std::string_view envelope) {
         counts_.refuse("envelope_" + std::string{wire::to_string(read.error())});
         return nullptr;
     }
-    if (message_.envelope.topic != topic_) {
+    if (message_.envelope.topic != wire::fpm_topic) {
         counts_.refuse(wire::to_string(wire::EventDrop::other_topic));
         return nullptr;
     }

@@ -20,9 +20,8 @@ namespace dynaplan::bus {
 
 class EventIntake {
 public:
-    EventIntake(port::EventSink& sink, port::BusCounts& counts, const port::WorkerDirectory* directory,
-                std::string topic)
-        : counts_{counts}, fpm_{sink, counts, directory}, topic_{std::move(topic)} {}
+    EventIntake(port::EventSink& sink, port::BusCounts& counts, const port::WorkerDirectory* directory)
+        : counts_{counts}, fpm_{sink, counts, directory} {}
 
     // The event that these frames hold, if it is one of the topic. The views point into the frames. A
     // disagreement between frames and envelope is counted, and the envelope believed.
@@ -36,7 +35,6 @@ public:
 private:
     port::BusCounts& counts_;
     FpmIntake fpm_;
-    std::string topic_;
     wire::EventMessage message_;
 };
 

@@ -16,12 +16,12 @@ constexpr int batch_most = 256;  // messages of a subject, then timers may run
 
 }  // namespace
 
-NatsAdapter::NatsAdapter(boost::asio::io_context& io, const NatsPlane& plane, port::EventSink& sink,
-                         port::BusCounts& counts, const port::WorkerDirectory* directory)
+NatsAdapter::NatsAdapter(boost::asio::io_context& io, port::EventSink& sink, port::BusCounts& counts,
+                         const port::WorkerDirectory* directory)
     : io_{io},
       sink_{sink},
       counts_{counts},
-      intake_{sink, counts, directory, plane.topic},
+      intake_{sink, counts, directory},
       bell_{io},
       self_{std::make_shared<NatsAdapter*>(this)} {}
 
@@ -39,7 +39,7 @@ Result<std::unique_ptr<NatsAdapter>> NatsAdapter::open(boost::asio::io_context& 
                                                        const port::WorkerDirectory* directory) {
     if (const auto good = check(plane.connection); !good) return tl::unexpected{good.error()};
     if (plane.endpoints.empty()) return failure("NATS: no endpoint to subscribe to");
-    std::unique_ptr<NatsAdapter> adapter{new NatsAdapter{io, plane, sink, counts, directory}};
+    std::unique_ptr<NatsAdapter> adapter{new NatsAdapter{io, sink, counts, directory}};
     if (const auto added = adapter->add_subjects(plane); !added) return tl::unexpected{added.error()};
     adapter->start(plane);
     return adapter;
@@ -48,7 +48,7 @@ Result<std::unique_ptr<NatsAdapter>> NatsAdapter::open(boost::asio::io_context& 
 Result<void> NatsAdapter::add_subjects(const NatsPlane& plane) {
     std::string problems;
     for (const WantedEndpoint& wanted : plane.endpoints) {
-        auto built = wire::dual_era_subjects(wanted.scope, plane.topic);
+        auto built = wire::dual_era_subjects(wanted.scope, wire::fpm_topic);
         std::vector<std::string> reasons;
         for (Error& refused : built.refused) reasons.push_back(std::move(refused.message));
         std::vector<std::size_t>& of_endpoint = subjects_of_.emplace_back();

@@ -38,7 +38,6 @@ struct NatsReport;
 struct NatsPlane {
     NatsOptions connection{};
     std::vector<WantedEndpoint> endpoints{};
-    std::string topic{wire::fpm_topic};
     std::size_t ring_bytes = std::size_t{2} << 20U;  // of each subject: some 4,000 reports
 };
 
@@ -63,7 +62,7 @@ public:
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
 private:
-    NatsAdapter(boost::asio::io_context& io, const NatsPlane&, port::EventSink&, port::BusCounts&,
+    NatsAdapter(boost::asio::io_context& io, port::EventSink&, port::BusCounts&,
                 const port::WorkerDirectory*);
     Result<void> add_subjects(const NatsPlane&);
     void start(const NatsPlane&);

@@ -11,7 +11,6 @@ struct NatsPublisher::Connection {
     NatsConnectionPtr handle;
     std::string place;  // the server and the subject, for messages
     std::string subject;
-    std::string topic;
     std::uint64_t publisher_id = 0;
     std::uint64_t sequence = 0;
     std::int64_t timeout_ms = 0;
@@ -43,7 +42,7 @@ NatsPublisher::NatsPublisher(std::unique_ptr<Connection> connection) : connectio
 NatsPublisher::~NatsPublisher() = default;
 
 Result<std::unique_ptr<NatsPublisher>> NatsPublisher::connect(const NatsOptions& options, std::string subject,
-                                                              std::uint64_t publisher_id, std::string topic) {
+                                                              std::uint64_t publisher_id) {
     if (const auto good = check(options); !good) return tl::unexpected{good.error()};
     if (const auto good = check_subject(subject); !good) return tl::unexpected{good.error()};
     auto connection = std::make_unique<Connection>();
@@ -59,7 +58,6 @@ Result<std::unique_ptr<NatsPublisher>> NatsPublisher::connect(const NatsOptions&
     }
     if (!connection->handle) return failure(problems);
     connection->subject = std::move(subject);
-    connection->topic = std::move(topic);
     connection->publisher_id = publisher_id;
     connection->timeout_ms = options.connect_timeout.count();
     return std::unique_ptr<NatsPublisher>{new NatsPublisher{std::move(connection)}};
@@ -68,7 +66,7 @@ Result<std::unique_ptr<NatsPublisher>> NatsPublisher::connect(const NatsOptions&
 Result<void> NatsPublisher::send(std::string_view payload, std::uint64_t published_at_ms) {
     Connection& c = *connection_;
     c.bytes.clear();
-    wire::encode_envelope({c.publisher_id, c.sequence, published_at_ms, c.topic, payload}, c.bytes);
+    wire::encode_envelope({c.publisher_id, c.sequence, published_at_ms, wire::fpm_topic, payload}, c.bytes);
     if (c.bytes.size() > static_cast<std::size_t>(std::numeric_limits<int>::max()))
         return c.failed(NATS_MAX_PAYLOAD);
     const natsStatus status = natsConnection_Publish(c.handle.get(), c.subject.c_str(), c.bytes.data(),

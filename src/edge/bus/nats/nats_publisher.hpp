@@ -18,8 +18,7 @@ class NatsPublisher {
 public:
     // The subject as wire::subject builds it; `publisher_id` is unique among publishers.
     static Result<std::unique_ptr<NatsPublisher>> connect(const NatsOptions&, std::string subject,
-                                                          std::uint64_t publisher_id,
-                                                          std::string topic = std::string{wire::fpm_topic});
+                                                          std::uint64_t publisher_id);
     ~NatsPublisher();
     NatsPublisher(const NatsPublisher&) = delete;
     NatsPublisher& operator=(const NatsPublisher&) = delete;

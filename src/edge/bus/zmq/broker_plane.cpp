@@ -13,11 +13,11 @@ constexpr std::size_t recent_most = 100'000;  // event plane specification 5.4
 
 BrokerPlane::BrokerPlane(const BrokerOptions& options, port::EventSink& sink, port::BusCounts& counts,
                          const port::WorkerDirectory* directory)
-    : intake_{sink, counts, directory, options.topic}, links_{sink, counts} {
-    role_by_key_.emplace(options.topic, std::nullopt);
+    : intake_{sink, counts, directory}, links_{sink, counts} {
+    role_by_key_.emplace(wire::fpm_topic, std::nullopt);
     for (const WantedEndpoint& wanted : options.endpoints) {
         const auto [place, is_new] = role_by_key_.emplace(
-            wire::zmq_routing_key(wire::ZmqMode::broker, wire::Era::august, wanted.scope, options.topic),
+            wire::zmq_routing_key(wire::ZmqMode::broker, wire::Era::august, wanted.scope, wire::fpm_topic),
             wanted.role);
         // Two roles on one endpoint: the key does not tell which.
         if (!is_new && place->second != wanted.role) place->second.reset();

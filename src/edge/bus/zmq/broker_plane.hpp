@@ -32,7 +32,6 @@ struct BrokerOptions {
     std::vector<std::string> xpub_urls;
     std::vector<WantedEndpoint> endpoints;
     bool drop_repeats = true;  // of no effect with one url
-    std::string topic{wire::fpm_topic};
 };
 
 class BrokerPlane {

@@ -5,14 +5,13 @@
 namespace dynaplan::bus {
 
 EventPlane::EventPlane(boost::asio::io_context& io, zmq::context_t& context, port::EventSink& sink,
-                       port::BusCounts& counts, const port::WorkerDirectory* directory,
-                       const std::string& topic)
+                       port::BusCounts& counts, const port::WorkerDirectory* directory)
     : counts_{counts},
-      intake_{sink, counts, directory, topic},
+      intake_{sink, counts, directory},
       links_{sink, counts},
       sockets_{io,
                context,
-               {.topics = {topic}, .counts = &counts},
+               {.topics = {std::string{wire::fpm_topic}}, .counts = &counts},
                directory == nullptr,
                [this](std::optional<Role> role, std::span<const std::string_view> frames) {
                    if (const auto* event = intake_.read(frames)) intake_.take(role, event->envelope);
@@ -22,9 +21,8 @@ EventPlane::EventPlane(boost::asio::io_context& io, zmq::context_t& context, por
 Result<std::unique_ptr<EventPlane>> EventPlane::open(boost::asio::io_context& io, zmq::context_t& context,
                                                      const std::vector<EventEndpoint>& endpoints,
                                                      port::EventSink& sink, port::BusCounts& counts,
-                                                     const port::WorkerDirectory* directory,
-                                                     const std::string& topic) {
-    std::unique_ptr<EventPlane> plane{new EventPlane{io, context, sink, counts, directory, topic}};
+                                                     const port::WorkerDirectory* directory) {
+    std::unique_ptr<EventPlane> plane{new EventPlane{io, context, sink, counts, directory}};
     std::string problems;
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
         // No discovery record has such a key: all of them hold slashes.

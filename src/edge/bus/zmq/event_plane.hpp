@@ -27,7 +27,6 @@
 #include "core/result.hpp"
 #include "port/channels.hpp"
 #include "port/workers.hpp"
-#include "wire/plane/envelope.hpp"
 
 namespace dynaplan::bus {
 
@@ -46,8 +45,7 @@ public:
     static Result<std::unique_ptr<EventPlane>> open(boost::asio::io_context&, zmq::context_t&,
                                                     const std::vector<EventEndpoint>& endpoints,
                                                     port::EventSink&, port::BusCounts&,
-                                                    const port::WorkerDirectory* directory = nullptr,
-                                                    const std::string& topic = std::string{wire::fpm_topic});
+                                                    const port::WorkerDirectory* directory = nullptr);
 
     void channel_added(const port::Channel&) override;
     void channel_removed(std::string_view key) override;
@@ -59,7 +57,7 @@ private:
     };
 
     EventPlane(boost::asio::io_context&, zmq::context_t&, port::EventSink&, port::BusCounts&,
-               const port::WorkerDirectory*, const std::string& topic);
+               const port::WorkerDirectory*);
     std::string connect(Connection&);
     void disconnect(Connection&);
 
