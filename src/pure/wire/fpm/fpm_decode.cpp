@@ -51,21 +51,7 @@ private:
     // A readable root of another type is bad_root; an unreadable one has its own error.
     bool root() {
         if (!cursor_.next_is_map()) return check(cursor_.skip()) && fail(FpmError::bad_root);
-        std::uint64_t pairs = 0;
-        if (!map_head(pairs)) return false;
-        std::size_t likely = 0;
-        for (std::uint64_t i = 0; i < pairs; ++i) {
-            std::string_view key;
-            if (!read_key(key)) return false;
-            const std::size_t field = find_field(fpm_fields, key, likely);
-            if (field == fpm_fields.size()) {
-                if (!unknown(key)) return false;
-                continue;
-            }
-            if (!known(static_cast<FpmField>(field))) return false;
-            likely = field + 1;
-        }
-        return true;
+        return members(fpm_fields, [this](std::size_t at) { return known(static_cast<FpmField>(at)); });
     }
 
     bool known(FpmField field) {
@@ -88,41 +74,35 @@ private:
     bool block(const Table& table, Block& values, std::uint16_t bits) {
         values = Block{};
         out_.beyond_int64 = static_cast<std::uint16_t>(out_.beyond_int64 & ~bits);
+        return members(table, [&](std::size_t at) {
+            const auto& field = table[at];
+            return field.integer != nullptr ? integer(values.*field.integer, field.bit)
+                                            : check(cursor_.read_float(values.*field.real));
+        });
+    }
+
+    // Calls `read_value(index)` for each key that is in the table, and skips the values of other keys.
+    template <class Table, class ReadValue>
+    bool members(const Table& table, ReadValue read_value) {
         std::uint64_t pairs = 0;
-        if (!map_head(pairs)) return false;
+        if (!check(cursor_.read_map_head(pairs))) return false;
+        // Each pair takes at least two bytes: a larger claim is refused before anything is read for it.
+        if (2 * pairs > cursor_.remaining()) return fail(FpmError::truncated);
         std::size_t likely = 0;
         for (std::uint64_t i = 0; i < pairs; ++i) {
             std::string_view key;
-            if (!read_key(key)) return false;
+            if (const Status status = cursor_.read_str(key); status != Status::ok)
+                return fail(status == Status::wrong_type ? FpmError::bad_key : error_of(status));
             const std::size_t at = find_field(table, key, likely);
             if (at == table.size()) {
-                if (!unknown(key)) return false;
+                if (!is_utf8(key)) return fail(FpmError::bad_utf8);
+                if (!check(cursor_.skip())) return false;
                 continue;
             }
-            const auto& field = table[at];
-            const bool taken = field.integer != nullptr ? integer(values.*field.integer, field.bit)
-                                                        : check(cursor_.read_float(values.*field.real));
-            if (!taken) return false;
+            if (!read_value(at)) return false;
             likely = at + 1;
         }
         return true;
-    }
-
-    // Each pair takes at least two bytes: a larger claim is refused before anything is read for it.
-    bool map_head(std::uint64_t& pairs) {
-        if (!check(cursor_.read_map_head(pairs))) return false;
-        return 2 * pairs <= cursor_.remaining() || fail(FpmError::truncated);
-    }
-
-    bool read_key(std::string_view& key) {
-        const Status status = cursor_.read_str(key);
-        if (status == Status::wrong_type) return fail(FpmError::bad_key);
-        return check(status);
-    }
-
-    bool unknown(std::string_view key) {
-        if (!is_utf8(key)) return fail(FpmError::bad_utf8);
-        return check(cursor_.skip());
     }
 
     bool integer(std::int64_t& member, unsigned bit) {
