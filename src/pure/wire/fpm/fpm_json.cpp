@@ -22,9 +22,11 @@ public:
         out_.worker_id.clear();
         out_.dp_rank = 0;
         out_.pass = ForwardPass{};
-        dom::object object;
-        if (element.get(object) != simdjson::SUCCESS) return tl::unexpected{FpmError::bad_root};
-        if (!root(object)) return tl::unexpected{FpmError::wrong_type};
+        if (!element.is_object()) return tl::unexpected{FpmError::bad_root};
+        const auto read_value = [this](std::size_t at, dom::element value) {
+            return known(static_cast<FpmField>(at), value);
+        };
+        if (!members(element, fpm_fields, read_value)) return tl::unexpected{FpmError::wrong_type};
         if (out_.version != 1 || (beyond_int64_ & (1U << version_bit)) != 0) {
             return tl::unexpected{FpmError::unsupported_version};
         }
@@ -32,14 +34,17 @@ public:
     }
 
 private:
-    // False: a known field holds another type.
-    bool root(dom::object object) {
+    // False: it is no object, or a known field holds another type.
+    template <class Table, class ReadValue>
+    static bool members(dom::element element, const Table& table, ReadValue read_value) {
+        dom::object object;
+        if (element.get(object) != simdjson::SUCCESS) return false;
         std::size_t likely = 0;
         for (const dom::key_value_pair member : object) {
-            const std::size_t field = find_field(fpm_fields, member.key, likely);
-            if (field == fpm_fields.size()) continue;
-            if (!known(static_cast<FpmField>(field), member.value)) return false;
-            likely = field + 1;
+            const std::size_t at = find_field(table, member.key, likely);
+            if (at == table.size()) continue;
+            if (!read_value(at, member.value)) return false;
+            likely = at + 1;
         }
         return true;
     }
@@ -67,20 +72,11 @@ private:
     bool block(dom::element element, const Table& table, Block& values, std::uint16_t bits) {
         values = Block{};
         beyond_int64_ = static_cast<std::uint16_t>(beyond_int64_ & ~bits);
-        dom::object object;
-        if (element.get(object) != simdjson::SUCCESS) return false;
-        std::size_t likely = 0;
-        for (const dom::key_value_pair member : object) {
-            const std::size_t at = find_field(table, member.key, likely);
-            if (at == table.size()) continue;
+        return members(element, table, [&](std::size_t at, dom::element value) {
             const auto& field = table[at];
-            const bool taken = field.integer != nullptr
-                                   ? integer(member.value, values.*field.integer, field.bit)
-                                   : real(member.value, values.*field.real);
-            if (!taken) return false;
-            likely = at + 1;
-        }
-        return true;
+            return field.integer != nullptr ? integer(value, values.*field.integer, field.bit)
+                                            : real(value, values.*field.real);
+        });
     }
 
     bool integer(dom::element value, std::int64_t& member, unsigned bit) {
@@ -99,14 +95,8 @@ private:
         }
     }
 
-    static bool real(dom::element value, double& member) {
-        switch (value.type()) {
-            case dom::element_type::DOUBLE:
-            case dom::element_type::INT64:
-            case dom::element_type::UINT64: return value.get(member) == simdjson::SUCCESS;
-            default: return false;
-        }
-    }
+    // simdjson widens integers and refuses all other types.
+    static bool real(dom::element value, double& member) { return value.get(member) == simdjson::SUCCESS; }
 
     Fpm& out_;
     std::uint16_t beyond_int64_ = 0;
