@@ -27,24 +27,9 @@ function drawForecast(data) {
   document.querySelector('h1').textContent = 'Forecast backtest';
   document.getElementById('run').textContent = data.about;
   document.getElementById('figures').replaceChildren();
-  document.getElementById('panels').replaceChildren(...data.predictors.map((predictor) => {
-    const card = element('section', undefined, {class: 'card wide', id: predictor.name});
-    card.append(element('h2', predictor.name), element('p', predictor.about), element('div', undefined, {class: 'chart', role: 'img', 'aria-label': predictor.name}));
-    return card;
-  }));
-  const reset = document.getElementById('reset');
-  trial.time.moved = (range) => { reset.hidden = !range; };
-  reset.onclick = () => trial.time.zoom(null);
+  document.getElementById('panels').replaceChildren(...data.predictors.map(({name, about}) => chartCard({id: name, title: name, about})));
+  connectReset(trial.time);
   return () => {
-    for (const predictor of data.predictors) {
-      const chart = document.querySelector(`#${predictor.name} .chart`);
-      const layout = look.layout(250);
-      layout.hovermode = 'x unified';
-      layout.yaxis.title = {...layout.yaxis.title, text: data.unit};
-      Object.assign(layout.xaxis, trial.time.layout());
-      Plotly.react(chart, trial.traces(predictor), layout, config);
-      if (!chart.dataset.drawn) trial.time.add(chart);
-      chart.dataset.drawn = 'yes';
-    }
+    for (const predictor of data.predictors) drawChart(predictor.name, trial.time, trial.traces(predictor), look.layout(250), data.unit);
   };
 }

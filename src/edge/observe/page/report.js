@@ -152,9 +152,7 @@ function drawReport(data, totalsId) {
   };
   window.addEventListener('resize', drawAll);
 
-  const reset = document.getElementById('reset');
-  run.time.moved = (range) => { reset.hidden = !range; };
-  reset.onclick = () => run.time.zoom(null);
+  connectReset(run.time);
   return {
     run,
     redraw: () => {

@@ -40,9 +40,9 @@ class Simulated {
     }];
   }
 
-  layout(panel, traces) {
+  draw(panel) {
+    const traces = this.traces(panel);
     const layout = look.layout(panel.once ? 180 : 250);
-    layout.hovermode = 'x unified';
     let unit = panel.unit;
     const highest = highestOf(traces);
     if (panel.steps) Object.assign(layout.yaxis, wholeTicks(highest));
@@ -50,9 +50,7 @@ class Simulated {
       Object.assign(layout.yaxis, {type: 'log', dtick: 1});
       unit += ', log scale';
     }
-    layout.yaxis.title = {...layout.yaxis.title, text: unit};
-    Object.assign(layout.xaxis, this.time.layout());
-    return layout;
+    drawChart(panel.id, this.time, traces, layout, unit);
   }
 }
 
@@ -115,21 +113,7 @@ function drawSimulation(data) {
   const notes = document.getElementById('notes');
   notes.hidden = !data.notes.length;
   notes.replaceChildren(...data.notes.map((note) => element('p', note)));
-  document.getElementById('panels').replaceChildren(comparisonCard(data), ...simulated.panels.map((panel) => {
-    const card = element('section', undefined, {class: 'card wide', id: panel.id});
-    card.append(element('h2', panel.title), element('p', panel.about), element('div', undefined, {class: 'chart', role: 'img', 'aria-label': panel.title}));
-    return card;
-  }), inputsCard(data), ...decisionCards(simulated));
-  const reset = document.getElementById('reset');
-  simulated.time.moved = (range) => { reset.hidden = !range; };
-  reset.onclick = () => simulated.time.zoom(null);
-  return () => {
-    for (const panel of simulated.panels) {
-      const chart = document.querySelector(`#${panel.id} .chart`);
-      const traces = simulated.traces(panel);
-      Plotly.react(chart, traces, simulated.layout(panel, traces), config);
-      if (!chart.dataset.drawn) simulated.time.add(chart);
-      chart.dataset.drawn = 'yes';
-    }
-  };
+  document.getElementById('panels').replaceChildren(comparisonCard(data), ...simulated.panels.map(chartCard), inputsCard(data), ...decisionCards(simulated));
+  connectReset(simulated.time);
+  return () => simulated.panels.forEach((panel) => simulated.draw(panel));
 }

@@ -34,3 +34,26 @@ function dataTable(label, columns, rows) {
 
 // The reason in words, then its code as logs and metrics show it.
 const reasonLabel = (item) => [describe(item).text, ...(item.warm_up ? [] : [' ', element('code', item.reason)])];
+
+// Shows the reset button while the time axis is zoomed.
+function connectReset(time) {
+  const reset = document.getElementById('reset');
+  time.moved = (range) => { reset.hidden = !range; };
+  reset.onclick = () => time.zoom(null);
+}
+
+function chartCard({id, title, about}) {
+  const chart = element('div', [], {class: 'chart', role: 'img', 'aria-label': title});
+  return element('section', [element('h2', title), element('p', about), chart], {class: 'card wide', id});
+}
+
+// Draws the chart of a chartCard().
+function drawChart(id, time, traces, layout, unit) {
+  const chart = document.querySelector(`#${id} .chart`);
+  layout.hovermode = 'x unified';
+  layout.yaxis.title = {...layout.yaxis.title, text: unit};
+  Object.assign(layout.xaxis, time.layout());
+  Plotly.react(chart, traces, layout, config);
+  if (!chart.dataset.drawn) time.add(chart);
+  chart.dataset.drawn = 'yes';
+}
