@@ -236,7 +236,7 @@ private:
 
     void add_row(RawRow row) {
         if (info_.failure) return;
-        if (settled_) return convert(row);
+        if (settled_ && !values_->must_wait(row)) return convert(row);
         RawRow& kept = sample_.emplace_back(std::move(row));
         for (RawCell& cell : kept.cells) shorten_for_sample(cell.text);
         for (RawCell& cell : kept.cached) shorten_for_sample(cell.text);

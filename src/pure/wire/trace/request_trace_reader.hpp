@@ -2,7 +2,7 @@
 //
 // The reader finds the header or first record, infers units and formats from the first rows, and then
 // streams. It holds that sample and one line. A JSON document that spans lines, or exceeds the line limit,
-// is read in parts.
+// is read in parts. Rows that need a second sample to be understood are delivered after later ones.
 #pragma once
 
 #include <cstdint>

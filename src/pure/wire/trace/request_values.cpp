@@ -15,6 +15,8 @@ constexpr double serial_day_1970 = 25'569.0;
 constexpr double serial_day_2010 = 40'179.0;
 constexpr double serial_day_2050 = 54'789.0;
 
+constexpr std::string_view single_requests_note = "one request per row";
+
 // Compares two ways to read the same cells.
 struct ReadingVotes {
     int first = 0;  // cells that only this reading accepts
@@ -79,11 +81,40 @@ void RequestValues::normalize(RawRow& row) {
 }
 
 RequestValues::Inferred RequestValues::infer(Sample& sample) {
-    choose_time_column(sample);
-    Inferred done = infer_layout(sample);
-    info_.assumptions.insert(info_.assumptions.begin(), "columns " + layout_.mapping());
-    layout_.unused.clear();  // later rows need no other cells
+    Inferred done;
+    if (quiet_.empty()) {
+        choose_time_column(sample);
+        done = infer_layout(sample);
+        info_.assumptions.emplace(info_.assumptions.begin());
+    } else {
+        infer_late_totals(sample);
+    }
+    info_.assumptions.front() = "columns " + layout_.mapping();
+    if (quiet_.empty()) layout_.unused.clear();  // later rows need no other cells
     return done;
+}
+
+// A doubt is no error here, because it may concern only a few rows of a long trace.
+void RequestValues::infer_late_totals(const Sample& sample) {
+    Sample all = std::exchange(quiet_, {});
+    all.insert(all.end(), sample.begin(), sample.end());
+    if (const auto done = choose_totals(all); !done)
+        info_.warnings.push_back("assuming that token counts are means per request, but " +
+                                 done.error().message);
+}
+
+bool RequestValues::is_aggregate(const RawRow& row) const {
+    const double count = row.error.empty() ? requests(row).value_or(0.0) : 0.0;
+    return count != 0.0 && count != 1.0;
+}
+
+void RequestValues::note_aggregates() {
+    if (std::exchange(saw_aggregate_, true)) return;
+    std::erase(info_.assumptions, single_requests_note);
+    info_.assumptions.push_back(significant_digits(info_.row_seconds) + " s per row");
+    if (info_.row_seconds == 0.0)
+        info_.warnings.push_back("the rows have no duration, so their requests arrive at once; set " +
+                                 options_.name("row-seconds"));
 }
 
 RequestValues::Inferred RequestValues::infer_layout(const Sample& sample) {
@@ -298,9 +329,14 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
     const auto count_of = [this](const RawRow& row) {
         return row.error.empty() ? requests(row).value_or(0.0) : 0.0;
     };
-    const bool aggregated = std::ranges::any_of(
-        sample, [&](const RawRow& row) { return count_of(row) != 0.0 && count_of(row) != 1.0; });
-    if (auto done = aggregated ? choose_totals(sample) : Inferred{}; !done) return done;
+    if (std::ranges::any_of(sample, [this](const RawRow& row) { return is_aggregate(row); })) {
+        if (auto done = choose_totals(sample); !done) return done;
+        note_aggregates();
+    } else {
+        info_.assumptions.emplace_back(single_requests_note);
+        const bool unsure = layout_.columns[isl_column].unsure || layout_.columns[osl_column].unsure;
+        if (layout_.has_count() && unsure) quiet_ = sample;
+    }
     // The first rows may lack their lengths.
     for (const RawRow& row : sample) {
         for (const TraceColumn c : {isl_column, osl_column}) {
@@ -308,11 +344,6 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
             if (const auto value = length(row, c, count_of(row))) last_length_[c] = *value;
         }
     }
-    info_.assumptions.push_back(aggregated ? significant_digits(info_.row_seconds) + " s per row"
-                                           : "one request per row");
-    if (aggregated && info_.row_seconds == 0.0)
-        info_.warnings.push_back("the rows have no duration, so their requests arrive at once; set " +
-                                 options_.name("row-seconds"));
     return {};
 }
 
@@ -406,6 +437,7 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     const bool single = *count == 1.0 && !layout_.columns[count_column].derived;
     Arrivals out{at_seconds(*at), Seconds{single ? 0.0 : info_.row_seconds}, *count, 0.0, 0.0};
     if (*count == 0.0) return out;
+    if (*count != 1.0) note_aggregates();
     std::optional<RowProblem> carried;
     for (const TraceColumn c : {isl_column, osl_column}) {
         const auto value = length(row, c, *count);

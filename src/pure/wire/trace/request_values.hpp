@@ -26,6 +26,9 @@ public:
     void fill(RawRow& row, const CellAt& cell_at);
     // Fails if the sample is ambiguous. Updates its rows if it chooses another time column.
     Inferred infer(Sample& sample);
+    // Whether the row must wait for a second call of `infer`, with a sample of such rows. Totals and means
+    // look the same while no row has several requests.
+    [[nodiscard]] bool must_wait(const RawRow& row) const { return !quiet_.empty() && is_aggregate(row); }
     tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
 
 private:
@@ -38,6 +41,9 @@ private:
     Inferred infer_unit(const Sample& sample);
     void assume_default_unit(const SampleSpacing& times);
     Inferred infer_rows(const Sample& sample);
+    void infer_late_totals(const Sample& sample);
+    void note_aggregates();
+    [[nodiscard]] bool is_aggregate(const RawRow& row) const;
     [[nodiscard]] bool has_compact_dates(const Sample& sample) const;
 
     // In request_doubts.cpp.
@@ -69,6 +75,8 @@ private:
     bool saw_count_ = false;
     bool serial_dates_ = false;
     bool saw_cached_ = false;
+    bool saw_aggregate_ = false;
+    Sample quiet_;  // the first sample, while it is open whether lengths are totals
     PerColumn<std::optional<double>> last_length_{};
 };
 

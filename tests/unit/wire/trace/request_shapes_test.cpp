@@ -233,6 +233,31 @@ TEST_CASE("request traces: totals are recognized although a rare model has the l
     CHECK(result.rows.at(1).isl == 4000.0);
 }
 
+TEST_CASE("request traces: totals are recognized after a long start with at most one request per row") {
+    const auto read = [](int busy_rows, bool totals) {
+        std::string text = "time,requests,prompt_tokens,completion_tokens\n";
+        for (int i = 0; i < 1500 + busy_rows; ++i) {
+            const int count = i < 1500 ? i % 2 : 2;
+            const int factor = totals ? count : 1;
+            text += spelled("@,", i, i + 1) + std::to_string(count) + ',' +
+                    std::to_string(factor * (500 + i % 7 * 100)) + ',' + std::to_string(factor * 90) + '\n';
+        }
+        return read_shape(text);
+    };
+    for (const bool totals : {true, false}) {
+        CAPTURE(totals);
+        const ShapeResult result = read(1200, totals);
+        CHECK(result.rows.size() == 2700);
+        CHECK(std::ranges::count(result.rows, 90.0, &Arrivals::osl) == 750 + 1200);
+        CHECK(result.assumes(totals ? "tokens are totals per row" : "tokens are means per request"));
+        CHECK((result.info.assumptions.at(0).find("isl_total") != std::string::npos) == totals);
+        CHECK(result.assumes("7 s per row"));
+    }
+    const ShapeResult doubtful = read(1, true);
+    CHECK(doubtful.rows.size() == 1501);
+    CHECK(doubtful.info.warnings.at(0).find("isl_total=prompt_tokens") != std::string::npos);
+}
+
 TEST_CASE("request traces: of several times, the earliest is the arrival") {
     const auto table = [](const std::string& header, const std::string& row) {
         return header + ",tokens_prompt,tokens_completion\n" + spelled(row + ",$,9", 0, 9, "\n") + '\n';
