@@ -1,5 +1,7 @@
 #include "wire/trace/json_splitter.hpp"
 
+#include "wire/trace/request_columns.hpp"
+
 namespace dynaplan::wire {
 
 bool JsonSplitter::add(std::string_view text) {
@@ -46,7 +48,10 @@ void JsonSplitter::add_to_string(char c) {
 void JsonSplitter::add_comma() {
     const bool full =
         in_array() && text_.back() == '}' && text_.size() - open_.back().bracket > array_bytes_max_;
+    const bool scalar = !in_array() && text_.back() != '}' && text_.back() != ']';
     if (!full) text_ += ',';
+    const std::size_t member = open_.back().member;
+    if (scalar && text_[member] == '"') scalars_.emplace_back(member, text_.size() - member);
     open_.back().member = text_.size();
     if (full) cut();
 }
@@ -57,19 +62,32 @@ void JsonSplitter::close(char bracket) {
     const std::size_t start = open_.back().bracket;
     const bool has_objects = last_object_ >= start;
     open_.pop_back();
+    while (!scalars_.empty() && scalars_.back().first > start) scalars_.pop_back();
     if (!has_objects && !open_.empty() && in_array()) text_.resize(start + 1);
     text_ += bracket;
     if (open_.empty()) take_(std::exchange(text_, {}));
 }
 
-// The next document starts with the open brackets and the keys between them.
+// The next document starts with the open brackets, the keys between them, and the times of the open objects.
+// Their other members are left out, or an object that is a record would count twice.
 void JsonSplitter::cut() {
     std::string next;
     std::string closing;
+    const auto scalars = std::exchange(scalars_, {});
+    auto scalar = scalars.begin();
     for (std::size_t i = 0; i < open_.size(); ++i) {
-        const Level level = std::exchange(open_[i], {next.size(), next.size() + 1});
+        const Level level = open_[i];
+        open_[i].bracket = next.size();
+        next += text_[level.bracket];
+        for (; scalar != scalars.end() && scalar->first < level.member; ++scalar) {
+            const auto member = std::string_view{text_}.substr(scalar->first, scalar->second);
+            if (!is_time_name(member.substr(1, member.find('"', 1) - 1))) continue;
+            scalars_.emplace_back(next.size(), member.size());
+            next += member;
+        }
+        open_[i].member = next.size();
         const std::size_t end = i + 1 < open_.size() ? open_[i + 1].bracket : level.member;
-        next.append(1, text_[level.bracket]).append(text_, level.member, end - level.member);
+        next.append(text_, level.member, end - level.member);
         closing.insert(0, 1, text_[level.bracket] == '[' ? ']' : '}');
     }
     take_(std::exchange(text_, next) + closing);

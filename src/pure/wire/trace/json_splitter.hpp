@@ -1,9 +1,9 @@
 // Splits a stream of JSON text into documents of bounded size. Internal to RequestTraceReader.
 //
 // A long array of objects is cut between two items, and the text goes on as another document with the same
-// nesting: {"a":[x,y,z]} becomes {"a":[x,y]} and {"a":[z]}. Bulk that cannot be a time or a count is dropped:
-// the content of long strings, and of arrays of numbers within arrays. Only quotes and brackets are looked
-// at, so the receiver must still parse each document.
+// nesting: {"a":[x,y,z]} becomes {"a":[x,y]} and {"a":[z]}. Times that precede the array are repeated.
+// Bulk that cannot be a time or a count is dropped: the content of long strings, and of arrays of numbers
+// within arrays. The syntax is not checked, so the receiver must still parse each document.
 #pragma once
 
 #include <cstddef>
@@ -44,6 +44,9 @@ private:
     std::size_t array_bytes_max_;
     std::string text_;
     std::vector<Level> open_;
+    // The position and size of the members of open objects that are neither array nor object, with their
+    // comma.
+    std::vector<std::pair<std::size_t, std::size_t>> scalars_;
     std::size_t last_object_ = 0;   // the position of the latest '{'
     std::size_t string_bytes_ = 0;  // of the open string, with its quote; 0 outside of strings
     bool escaped_ = false;

@@ -258,6 +258,18 @@ TEST_CASE("request traces: totals are recognized after a long start with at most
     CHECK(doubtful.info.warnings.at(0).find("isl_total=prompt_tokens") != std::string::npos);
 }
 
+TEST_CASE("request traces: results that are read in parts keep the time of their period") {
+    const std::string results =
+        R"("results":[)" +
+        spelled(R"({"input_tokens":900,"output_tokens":90,"num_model_requests":1})", 0, 20) + "]";
+    const auto read = [](const std::string& period, TraceReaderLimits limits) {
+        return read_shape("{\n\"data\":[" + spelled(period, 0, 3) + "]}", {}, limits);
+    };
+    const std::string period = R"({"id":"a,\"b","tags":{"time":1,"b":[2,3]},"start_time":@,)" + results + "}";
+    CHECK(read(period, {2000}).rows.size() == 60);
+    CHECK(read(period, {2000}).rows == read(period, request_trace_limits).rows);
+}
+
 TEST_CASE("request traces: of several times, the earliest is the arrival") {
     const auto table = [](const std::string& header, const std::string& row) {
         return header + ",tokens_prompt,tokens_completion\n" + spelled(row + ",$,9", 0, 9, "\n") + '\n';
