@@ -97,12 +97,15 @@ std::vector<KeyPath> leaves_of(dom::element element) {
     return leaves;
 }
 
-// Without a last key that only wraps the value, such as "value" or "intValue".
-std::string dotted_name(const KeyPath& path) {
+// The number of keys, without a last one that only wraps the value, such as "value" or "intValue".
+std::size_t naming_keys(const KeyPath& path) {
     const bool wrapped = path.size() > 1 && (path.back() == "value" || path.back().ends_with("Value"));
+    return path.size() - (wrapped ? 1 : 0);
+}
+
+std::string dotted_name(const KeyPath& path) {
     std::string name;
-    for (std::size_t i = 0; i + (wrapped ? 1 : 0) < path.size(); ++i)
-        name.append(i > 0 ? "." : "").append(path[i]);
+    for (std::size_t i = 0; i < naming_keys(path); ++i) name.append(i > 0 ? "." : "").append(path[i]);
     return name;
 }
 
@@ -318,9 +321,10 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
     }
     // The layout adds the names of cached tokens that this record lacks. They would be beside the ISL.
     const KeyPath isl = paths[layout.index[isl_column].value_or(0)];
-    const std::size_t prefix = dotted_name(isl).rfind(isl.back());
+    const std::size_t key = naming_keys(isl) - 1;
+    const std::size_t prefix = dotted_name(isl).size() - isl[key].size();
     for (std::size_t i = paths.size(); i < layout.names.size(); ++i)
-        paths.emplace_back(isl).back() = layout.names[i].substr(std::min(prefix, layout.names[i].size()));
+        paths.emplace_back(isl)[key] = layout.names[i].substr(std::min(prefix, layout.names[i].size()));
     if (fixed) layout.count_unknown = false;
     if (layout.format == RequestFormat::mooncake && time && time->is_string())
         layout.format =

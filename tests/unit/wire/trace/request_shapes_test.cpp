@@ -270,6 +270,16 @@ TEST_CASE("request traces: results that are read in parts keep the time of their
     CHECK(read(period, {2000}).rows == read(period, request_trace_limits).rows);
 }
 
+TEST_CASE("request traces: cached tokens count although the first span has none") {
+    const std::string span =
+        R"({"startTimeUnixNano":"@000000000","attributes":[{"key":"gen_ai.usage.input_tokens","value":{"intValue":"$"}},)"
+        R"({"key":"gen_ai.usage.output_tokens","value":{"intValue":"9"}})";
+    const std::string cached =
+        R"(,{"key":"gen_ai.usage.cache_read_input_tokens","value":{"intValue":"5000"}})";
+    CHECK(read_shape("[" + spelled(span + "]},", 0, 1) + spelled(span + cached + "]}]", 1, 2)).rows ==
+          ShapeRows{spelled_request(0, 100), spelled_request(1, 5101)});
+}
+
 TEST_CASE("request traces: of several times, the earliest is the arrival") {
     const auto table = [](const std::string& header, const std::string& row) {
         return header + ",tokens_prompt,tokens_completion\n" + spelled(row + ",$,9", 0, 9, "\n") + '\n';
