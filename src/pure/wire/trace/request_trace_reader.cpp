@@ -25,6 +25,11 @@ void shorten_for_sample(std::string& text) {
 
 bool starts_json(std::string_view text) { return text.starts_with('{') || text.starts_with('['); }
 
+bool leaves_json_open(std::string_view line) {
+    JsonSplitter probe{[](std::string_view) {}, line.size()};
+    return starts_json(line) && probe.add(line) && probe.held_bytes() > 0;
+}
+
 bool is_comment_line(std::string_view line) {
     return line.starts_with('#') || line.starts_with("//") || line.starts_with("```");
 }
@@ -171,12 +176,31 @@ private:
         if (preamble_.size() == preamble_lines_max || options_.header_line) reject();
     }
 
+    // Whether the line before `text` began a document. It may also be a torn record of JSON lines.
+    bool continues_document(std::string_view text) {
+        if (preamble_.empty()) return false;
+        const std::string& before = preamble_.back().second;
+        const bool is_value = before.ends_with(':') && !(text.starts_with('{') && json_.parse(text));
+        return (is_value || text.find_first_of(",:]}") == 0) && leaves_json_open(before);
+    }
+
+    void resume_document(std::string_view text) {
+        const auto first = std::move(preamble_.back());
+        preamble_.pop_back();
+        if (closest_line_ == first.first) closest_.score = -1;
+        in_documents_ = true;
+        split(first.second);
+        document_line_ = first.first;
+        split(text);
+    }
+
     // Titles, comments and export details may precede the header or the first record.
     void search(std::string_view line) {
         const std::uint64_t number = lines_.number();
         if (std::cmp_less(number, options_.header_line.value_or(0))) return;
         const std::string_view text = trim_cell(line);
         if (options_.header_line == 0 && is_comment_line(text)) return;
+        if (continues_document(text)) return resume_document(text);
         const bool bracket = starts_json(text);
         if (bracket && json_.parse(text)) {
             if (open_json(text, number)) return;

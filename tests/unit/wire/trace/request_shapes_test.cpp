@@ -280,6 +280,17 @@ TEST_CASE("request traces: cached tokens count although the first span has none"
           ShapeRows{spelled_request(0, 100), spelled_request(1, 5101)});
 }
 
+TEST_CASE("request traces: a JSON document may break its first line anywhere") {
+    check_requests("[" + flat_records(0, 6, "\n,") + "]\n", 6);
+    check_requests("[" + flat_records(0, 6) + "\n]", 6);
+    for (const char* start : {"{ \"id\": 1\n, \"data\": [", "{\"data\":\n[", "{\"data\"\n:["})
+        check_requests(start + flat_records(0, 6) + "]}\n", 6);
+    CHECK(read_shape("[{\"a\":1,\"b\":2}\n]\n").failure().find(R"(found "a", "b")") != std::string::npos);
+    // Neither a title nor a torn record starts a document.
+    check_requests("[export]\n,time,isl,osl\n" + spelled("~,@,$,9\n", 0, 6, ""), 6);
+    CHECK(read_shape("{\"start_time\":\n" + flat_records(0, 6, "\n")).rows == spelled_requests(6));
+}
+
 TEST_CASE("request traces: of several times, the earliest is the arrival") {
     const auto table = [](const std::string& header, const std::string& row) {
         return header + ",tokens_prompt,tokens_completion\n" + spelled(row + ",$,9", 0, 9, "\n") + '\n';
