@@ -479,6 +479,12 @@ void RequestJson::emit(std::uint64_t line) {
     });
 }
 
+bool RequestJson::may_be_failed_request() const {
+    const auto is_null = [](const auto& member) { return member.second.is_null(); };
+    return std::ranges::any_of(members_of(state_->root), is_null) || reports_failure(state_->root);
+}
+
+bool RequestJson::has_list() const { return state_->shape.list.has_value(); }
 bool RequestJson::has_arrays() const { return state_->shape.list || state_->shape.parallel_arrays; }
 const std::vector<std::string>& RequestJson::arrays_read() const { return state_->arrays_read; }
 

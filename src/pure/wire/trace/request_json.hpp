@@ -25,6 +25,10 @@ public:
     bool parse(std::string_view text);
     LayoutMatch open(const RequestTraceOptions& options);
     void emit(std::uint64_t line);
+    // Whether the document reports a failure or has a field of null, as a request without lengths does.
+    [[nodiscard]] bool may_be_failed_request() const;
+    // The records are items of a list, so a document without that list has no rows.
+    [[nodiscard]] bool has_list() const;
     // Rows are numbered by their position in an array, not by line.
     [[nodiscard]] bool has_arrays() const;
     // The first few nested arrays that had records.

@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t preamble_lines_max = 100;
 constexpr std::size_t preamble_line_bytes = std::size_t{64} << 10U;
 constexpr std::size_t sample_rows = 1000;
+constexpr std::size_t failed_first_max = 10'000;  // requests before the first one with lengths
 constexpr std::size_t sample_cell_bytes = 256;
 
 void shorten_for_sample(std::string& text) {
@@ -155,25 +156,38 @@ private:
                                      std::to_string(lines_.number()) +
                                      "; `python3 -m json.tool FILE` shows the place");
         if (values_) return json_.emit(first);
-        if (!open_json(text, first)) skip_preamble(text, first);
+        if (!open_json(text, first)) skip_preamble(text, first, true);
     }
 
     // Takes `text`, which was just parsed, for the first document with records, if it has any.
     bool open_json(std::string_view text, std::uint64_t number) {
         if (!accept(json_.open(options_), number)) return false;
-        if (json_.has_arrays() || preamble_.empty()) {
-            json_.emit(number);
-            return true;
-        }
         // The first requests may have failed, and so lack the fields.
-        for (const auto& [line, earlier] : preamble_) add_json_line(earlier, line);
+        bool shortened = false;
+        for (const auto& [line, earlier] : std::exchange(preamble_, {})) {
+            if (!json_.has_arrays()) {
+                add_json_line(earlier, line);
+            } else if (json_.has_list() && json_.parse(earlier)) {
+                json_.emit(line);
+            } else {
+                shortened = shortened || earlier.size() == preamble_line_bytes;
+            }
+        }
+        if (shortened)
+            info_.warnings.emplace_back(
+                "skipped a long start without usable records; if it has requests, write one per line");
         add_json_line(text, number);
         return true;
     }
 
-    void skip_preamble(std::string_view text, std::uint64_t number) {
-        preamble_.emplace_back(number, text.substr(0, preamble_line_bytes));
-        if (preamble_.size() == preamble_lines_max || options_.header_line) reject();
+    void skip_preamble(std::string_view text, std::uint64_t number, bool is_json) {
+        preamble_bytes_ += text.size();
+        const bool fits = preamble_bytes_ <= bytes_max_;
+        preamble_.emplace_back(number, fits ? text : text.substr(0, preamble_line_bytes));
+        if (!(fits && is_json && json_.may_be_failed_request())) ++other_lines_;
+        if (other_lines_ == preamble_lines_max || preamble_.size() == failed_first_max ||
+            options_.header_line)
+            reject();
     }
 
     // Whether the line before `text` began a document. It may also be a torn record of JSON lines.
@@ -202,7 +216,8 @@ private:
         if (options_.header_line == 0 && is_comment_line(text)) return;
         if (continues_document(text)) return resume_document(text);
         const bool bracket = starts_json(text);
-        if (bracket && json_.parse(text)) {
+        const bool is_json = bracket && json_.parse(text);
+        if (is_json) {
             if (open_json(text, number)) return;
         } else if (bracket && (text.ends_with(',') || text.ends_with('{') || text.ends_with('['))) {
             in_documents_ = true;
@@ -220,7 +235,7 @@ private:
             accept(bracket ? tl::unexpected{LayoutMismatch{1, "invalid JSON: " + quote_cell(text)}} : header,
                    number);
         }
-        skip_preamble(text, number);
+        skip_preamble(text, number, is_json);
     }
 
     bool accept(LayoutMatch layout, std::uint64_t line) {
@@ -265,7 +280,9 @@ private:
         for (RawCell& cell : kept.cells) shorten_for_sample(cell.text);
         for (RawCell& cell : kept.cached) shorten_for_sample(cell.text);
         for (RawCell& cell : kept.unused) shorten_for_sample(cell.text);
-        if (sample_.size() >= sample_rows) settle();
+        const RawCell& osl = kept.cells[osl_column];
+        saw_length_ = saw_length_ || osl.number || !is_missing_value(osl.text);
+        if (sample_.size() >= (saw_length_ ? sample_rows : failed_first_max)) settle();
     }
 
     void settle() {
@@ -299,6 +316,8 @@ private:
 
     std::vector<std::pair<std::uint64_t, std::string>>
         preamble_;  // rows, if the file turns out to be JSON lines
+    std::size_t preamble_bytes_ = 0;
+    std::size_t other_lines_ = 0;  // of the preamble, which are no failed requests
     LayoutMismatch closest_{-1, {}};
     std::uint64_t closest_line_ = 0;
     bool in_documents_ = false;  // the rest of the file goes through the splitter
@@ -307,6 +326,7 @@ private:
     std::unique_ptr<RequestValues> values_;  // set once the layout is known
     bool is_table_ = false;
     RequestValues::Sample sample_;
+    bool saw_length_ = false;
     bool settled_ = false;
 
     std::uint64_t unterminated_line_ = 0;

@@ -291,6 +291,29 @@ TEST_CASE("request traces: a JSON document may break its first line anywhere") {
     CHECK(read_shape("{\"start_time\":\n" + flat_records(0, 6, "\n")).rows == spelled_requests(6));
 }
 
+TEST_CASE("request traces: a trace may start with many failed requests") {
+    for (const char* failed : {R"({"time":@,"error":"busy"})", R"({"time":@,"usage":null})"}) {
+        CAPTURE(failed);
+        const std::string served = R"({"time":@,"usage":{"prompt_tokens":$,"completion_tokens":9}})";
+        const ShapeResult lines =
+            read_shape(spelled(failed, 0, 1200, "\n") + '\n' + spelled(served, 1200, 1210, "\n"));
+        CHECK(lines.rows.size() == 1210);
+        CHECK(lines.info.carried.count == 1200);
+        CHECK(lines.rows.at(0) == spelled_request(0, 1300));
+        // The first parts of this array have no lengths.
+        const auto parts = [&](int count) {
+            return read_shape(
+                "[\n" + spelled(failed, 0, count) + ',' + spelled(served, count, count + 9) + "]", {},
+                {2000});
+        };
+        CHECK(parts(30).rows.size() == 39);
+        CHECK(parts(30).info.carried.count == 30);
+    }
+    CHECK(read_shape(spelled(R"({"time":@,"note":"up"})", 0, 100, "\n") + '\n' + flat_records(0, 6, "\n"))
+              .failure()
+              .starts_with("unrecognized"));
+}
+
 TEST_CASE("request traces: of several times, the earliest is the arrival") {
     const auto table = [](const std::string& header, const std::string& row) {
         return header + ",tokens_prompt,tokens_completion\n" + spelled(row + ",$,9", 0, 9, "\n") + '\n';
