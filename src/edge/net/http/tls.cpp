@@ -67,6 +67,9 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
         context.use_private_key_file(key, ssl::context::pem, error);
     }
     if (error) return fail("client key", options.client_key);
+    // OpenSSL compares the two on loading only if their keys are of one type.
+    if (!options.client_key.empty() && SSL_CTX_check_private_key(context.native_handle()) != 1)
+        return failure("TLS client key: does not belong to the client certificate");
     return std::make_shared<TlsContext>(
         [loaded](void* to) { return copy_certificates(loaded->native_handle(), static_cast<SSL_CTX*>(to)); });
 }

@@ -122,6 +122,17 @@ TEST_CASE("TLS: a client certificate is shown when one is given") {
     CHECK(!ask(loop, url, {identity.certificate, "", "", false}));
 }
 
+TEST_CASE("TLS: a client key of another type than its certificate is refused") {
+    const Identity mine = make_identity("DNS:client.test");
+    EVP_PKEY* key = EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519");
+    BIO* pem = BIO_new(BIO_s_mem());
+    PEM_write_bio_PrivateKey(pem, key, nullptr, nullptr, 0, nullptr, nullptr);
+    EVP_PKEY_free(key);
+    const auto context = make_tls_context({"", mine.certificate, text_of(pem)});
+    REQUIRE(!context);
+    CHECK(context.error().message == "TLS client key: does not belong to the client certificate");
+}
+
 TEST_CASE("TLS: a server name replaces the host in the check of the certificate") {
     asio::io_context loop;
     const Identity identity = make_identity("DNS:api.test");
