@@ -50,13 +50,16 @@ public:
     void cancel(CallId id) {
         const auto call = calls_.extract(id);
         if (!call) return;
-        call.mapped()->transfer.reset();
+        std::unique_ptr<Transfer>& transfer = call.mapped()->transfer;
+        if (transfer && transfer->looking_up) outlast_lookup(std::move(transfer));
+        transfer = nullptr;
         pump();
     }
 
     void shut_down() {
         for (const auto& [id, call] : std::exchange(calls_, {})) call->transfer.reset();
         idle_.clear();
+        lookups_.clear();
     }
 
     [[nodiscard]] std::size_t connections() const { return idle_.size() + running(false) + running(true); }
@@ -111,11 +114,25 @@ private:
         };
     }
 
+    // A lookup's thread cannot be stopped. No new connection starts before it ends, or each timeout would
+    // leave a thread behind while the name server is down.
+    void outlast_lookup(std::unique_ptr<Transfer> transfer) {
+        const auto resume = [weak = weak_from_this()] {
+            const auto self = weak.lock();
+            if (!self) return;
+            std::erase_if(self->lookups_, [](const auto& lookup) { return !lookup->looking_up; });
+            self->pump();
+        };
+        transfer->abandon([this, resume] { asio::post(loop_, resume); });
+        lookups_.push_back(std::move(transfer));
+    }
+
     // Streams begin at once; of the others the oldest that a connection is free for.
     void pump() {
         std::size_t busy = running(false);
         for (const auto& [id, call] : calls_) {
             if (call->transfer || !call->refusal.empty()) continue;
+            if (!lookups_.empty() && (call->stream || idle_.empty())) continue;
             if (call->stream || busy++ < options_.connections_max) start(*call);
         }
     }
@@ -144,7 +161,8 @@ private:
         if (!calls_.contains(call.id) || call.timer.expiry() > Clock::now()) return;
         if (!call.refusal.empty()) return fail(call, call.refusal);
         if (call.open) return fail(call, "stream idle timeout");
-        if (call.transfer && !call.transfer->connected) return fail(call, "connection timed out");
+        if (call.transfer ? !call.transfer->connected : !lookups_.empty())
+            return fail(call, "connection timed out");
         if (Clock::now() >= call.deadline) return fail(call, "request timed out");
         arm(call, call.deadline);
     }
@@ -194,6 +212,7 @@ private:
     CallId next_id_ = 1;
     std::map<CallId, std::shared_ptr<Call>> calls_;
     std::vector<std::shared_ptr<Transfer::Connection>> idle_;
+    std::vector<std::unique_ptr<Transfer>> lookups_;  // of calls that are over
 };
 
 ConnectFailure connect_failure(std::string_view message) {

@@ -57,10 +57,14 @@ void Transfer::set(CURLoption option, Value value) {
 
 Transfer::Transfer(const Destination& to, const ClientRequest& request, bool stream,
                    std::shared_ptr<Connection> over, std::function<void()> on_news)
-    : connection{std::move(over)}, to_{to}, request_{request}, stream_{stream}, on_news_{std::move(on_news)} {
+    : connection{std::move(over)},
+      to_{to},
+      may_repeat_{may_repeat(request)},
+      stream_{stream},
+      on_news_{std::move(on_news)} {
     connection->user = this;
-    set_route();
-    set_request();
+    set_route(request.target);
+    set_request(request);
     set_callbacks();
     if (problem_.empty()) {
         to_.loop.add(easy_.get(), [this](CURLcode code) { on_end(code); });
@@ -74,7 +78,7 @@ Transfer::~Transfer() {
     to_.loop.remove(easy_.get());
 }
 
-void Transfer::set_route() {
+void Transfer::set_route(const std::string& target) {
     const TlsOptions& tls = to_.options.tls;
     Url url = to_.base;
     if (url.tls && !tls.server_name.empty()) {
@@ -82,7 +86,7 @@ void Transfer::set_route() {
         set(CURLOPT_CONNECT_TO, connect_to_.get());
         url.at.host = tls.server_name;
     }
-    set(CURLOPT_URL, (url.text() + request_.target).c_str());
+    set(CURLOPT_URL, (url.text() + target).c_str());
     set(CURLOPT_PATH_AS_IS, 1L);
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
@@ -108,13 +112,13 @@ void Transfer::set_route() {
         });
 }
 
-void Transfer::set_request() {
-    const std::string& method = request_.method;
+void Transfer::set_request(const ClientRequest& request) {
+    const std::string& method = request.method;
     set(CURLOPT_CUSTOMREQUEST, method.c_str());
     if (method == "HEAD") set(CURLOPT_NOBODY, 1L);
-    if (!request_.body.empty() || method == "POST" || method == "PUT") {
-        set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
-        set(CURLOPT_POSTFIELDS, request_.body.data());
+    if (!request.body.empty() || method == "POST" || method == "PUT") {
+        set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+        set(CURLOPT_POSTFIELDS, request.body.data());
     }
     // Of headers with one name, the last is sent. For libcurl, "NAME;" is empty and "NAME:" is left out.
     Headers sent;
@@ -124,8 +128,8 @@ void Transfer::set_request() {
         const std::string line = header.name + (header.value.empty() ? if_empty : ": " + header.value);
         headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
     };
-    if (!request_.body.empty()) add({"Content-Type", request_.content_type}, ":");
-    std::for_each(request_.headers.rbegin(), request_.headers.rend(), [&](const Header& h) { add(h, ";"); });
+    if (!request.body.empty()) add({"Content-Type", request.content_type}, ":");
+    std::for_each(request.headers.rbegin(), request.headers.rend(), [&](const Header& h) { add(h, ";"); });
     if (connect_to_) add({"Host", to_.base.at.authority()}, ":");
     for (const char* added_by_libcurl : {"Accept", "Content-Type", "Expect"})
         add({added_by_libcurl, ""}, ":");
@@ -135,8 +139,8 @@ void Transfer::set_request() {
 void Transfer::set_callbacks() {
     set(CURLOPT_ERRORBUFFER, detail_.data());
     set(CURLOPT_BUFFERSIZE, receive_buffer_bytes);
-    for (const CURLoption data :
-         {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_PREREQDATA, CURLOPT_OPENSOCKETDATA})
+    for (const CURLoption data : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_PREREQDATA,
+                                  CURLOPT_OPENSOCKETDATA, CURLOPT_RESOLVER_START_DATA})
         set(data, this);
     set(
         CURLOPT_HEADERFUNCTION, +[](char* bytes, std::size_t, std::size_t size, void* self) {
@@ -151,13 +155,22 @@ void Transfer::set_callbacks() {
         CURLOPT_PREREQFUNCTION, +[](void* self, char*, char*, int, int) {
             auto& transfer = *static_cast<Transfer*>(self);
             const bool again = std::exchange(transfer.connected, true);
-            return again && !may_repeat(transfer.request_) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+            return again && !transfer.may_repeat_ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+        });
+    set(
+        CURLOPT_RESOLVER_START_FUNCTION, +[](void*, void*, void* self) {
+            static_cast<Transfer*>(self)->looking_up = true;
+            return 0;
         });
     set(
         CURLOPT_OPENSOCKETFUNCTION, +[](void* self, curlsocktype, curl_sockaddr* to) {
-            const curl_socket_t socket = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+            auto& transfer = *static_cast<Transfer*>(self);
+            transfer.looking_up = false;
+            const curl_socket_t socket = transfer.problem_.empty()
+                                             ? ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol)
+                                             : CURL_SOCKET_BAD;
             if (socket == CURL_SOCKET_BAD) {
-                static_cast<Transfer*>(self)->on_socket_lost(errno);
+                transfer.on_socket_lost(errno);
             } else {
                 keep_asking(socket);
             }
@@ -214,6 +227,7 @@ void Transfer::on_socket_lost(int error) {
 }
 
 void Transfer::on_end(CURLcode code) {
+    looking_up = false;
     curl_easy_getinfo(easy_.get(), CURLINFO_ACTIVESOCKET, &connection->socket);
     // libcurl accepts a response that ends within its headers.
     if (code == CURLE_OK && !head_done_) code = CURLE_PARTIAL_FILE;
@@ -238,6 +252,12 @@ bool Transfer::take_news() {
     return std::exchange(news_, false);
 }
 
+void Transfer::abandon(std::function<void()> on_news) {
+    abort_with("abandoned");
+    on_news_ = std::move(on_news);
+    news_ = false;
+}
+
 bool Transfer::abort_with(std::string problem) {
     problem_ = std::move(problem);
     return false;
@@ -252,7 +272,7 @@ int Transfer::info(CURLINFO what) const {
 std::string Transfer::describe(CURLcode code) const {
     const std::string detail = detail_[0] != '\0' ? detail_.data() : curl_easy_strerror(code);
     // After the request was sent, a failed second connection must not suggest that it never left.
-    const bool not_repeated = connected && !may_repeat(request_) && header_bytes_ == 0 &&
+    const bool not_repeated = connected && !may_repeat_ && header_bytes_ == 0 &&
                               (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST);
     switch (not_repeated ? CURLE_GOT_NOTHING : code) {
         case CURLE_COULDNT_RESOLVE_HOST:

@@ -43,8 +43,11 @@ public:
 
     // Whether anything has happened since the last call. Call it from the loop after `on_news`.
     bool take_news();
+    // Only while `looking_up`: nothing is sent, and the request may go. `on_news` replaces the first one.
+    void abandon(std::function<void()> on_news);
 
     std::shared_ptr<Connection> connection;
+    bool looking_up = false;
     bool connected = false;
     bool streaming = false;  // a stream has status 2xx, and the client empties the body as it comes
     HttpResponse answer{.content_type = "", .body = ""};
@@ -55,8 +58,8 @@ private:
 
     template <class Value>
     void set(CURLoption, Value);
-    void set_request();
-    void set_route();
+    void set_request(const ClientRequest&);
+    void set_route(const std::string& target);
     void set_callbacks();
     bool on_header(std::string_view line);
     bool on_body(std::string_view piece);
@@ -68,7 +71,7 @@ private:
     [[nodiscard]] std::string describe(CURLcode) const;
 
     const Destination& to_;
-    const ClientRequest& request_;
+    bool may_repeat_;
     bool stream_;
     std::function<void()> on_news_;
     bool news_ = false;

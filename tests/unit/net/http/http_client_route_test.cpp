@@ -82,6 +82,31 @@ TEST_CASE("route: a lookup that hangs blocks neither other requests, nor a cance
     CHECK(run_until(idle, [] { return blocked_lookups == 0; }));
 }
 
+TEST_CASE("route: requests that time out while a lookup hangs start no further lookups") {
+    asio::io_context loop;
+    auto client = HttpClient::create(loop, {.base_url = "http://slow.test", .proxy = ""});
+    REQUIRE(client);
+    std::vector<std::string> causes;
+    const auto note = [&](const Result<HttpResponse>& got) {
+        causes.push_back(got ? "" : failure_cause(got.error()));
+    };
+    const auto first = client->request({}, note);
+    REQUIRE(run_until(loop, [] { return blocked_lookups == 1; }));
+    client->cancel(first);
+    for (std::size_t i = 1; i <= 3; ++i) {
+        client->request({.timeout = std::chrono::milliseconds{30}}, note);
+        REQUIRE(run_until(loop, [&] { return causes.size() == i; }));
+        CHECK(causes.back() == "connection timed out");
+    }
+    CHECK(blocked_lookups == 1);
+
+    client->request({}, note);
+    lookup_permits.release(2);
+    REQUIRE(run_until(loop, [&] { return causes.size() == 4; }));
+    CHECK(causes.back() == "slow.test:80: failed to resolve host");
+    CHECK(blocked_lookups == 0);
+}
+
 TEST_CASE("route: an unknown name is unreachable") {
     const auto answer = Route{}.ask({.base_url = "http://absent.test", .proxy = ""});
     REQUIRE(!answer);
