@@ -270,6 +270,11 @@ class Traces(unittest.TestCase):
         self.assertIn("--date-order ymd", self.forecast(one_day))
         self.assert_read(one_day, "year first", requests=100, date_order="ymd")
 
+    def test_simulate_ends_with_the_trace(self) -> None:
+        longer = self.run_on(PLAIN, *SIMULATE, "--minutes", "600")
+        self.assertIn("--minutes: the trace ends after", longer.stderr)
+        self.assertEqual(json.loads(longer.stdout)["rows"], json.loads(self.run_on(PLAIN, *SIMULATE).stdout)["rows"])
+
     def test_simulate_reports_what_it_changed_or_ignored(self) -> None:
         self.assertIn("warning: --isl and --osl", self.run_on(PLAIN, *SIMULATE, "--minutes", "1", "--isl", "100").stderr)
         self.assertIn("truncated 1 of 1 ", self.run_on(table("time,isl,osl", "{s},9000000,9"), *SIMULATE, "--minutes", "1").stderr)

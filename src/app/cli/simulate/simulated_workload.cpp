@@ -98,13 +98,12 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     constexpr Seconds rest{10.0};
     const Seconds whole = end / o.speed + rest;
     workload.length = o.minutes ? Seconds{60.0 * *o.minutes} : whole;
-    if (is_url) {
-        // Traffic after the period is unknown, not idle.
-        if (workload.length > whole)
-            workload.warnings.push_back(
-                fmt::format("--minutes: the history ends after {:g} min", end.count() / o.speed / 60.0));
-        workload.length = std::min(workload.length, whole);
-    } else if (!o.minutes && whole > trace_length_most) {
+    if (workload.length > whole) {
+        // Traffic after the end is unknown, not idle.
+        workload.warnings.push_back(fmt::format("--minutes: the {} ends after {:g} min",
+                                                is_url ? "history" : "trace", end.count() / o.speed / 60.0));
+        workload.length = whole;
+    } else if (!is_url && !o.minutes && whole > trace_length_most) {
         workload.length = trace_length_most;
         workload.warnings.push_back(
             fmt::format("{}: simulating the first 24 of {:.0f} hours; use --minutes or --speed to cover more",
