@@ -170,20 +170,23 @@ RequestValues::Inferred RequestValues::choose_totals(const Sample& sample) {
     const bool beside_means = !other.unsure && !other.derived;
     if (!layout_.columns[c].unsure || beside_means) return {};
     bool whole = true;
-    SlopeTest growth;
-    std::map<std::string, std::pair<double, double>> first_rows;  // series differ in their lengths
+    PerColumn<SlopeTest> growths{};
+    PerColumn<std::map<std::string, std::pair<double, double>>> first_rows;  // series differ in their lengths
     PerColumn<double> sums{};
     for (const RawRow& row : sample) {
         const double count = requests(row).value_or(0.0);
-        const double tokens = length(row, c, count).value_or(0.0);
-        if (count == 0.0 || tokens == 0.0) continue;
-        const auto first = first_rows.try_emplace(series_of(row), count, tokens).first->second;
-        growth.add(std::log(count / first.first), std::log(tokens / first.second));
-        whole = whole && tokens == std::floor(tokens);
+        if (count == 0.0 || length(row, c, count).value_or(0.0) == 0.0) continue;
         sums[count_column] += count;
-        for (const TraceColumn each : {isl_column, osl_column})
-            sums[each] += length(row, each, count).value_or(0.0);
+        for (const TraceColumn each : {isl_column, osl_column}) {
+            const double tokens = length(row, each, count).value_or(0.0);
+            if (tokens == 0.0) continue;
+            const auto first = first_rows[each].try_emplace(series_of(row), count, tokens).first->second;
+            growths[each].add(std::log(count / first.first), std::log(tokens / first.second));
+            whole = whole && (each != c || tokens == std::floor(tokens));
+            sums[each] += tokens;
+        }
     }
+    const SlopeTest& growth = growths[c];
     const auto usual = [&](double divisor) {
         return std::ranges::all_of(std::array{isl_column, osl_column}, [&](TraceColumn each) {
             const double mean = sums[each] / divisor;
@@ -192,7 +195,9 @@ RequestValues::Inferred RequestValues::choose_totals(const Sample& sample) {
         });
     };
     if (growth.n == 0.0) return {};
-    bool totals = growth.is(1.0, 0.0) && (whole || usual(sums[count_column]));
+    // Prompts may be longer at busy times, so the outputs must not contradict them.
+    const bool level_outputs = layout_.columns[osl_column].unsure && growths[osl_column].is(0.0, 1.0);
+    bool totals = growth.is(1.0, 0.0) && !level_outputs && (whole || usual(sums[count_column]));
     bool means = growth.is(0.0, 1.0);
     if (!totals && !means) {
         totals = usual(sums[count_column]);

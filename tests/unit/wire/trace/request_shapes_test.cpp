@@ -221,6 +221,21 @@ TEST_CASE("request traces: tokens beside a count are totals if they grow with it
     }
 }
 
+TEST_CASE("request traces: means are no totals although prompts are longer at busy times") {
+    const auto read = [](int fewest) {
+        return read_shape(usage_table("date,requests,prompt_tokens,completion_tokens", [&](int i) {
+            const int level = 10 + i * 7 % 11;
+            return std::to_string(fewest * level / 10) + ',' + std::to_string(150 * level) + ',' +
+                   std::to_string(300 + i % 3);
+        }));
+    };
+    const ShapeResult busy = read(600);
+    CHECK(busy.assumes("tokens are means per request"));
+    CHECK(busy.rows.at(0).osl == 300.0);
+    // With few requests per row, both readings give usual lengths.
+    CHECK(read(10).failure().find("is ambiguous") != std::string::npos);
+}
+
 TEST_CASE("request traces: totals are recognized although a rare model has the long requests") {
     const ShapeResult result =
         read_shape(usage_table("date,model,requests,prompt_tokens,completion_tokens", [](int i) {
