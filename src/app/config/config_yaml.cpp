@@ -227,8 +227,8 @@ std::string plain_text(std::string_view text) {
     std::string plain;
     while (!text.empty()) {
         const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
-        if (!line.substr(std::min(line.find_first_not_of(' '), line.size())).starts_with("```"))
-            plain += line;
+        const std::string_view start = line.substr(std::min(line.find_first_not_of(' '), line.size()), 3);
+        if (start != "```" && start != "~~~") plain += line;
         text.remove_prefix(line.size());
         if (text.empty()) break;
         plain += '\n';

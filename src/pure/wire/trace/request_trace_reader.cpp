@@ -43,18 +43,17 @@ std::string_view binary_kind(std::string_view start) {
 }
 
 // Explains text that is often mistaken for a request trace. Empty for other lines.
-std::string_view explain_other_text(std::string_view line) {
+std::string explain_other_text(std::string_view line) {
     const auto has = [line](std::string_view text) { return line.find(text) != std::string_view::npos; };
+    const std::string history = " from Prometheus: dynaplan simulate http://HOST:9090 --period 7d";
     if (has(" HTTP/1.") || has(" HTTP/2"))
         return "this is an HTTP access log, which has no token counts; log each request as JSON with its "
-               "time, "
-               "prompt_tokens and completion_tokens, or read the engines' metrics from Prometheus: dynaplan "
-               "simulate "
-               "http://HOST:9090 --period 7d";
+               "time, prompt_tokens and completion_tokens, or read the engines' metrics" +
+               history;
     if (line.starts_with("# TYPE "))
-        return "this is a page of metrics, which has no history; read that from Prometheus: dynaplan "
-               "simulate "
-               "http://HOST:9090 --period 7d";
+        return "this is a page of metrics, which has no history; read that" + history;
+    if (has("generation throughput: ") || has("gen throughput (token/s): "))
+        return "this is an engine's log, which has no single requests; read the engines' metrics" + history;
     return {};
 }
 

@@ -9,6 +9,7 @@ namespace dynaplan::app {
 TEST_CASE("target file: a pasted file gives the same targets and roles") {
     for (const char* text : {"- targets: [\"a:1\"]\n  labels: {role: prefill}\n",
                              "- targets: [\"a:1\"]\r  labels: {role: prefill}\r",
+                             "~~~yaml\n- targets: [\"a:1\"]\n  labels: {role: prefill}\n~~~\n",
                              "```yaml\r\n- targets: [\"a:1\"]\r\n  labels: {Role: \"Prefill \"}\r\n```"}) {
         CAPTURE(text);
         const auto targets = parse_target_file(text);

@@ -349,6 +349,10 @@ TEST_CASE("request traces: a file that cannot be a trace is named") {
     CHECK(names("192.0.2.1 - - [21/Apr/2026:08:00:00 +0000] \"POST /v1/completions HTTP/1.1\" 200 9\n",
                 "access log"));
     CHECK(names("[2026-04-21T08:00:00.000Z] \"POST /v1/completions HTTP/2\" 200 -\n", "access log"));
+    CHECK(names("INFO 04-21 08:00:00 Engine 000: Avg generation throughput: 20.0 tokens/s, Running: 1 reqs\n",
+                "engine's log"));
+    CHECK(names("[2026-04-21 08:00:00] Decode batch, #running-req: 1, gen throughput (token/s): 9.5\n",
+                "engine's log"));
     CHECK(names("# HELP up Up.\n# TYPE up gauge\nup 1\n", "page of metrics"));
     CHECK(names("1776758400,900,9\n", "--header-line 0"));
     CHECK(names(
