@@ -277,6 +277,11 @@ class Verdict(HistoryCase):
                              "--set", "max_gpu_budget=2")
         self.assertRegex(done.stdout.splitlines()[-1], "misses the targets too often.*max_gpu_budget")
 
+    def test_a_budget_that_was_not_reached_is_not_blamed(self) -> None:
+        done = self.dynaplan("simulate", "constant", "--rate", "15", "--osl", "50", "--minutes", "4", "--seeds", "1",
+                             "--set", "max_gpu_budget=100", "--prefill", "1", "--startup", "600")
+        self.assertRegex(done.stdout.splitlines()[-1], "misses the targets too often to compare costs. Check the startup time")
+
 
 class OtherServers(HistoryCase):
     def server(self, body: bytes = NO_SERIES, status: int = 200, location: str = "", tls: ssl.SSLContext | None = None) -> tuple[str, list]:

@@ -126,7 +126,8 @@ FleetResult result_of(const ordered_json& row) {
             row["attainment"].get<double>()};
 }
 
-void add_baselines(ordered_json& out, const Comparison::Baselines& b, const std::vector<Input>& inputs) {
+void add_baselines(ordered_json& out, const Comparison::Baselines& b, bool at_budget,
+                   const std::vector<Input>& inputs) {
     const ordered_json hpa = hpa_row(b.hpa);
     const ordered_json fixed = static_row("best static fleet", b.best_static);
     const ordered_json oracle = row_of("clairvoyant schedule", b.clairvoyant);
@@ -143,7 +144,7 @@ void add_baselines(ordered_json& out, const Comparison::Baselines& b, const std:
     }
     const ScalingVerdict v =
         judge_scaling(result_of(rows[0]), result_of(static_row("static fleet", b.comparable_static)),
-                      result_of(hpa), result_of(ample).attainment, inputs);
+                      result_of(hpa), result_of(ample).attainment, at_budget, inputs);
     ordered_json verdict{{"outcome", v.outcome},
                          {"text", fmt::format("{}", fmt::join(v.sentences, " "))},
                          {"sentences", v.sentences}};
@@ -234,11 +235,12 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
         out["rows"].push_back(row_of(p.name, p.outcomes));
         out["rows"].back()["policy"] = true;
     }
-    if (reached_budget(setup, comparison.policies.front().outcomes))
+    const bool at_budget = reached_budget(setup, comparison.policies.front().outcomes);
+    if (at_budget)
         out["notes"].push_back(
             fmt::format("{} reached max_gpu_budget ({} GPUs); --set max_gpu_budget=-1 removes this limit",
                         comparison.policies.front().name, setup.planner.max_gpu_budget));
-    if (comparison.baselines) add_baselines(out, *comparison.baselines, s.remarks.inputs);
+    if (comparison.baselines) add_baselines(out, *comparison.baselines, at_budget, s.remarks.inputs);
     return line_of(out) + "\n";
 }
 

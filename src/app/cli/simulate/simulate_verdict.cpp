@@ -47,7 +47,7 @@ double ScalingVerdict::saving(const FleetResult& other) const {
 }
 
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable, const std::vector<Input>& inputs) {
+                             double reachable, bool at_budget, const std::vector<Input>& inputs) {
     ScalingVerdict verdict{policy, fixed, hpa};
     const auto cheaper = [&](const FleetResult& r) {
         return r.gpu_hours <= (1.0 - worthwhile_saving) * fixed.gpu_hours;
@@ -64,9 +64,9 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
             100.0 * reachable);
     } else if (policy.attainment < failing_share * reachable) {
         verdict.outcome = "misses_targets";
-        conclusion =
-            "This configuration misses the targets too often to compare costs. Check max_gpu_budget, which "
-            "does not limit the baselines, and the startup time.";
+        conclusion = fmt::format(
+            "This configuration misses the targets too often to compare costs. Check {}the startup time.",
+            at_budget ? "max_gpu_budget, which does not limit the baselines, and " : "");
     } else if (!cheaper(policy)) {
         verdict.outcome = "does_not_pay";
         conclusion =

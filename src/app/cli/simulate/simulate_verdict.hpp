@@ -31,6 +31,6 @@ struct ScalingVerdict {
 
 // `fixed` is the cheapest comparable static fleet. `reachable` is the attainment with ample capacity.
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable, const std::vector<Input>& inputs);
+                             double reachable, bool at_budget, const std::vector<Input>& inputs);
 
 }  // namespace dynaplan::app

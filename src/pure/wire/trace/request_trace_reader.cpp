@@ -229,7 +229,7 @@ private:
             return reject(number,
                           "the file is " + std::string{kind} + "; convert it to CSV or JSONL in UTF-8");
         } else if (const auto other = explain_other_text(text); !other.empty()) {
-            accept(tl::unexpected{LayoutMismatch{2, std::string{other}}}, number);
+            accept(tl::unexpected{LayoutMismatch{2, other}}, number);
         } else {
             accept(bracket ? tl::unexpected{LayoutMismatch{1, "invalid JSON: " + quote_cell(text)}} : header,
                    number);
