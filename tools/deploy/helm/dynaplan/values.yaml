@@ -24,7 +24,7 @@ replicas: 1
 
 # The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/reference/configuration.md.
 # Helm checks its names, types and ranges, unless extraArgs has --allow-unknown. `dynaplan config check` also checks
-# the rules between fields.
+# the rules between fields, and the range of a decimal in --set, which Helm passes as text.
 config:
   journal:
     # Per replica. It must fit in the volume, or in the node's ephemeral storage.
