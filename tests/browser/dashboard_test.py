@@ -99,8 +99,8 @@ class Dashboard(unittest.TestCase):
         browser.until(BLOCKING, lambda text: f":{engines[-1].port} (rank 0) is overloaded" in text)
 
     def test_a_decision_appears_while_one_looks_and_its_end_too(self) -> None:
-        browser = self.enter(Browser())  # first, so that the planner does not decide during a slow start
-        engines, planner = self.fleet()
+        browser = self.enter(Browser())
+        engines, planner = self.fleet("max_endpoint=4")  # on a busy machine, a burst of late FPMs would scale it up early
         browser.visit(f"http://{planner.url}/")
         engines.started()
         browser.until(f"{STATE} === 'live'")
@@ -109,6 +109,7 @@ class Dashboard(unittest.TestCase):
         tiles = browser.until(TILES, lambda tiles: tiles["ITL (estimated)"][1] == "good" and tiles["Decode replicas"] == ["4 / 4", "good"])
         self.assertEqual(tiles["GPUs"][0], "4 / 32")
         engines.breach()
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"max_endpoint": 32})[0], 200)
         code, decision = planner.call("GET", "/v1/decisions/next?after=-1&wait=20s")
         self.assertEqual(code, 200)
         engines.calm()
