@@ -21,7 +21,9 @@ def table_below(heading: str, page: str = PAGE) -> list[list[str]]:
 def words_of(function: str, path: str) -> set[str]:
     """What a to_string() of this type may answer."""
     body = re.search(rf"string_view to_string\({function}[^)]*\) {{\n(.*?)\n}}", (ROOT / path).read_text(), re.S)[1]
-    return set(re.findall(r'return "(\w+)"', body))
+    words = set(re.findall(r'"(\w+)"', body))
+    assert words, function
+    return words
 
 
 class Troubleshooting(unittest.TestCase):
