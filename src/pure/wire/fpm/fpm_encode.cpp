@@ -24,7 +24,11 @@ public:
     }
     void operator()(std::string_view name, double value) {
         text(name);
-        packer_.pack_double(value);
+        if (value == 0x1p64) {  // msgpack-c would cast it to uint64_t, which cannot hold it
+            sink_.write("\xcb\x43\xf0\0\0\0\0\0\0", 9);
+        } else {
+            packer_.pack_double(value);
+        }
     }
     void operator()(std::string_view name, std::string_view value) {
         text(name);
