@@ -61,7 +61,7 @@ class ShownCommands(unittest.TestCase):
     @classmethod
     def shell(cls, command, url=""):
         done = subprocess.run(manual.isolated(command, url), shell=True, cwd=cls.directory, env=manual.environment(), input=STEPS,
-                              capture_output=True, text=True, timeout=manual.TIMEOUT_S)
+                              capture_output=True, text=True, timeout=5 * manual.TIMEOUT_S)  # simulations are slow under sanitizers
         assert done.returncode == 0, f"{command}: exit status {done.returncode}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
         return done
 

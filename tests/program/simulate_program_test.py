@@ -34,7 +34,7 @@ class SimulateProgram(unittest.TestCase):
         cls.scratch.cleanup()
 
     def simulate(self, *words: str, code: int = 0) -> subprocess.CompletedProcess:
-        done = subprocess.run([DYNAPLAN, "simulate", *words], cwd=self.folder, capture_output=True, text=True, timeout=110)
+        done = subprocess.run([DYNAPLAN, "simulate", *words], cwd=self.folder, capture_output=True, text=True, timeout=600)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done
 
