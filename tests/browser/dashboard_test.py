@@ -60,7 +60,8 @@ class Dashboard(unittest.TestCase):
 
     def fleet(self, *settings: str) -> tuple[Engines, Planner]:
         engines = self.enter(Engines(LOAD, "--engines", "4", "--rate", "100"))
-        planner = self.enter(Planner(DYNAPLAN, self.path, engines.endpoints(), *SETTINGS, *settings))
+        # On a busy machine, a burst of late FPMs would otherwise cause a scale-up that no test asked for.
+        planner = self.enter(Planner(DYNAPLAN, self.path, engines.endpoints(), *SETTINGS, "itl=400", "max_endpoint=4", *settings))
         return engines, planner
 
     def scraped_fleet(self, engines: list[FakeVllm], *settings: str) -> Browser:
@@ -100,7 +101,7 @@ class Dashboard(unittest.TestCase):
 
     def test_a_decision_appears_while_one_looks_and_its_end_too(self) -> None:
         browser = self.enter(Browser())
-        engines, planner = self.fleet("max_endpoint=4")  # on a busy machine, a burst of late FPMs would scale it up early
+        engines, planner = self.fleet("itl=40")
         browser.visit(f"http://{planner.url}/")
         engines.started()
         browser.until(f"{STATE} === 'live'")
