@@ -19,7 +19,8 @@ std::string try_schedule(std::string_view text) {
         return first.field == "duration_s" ? ""
                                            : one_line_problem(first.message);  // that one quotes its input
     }
-    const auto range = schedule::next_range(*entry, TimePoint{});
+    // Times begin in 1970. A single event can be that early, but a cron range in progress must not be.
+    const auto range = schedule::next_range(*entry, at_seconds(entry->cron ? 2e9 : 0.0));
     if (!range) return "a valid schedule without a range";
     if (range->end <= range->begin) return "an empty range";
     return schedule::parse_time(schedule::format_time(range->begin), {}) == range->begin
