@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "default_preset.hpp"
-#include "support/scraping_planner.hpp"
+#include "support/capacity_estimates.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::sim;
@@ -66,6 +66,25 @@ TEST_CASE(
             CHECK(scraped.violations.empty());
             CHECK(scraped.card.requests.attainment > fpms.requests.attainment - 0.05);
             CHECK(scraped.card.gpu_hours < 1.15 * fpms.gpu_hours);
+        }
+    }
+}
+
+TEST_CASE("pipeline: a few scrapes without a prompt do not lower the capacity estimate") {
+    Setup s = fpm_only(Mode::agg, 0.0, 2);
+    s.fleet.traffic.isl.mean = 500.0;
+    s.fleet.traffic.osl.mean = 60.0;
+    trial::Setup setup{s.fleet, s.planner, {}, Seconds{300}};
+    const double capacity = support::measured_capacity(setup, 1) / 2.0;
+    // One second in 20 to 150 has no arrival at an engine.
+    for (const double rate : {6.0, 8.0, 10.0}) {
+        setup.fleet.traffic.load.rate = rate;
+        for (const auto style : {support::PageStyle::vllm, support::PageStyle::sglang}) {
+            const std::vector<double> estimates = support::capacity_estimates(setup, style, 1);
+            INFO(rate, " requests/s, style ", static_cast<int>(style));
+            REQUIRE(!estimates.empty());
+            CHECK(estimates.front() > 0.6 * capacity);
+            CHECK(estimates.back() < 1.25 * capacity);
         }
     }
 }

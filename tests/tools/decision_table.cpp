@@ -17,7 +17,7 @@
 #include "app/cli/config_flags.hpp"
 #include "app/cli/simulate/simulate_runs.hpp"
 #include "app/input/files.hpp"
-#include "support/scraping_planner.hpp"
+#include "support/capacity_estimates.hpp"
 #include "tools/decision_loads.hpp"
 
 namespace {
@@ -39,6 +39,7 @@ struct Options {
     std::int64_t threads = 0;
     double size = 1.0;
     bool scrapes = false;
+    bool capacity = false;
 };
 
 // Means over the seeds.
@@ -225,6 +226,39 @@ void compare_scrapes(const std::vector<Case>& cases, std::uint64_t seeds) {
     }
 }
 
+// Runs two replicas of each decode or aggregated engine at a share of what they can serve.
+void compare_capacity(const std::vector<Case>& cases) {
+    fmt::print(
+        "Estimated over measured capacity of a replica, as the lowest / median / highest of the ticks:\n\n");
+    fmt::print("| fleet | input, output | utilization | FPMs | vLLM pages |\n|---|---|---|---|---|\n");
+    for (const Case& c : cases) {
+        if (c.load != cases.front().load) continue;
+        trial::Setup setup = c.setups[fpm_only];
+        setup.length = Seconds{300.0};
+        setup.fleet.dialect = {};
+        setup.fleet.role.prefill.replicas = 40;
+        setup.fleet.role.decode.replicas = 2;
+        const auto replicas = static_cast<double>(setup.fleet.role.decode.replicas);
+        for (const auto& [isl, osl] : {std::pair{3000.0, 300.0}, {500.0, 60.0}}) {
+            setup.fleet.traffic = {};
+            setup.fleet.traffic.isl = {isl, 0.5, 30'000};
+            setup.fleet.traffic.osl = {osl, 0.5, 4'000};
+            const double served = support::measured_capacity(setup, 1);
+            for (const double share : {0.01, 0.1, 0.5, 0.8}) {
+                setup.fleet.traffic.load.rate = share * served;
+                fmt::print("| {} | {:g}, {:g} | {:g}% |", c.fleet, isl, osl, 100.0 * share);
+                for (const auto& style : {{}, std::optional{support::PageStyle::vllm}}) {
+                    const std::vector<double> v = support::capacity_estimates(setup, style, 1);
+                    const double factor = replicas / served;
+                    fmt::print(" {:.2f} / {:.2f} / {:.2f} |", factor * v.at(0), factor * v[v.size() / 2],
+                               factor * v.back());
+                }
+                fmt::print("\n");
+            }
+        }
+    }
+}
+
 bool selected(const std::vector<std::string>& prefixes, const std::string& name) {
     return prefixes.empty() ||
            std::ranges::any_of(prefixes, [&](const std::string& p) { return name.starts_with(p); });
@@ -251,10 +285,9 @@ int run(const Options& o) {
         }
     }
     if (cases.empty()) return complain("--only and --fleet select nothing");
-    if (o.scrapes) {
-        compare_scrapes(cases, o.seeds);
-        return 0;
-    }
+    if (o.scrapes) compare_scrapes(cases, o.seeds);
+    if (o.capacity) compare_capacity(cases);
+    if (o.scrapes || o.capacity) return 0;
     std::vector<app::Job> jobs;
     jobs.reserve(cases.size());
     for (Case& c : cases) jobs.emplace_back([&c, &o] { measure(c, o.seeds); });
@@ -279,6 +312,7 @@ int main(int argc, char** argv) try {
     app.add_option("--threads", o.threads, "Cases at a time; default: one per processor");
     app.add_option("--size", o.size, "Multiplies all request rates")->check(CLI::Range(0.01, 100.0));
     app.add_flag("--scrapes", o.scrapes, "Compare scrapes of 1 s with FPMs instead");
+    app.add_flag("--capacity", o.capacity, "Compare capacity estimates with measured capacity instead");
     CLI11_PARSE(app, argc, argv);
     return run(o);
 } catch (const std::exception& error) {

@@ -31,6 +31,12 @@ public:
 
     [[nodiscard]] const PassFit& with_prefill() const { return prefill_.fit; }
     [[nodiscard]] const PassFit& without_prefill() const { return decode_.fit; }
+    // The fit that splits a decode pass into fixed cost and work. A busy aggregated engine has too few passes
+    // without prefill for that, and the mean passes of a scraped one nearly always have a share of a prompt.
+    [[nodiscard]] const PassFit& for_decode() const {
+        const bool enough = !prefill_.fit.ready() || 4 * decode_.store.size() >= prefill_.store.size();
+        return decode_.fit.ready() && enough ? decode_.fit : prefill_.fit;
+    }
     [[nodiscard]] const PassFit& fit_for(const PassShape& s) const {
         return s.has_prefill() ? prefill_.fit : decode_.fit;
     }

@@ -22,11 +22,6 @@ double prompt_time(const model::PassFit& fit, double tokens, double context, dou
     return chunks * fit({tokens / chunks, tokens / chunks * context});
 }
 
-// Under heavy load an aggregated engine has no pass without prefill.
-const model::PassFit& decode_fit(const model::PassModel& model) {
-    return model.without_prefill().ready() ? model.without_prefill() : model.with_prefill();
-}
-
 }  // namespace
 
 void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate,
@@ -43,7 +38,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     if (kind != EngineKind::decode && model.with_prefill().ready() && mix.tokens > 0.0)
         update_prefill(model.with_prefill(), mix, targets.ttft);
     if (kind != EngineKind::prefill) {
-        const model::PassFit& fit = decode_fit(model);
+        const model::PassFit& fit = model.for_decode();
         // Engines that have only been seen full must not make the target look unreachable.
         double most = mix.busy / mix.passes;
         if (!model.without_prefill().fixed_measured() && most > targets.pass)
@@ -175,7 +170,7 @@ Work predicted_work(EngineKind kind, const model::PassModel& model, const Engine
         w.passes += decode_passes / batch;
         w.first_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[0] / batch);
         w.second_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[1] / batch);
-        w.busy += decode_passes / batch * decode_fit(model)({0.0, 0.0, batch, batch * context});
+        w.busy += decode_passes / batch * model.for_decode()({0.0, 0.0, batch, batch * context});
     }
     return w;
 }
