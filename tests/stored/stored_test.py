@@ -79,8 +79,10 @@ PACKED = {
     "v10-prefixed/fpm-disagg": Learned(983, 161, 3, {"prefill": 165, "decode": 196}, {"prefill": 5.0, "decode": 5.0}),
     "v10-pipeline-4/fpm-disagg": Learned(1616, 157, 4, {"prefill": 172, "decode": 200}, {"prefill": 5.0, "decode": 5.0}),
     "v10-pipeline-5/scraped-agg": Learned(423, 112, 4, {"decode": 148}, {"decode": 6.0}),
+    "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
 }
 PACKED_SHA256 = {
+    "v10-pipeline-6": "669ed0939b88570eaf7c67eed83bcc996e8c96b4ab548aa366657ee3d7b2da51",
     "v10-pipeline-5": "b4ac96e8e60fa65bd7e36a51b87ec8ec711f332f0440232f62aa4963d7b88c58",
     "v10-pipeline-4": "6ef3da08046ebd68f9caf90994f947c3a317450694e49d5eb8fc75e305485f92",
     "v10-prefixed": "ba11418e085b6b131742bcb0921bebb454585ca896c71f8712695d7045d4f6b6",
