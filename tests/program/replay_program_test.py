@@ -237,14 +237,15 @@ class Traces(Case):
 class BadTraces(Case):
     def test_unreadable_files_are_1_and_the_rest_is_processed(self) -> None:
         trace = self.write("t.jsonl", decode_trace())
-        bomb = gzip.compress(b"\n" * (1 << 20)) * 200
+        bomb = gzip.compress((b" " * 4095 + b"\n") * 256) * 200
         bad = {"missing": self.path("missing"), "directory": str(self.folder), "empty": self.write("empty", b"")}
         for name, path in bad.items():
             with self.subTest(name):
                 told = self.run_program("replay", path, code=1).stderr
                 self.assertIn(path, told)
                 self.assertEqual(self.replay(trace, path, code=1)["summary"]["fpm"]["taken"], 300)
-        self.assertIn("nothing to replay", self.run_program("replay", self.write("bomb.gz", bomb), code=1).stderr)
+        told = self.run_program("replay", self.write("bomb.gz", bomb), code=1).stderr
+        self.assertRegex(told, "decompression limit exceeded.*\n.*nothing to replay")
 
     def test_binary_rubbish_is_refused_and_counted(self) -> None:
         rubbish = bytes(range(256)) * 64
