@@ -113,7 +113,7 @@ class SimulateProgram(unittest.TestCase):
         self.assertGreater(itl()[2], itl("--router", "least-backlog")[2])
         self.assertLess(itl("--accept-length", "2.5")[0], itl()[0] / 2)
 
-    def test_ranks_of_a_trace_do_not_wait_for_each_other_twice(self) -> None:
+    def test_ranks_of_a_trace_wait_once_for_each_prompt(self) -> None:
         def line(rank: int, prefill: int, seconds: float) -> str:
             work = {"sum_prefill_tokens": prefill, "num_decode_requests": 8}
             fpm = {"worker_id": "a", "dp_rank": rank, "wall_time": seconds, "scheduled_requests": work}
@@ -121,10 +121,11 @@ class SimulateProgram(unittest.TestCase):
 
         (self.folder / "ranks.jsonl").write_text("".join(line(rank, 3000 * (step % 40 == 10 * rank), 0.02 if step % 10 else 0.2)
                                                          for step in range(400) for rank in range(4)))
-        exact, in_step = (self.result("constant", *QUICK, "--set", "mode=agg", "--engine-trace", "ranks.jsonl", "--dialect", dialect,
-                                      "--rate", "2", "--set", "pause_decode=true") for dialect in ("exact", "sglang"))
-        self.assertEqual((exact["inputs"]["decode.dp_ranks"]["value"], exact["inputs"]["decode.num_gpu"]["value"]), (4, 4))
-        self.assertAlmostEqual(in_step["rows"][0]["itl_ms"][0] / exact["rows"][0]["itl_ms"][0], 1, delta=0.1)
+        for dialect, rate in (("exact", 0.5), ("exact", 2), ("sglang", 2)):
+            said = self.result("constant", *QUICK, "--set", "mode=agg", "--engine-trace", "ranks.jsonl", "--dialect", dialect,
+                               "--rate", str(rate), "--osl", "100", "--decode", "1", "--set", "pause_decode=true")
+            self.assertEqual((said["inputs"]["decode.dp_ranks"]["value"], said["inputs"]["decode.num_gpu"]["value"]), (4, 4))
+            self.assertAlmostEqual(said["rows"][0]["itl_ms"][0] * (1 - 0.18 * rate) / 20, 1, delta=0.2, msg=(dialect, rate))
 
     def test_autoscaling_pays_for_a_short_peak(self) -> None:
         rates = [1] * 5 + [1.5, 2, 3, 4, 5, 6, 7, 7, 6, 4, 2] + [1] * 30

@@ -1,5 +1,8 @@
 // Pass times learned from the FPMs of a real engine. Passes without prefill have one model, and the time that
 // prefill adds to a pass has another.
+//
+// Ranks that run in step all report the time of the slowest. Their waits grow with the load, so only the
+// largest pass of each step is learned, and the simulated ranks wait for each other.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +27,7 @@ struct RecordedPasses {
     std::optional<BinnedTime> decode;
     std::optional<BinnedTime> prefill;
     std::int64_t ranks = 1;  // of the worker with the most
+    bool in_step = false;    // otherwise the times include any waits
 
     [[nodiscard]] Seconds typical(const Work& work) const;
     [[nodiscard]] Seconds draw(const Work& work, Random& random) const;
@@ -51,11 +56,25 @@ private:
         std::vector<Pass> kept;
         std::uint64_t seen = 0;
     };
+    struct Sample {
+        void add(const Pass&);
+        Reservoir decode;
+        Reservoir prefill;
+        Random random{1};
+    };
+    // Consecutive passes of different ranks of a worker that took equally long.
+    struct Step {
+        Pass largest;
+        std::int64_t fewest_tokens = 0;  // of prefill
+        std::set<std::int64_t> ranks;
+    };
+    void add_to_step(const Fpm&, const Pass&);
 
     std::map<std::pair<std::string, std::int64_t>, std::int64_t> passes_of_engine_;
-    Reservoir decode_;
-    Reservoir prefill_;
-    Random random_{1};
+    std::map<std::string, Step> steps_;
+    Sample passes_;
+    Sample largest_;           // of each step
+    std::uint64_t waits_ = 0;  // steps in which a rank had less than half of another's prefill
 };
 
 }  // namespace dynaplan::sim

@@ -89,6 +89,29 @@ TEST_CASE("recorded passes: an engine reproduces the noise and the stalls") {
     CHECK(std::abs(std::sqrt(squares / count) - 0.05) < 0.01);
 }
 
+TEST_CASE("recorded passes: ranks are in step if they take as long as the one with a prompt") {
+    for (const bool in_step : {true, false}) {
+        Random random{7};
+        PassLearner learner;
+        for (std::int64_t step = 0; step < 2000; ++step) {
+            const std::int64_t prefilling = step % 4 == 0 ? step / 4 % 3 : -1;
+            for (std::int64_t rank = 0; rank < 3; ++rank) {
+                const bool slow = rank == prefilling || (in_step && prefilling >= 0);
+                Fpm fpm = fpm_of({rank == prefilling ? 1000 : 0, 4, 400},
+                                 (slow ? 0.1 : 0.01) * random.lognormal(0.01));
+                fpm.dp_rank = rank;
+                learner.add(fpm);
+            }
+        }
+        const auto passes = learner.learn(Mode::agg).value();
+        CAPTURE(in_step);
+        CHECK(passes->in_step == in_step);
+        double seconds = 0.0;
+        for (int i = 0; i < 1000; ++i) seconds += passes->draw({0, 4, 400}, random).count();
+        CHECK(std::abs(seconds - 10.0) < 0.5);
+    }
+}
+
 TEST_CASE("recorded passes: a missing kind of pass is an error only in modes that need it") {
     PassLearner prefill;
     PassLearner decode;

@@ -149,8 +149,7 @@ private:
             {from_.flag("--dp-ranks", r.engine.dp_ranks),
              from_.measured<std::int64_t>([&](const Measurements& m) { return m.dp_ranks[role]; }),
              {traced_ranks, InputOrigin::measured, "FPM trace"}});
-        // The times of several ranks already include their waiting for each other.
-        if (traced_ranks > 1) fleet_.dialect.ranks_in_step = false;
+        if (traced_ranks > 1) fleet_.dialect.ranks_in_step = speed.time.recorded->in_step;
         r.startup.typical = Seconds{
             choose<double>(name + ".startup_s", "--startup",
                            {{o_.startup_s, InputOrigin::flag},
