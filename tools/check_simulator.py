@@ -29,7 +29,7 @@ STATIC = {"minimax-mooncake": "2 3 5", "dense-azure": "4 5 7", "disagg-wave": "2
 
 
 def simulate(program: Path, folder: Path, run: Run) -> tuple[float, float]:
-    """Gives `simulate` what a user knows: requests, FPMs, engine limits, start-up time and two measured means."""
+    """Gives `simulate` what a user knows: requests, FPMs, engine limits, router, start-up time and two measured means."""
     s = SCENARIOS[run.scenario]
     fleet = json.loads((folder / f"{run.scenario}.fleet.json").read_text())
     limits = {name: value for name, value in fleet["capabilities"].items() if name.startswith("max_")}
@@ -39,6 +39,8 @@ def simulate(program: Path, folder: Path, run: Run) -> tuple[float, float]:
     prefill, decode = replicas(run.setting or s.start)
     flags = {"config": json.dumps(config), "engine-trace": folder / f"{run.scenario}.fpm.jsonl", "startup": s.startup_s,
              "prefill": prefill, "decode": decode, "kv-hit-rate": fleet["kv_hit_rate"], "seeds": 1}
+    if s.router == "kv_router":
+        flags["router"] = "least-backlog"
     if nextn := fleet["capabilities"]["speculative_nextn"]:
         flags |= {"accept-length": fleet["accept_length"], "set": f"speculative_nextn={nextn}"}
     done = subprocess.run([program, "simulate", folder / "requests" / f"{run.scenario}.jsonl", "--no-baselines", "--json",
