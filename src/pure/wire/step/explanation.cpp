@@ -145,10 +145,10 @@ std::string rate_of_load(const RoleWhy& y, double load) {
     if (!y.demand_rps || !y.engine_rps) return "";
     constexpr double equal_share = 0.05;
     const double rps = load * *y.engine_rps;
-    if (std::abs(rps - *y.demand_rps) <= equal_share * rps)
-        return " (" + brief(*y.demand_rps) + " requests/s)";
-    return " (the work of " + brief(rps) + " requests/s, as a mean over up to 2 minutes; arrivals within " +
-           "policy.averages_window_s are " + brief(*y.demand_rps) + " requests/s)";
+    std::string arrivals = " (" + brief(*y.demand_rps) + " requests/s)";
+    if (std::abs(rps - *y.demand_rps) <= equal_share * rps) return arrivals;
+    return ", the work of " + brief(rps) + " requests/s as a mean over up to 2 minutes, " +
+           "which differs from the arrivals within policy.averages_window_s" + arrivals;
 }
 
 std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
