@@ -71,6 +71,7 @@ TEST_CASE("explanations: the figures of a tick agree, or the text names their wi
             if (says(text, "the work of ")) {
                 ++named_windows;
                 CHECK(about(after(text, "the work of "), rate));
+                CHECK(says(text, "as a mean over up to 2 minutes"));
                 CHECK(says(text, "the arrivals within policy.averages_window_s ("));
             } else {
                 ++equal_rates;
