@@ -11,6 +11,7 @@
 
 #include <array>
 #include <chrono>
+#include <cmath>
 #include <cstdint>
 #include <cstring>
 #include <deque>
@@ -214,6 +215,9 @@ public:
     [[nodiscard]] bool ok() const { return ok_; }
     [[nodiscard]] bool at_end() const { return ok_ && rest_.empty(); }
     void fail() { ok_ = false; }
+    // From here on, a number that is not finite is read as 0, and counted.
+    void repair_numbers() { repairs_ = true; }
+    [[nodiscard]] std::size_t repaired() const { return repaired_; }
 
     template <Plain T>
     void plain(T& v) {
@@ -226,6 +230,12 @@ public:
             v = rest_[0] != 0;
         } else {
             std::memcpy(&v, rest_.data(), sizeof(T));
+        }
+        if constexpr (std::is_floating_point_v<T>) {
+            if (repairs_ && !std::isfinite(v)) {
+                v = T{};
+                ++repaired_;
+            }
         }
         rest_.remove_prefix(sizeof(T));
     }
@@ -261,6 +271,8 @@ private:
 
     std::string_view rest_;
     bool ok_ = true;
+    bool repairs_ = false;
+    std::size_t repaired_ = 0;
 };
 
 }  // namespace dynaplan

@@ -85,6 +85,8 @@ struct PlannerConfig {
     PerRole<Capabilities> capabilities;
 
     Policy policy;
+    // The bits of the pipeline's rules that an ablation run leaves out. No configuration field sets it.
+    std::uint64_t rules_left_out = 0;
 
     [[nodiscard]] bool easy() const { return optimization_target != OptimizationTarget::sla; }
     // Demand is read from engines' reports between two readings of the traffic. Decode engines alone see no

@@ -7,7 +7,11 @@ namespace dynaplan {
 
 std::string_view to_string(DemandBasis basis) {
     return enum_name(basis, {"unknown", "idle", "measured", "saturation", "recurrence", "predictor",
-                             "traffic", "unserved"});
+                             "traffic", "unserved", "bursts"});
+}
+
+std::string_view to_string(Symptom symptom) {
+    return enum_name(symptom, {"rejections", "queue", "late_requests", "saturation", "traffic_count"});
 }
 
 std::string_view to_string(Bottleneck bottleneck) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/engine.hpp"
 #include "core/reasons.hpp"
@@ -22,7 +23,8 @@ enum class DemandBasis : std::uint8_t {
     recurrence,
     predictor,
     traffic,
-    unserved
+    unserved,
+    bursts
 };
 // The resource that an engine runs out of first.
 enum class Bottleneck : std::uint8_t { compute, itl, ttft, sequences, kv_cache };
@@ -36,10 +38,27 @@ std::string_view to_string(AttainmentSource);
 enum class BreachKind : std::uint8_t { ttft, itl, queue };
 std::string_view to_string(BreachKind);
 
+// A sign of shortage that the engines' work does not explain. The comments give the unit of its level.
+enum class Symptom : std::uint8_t {
+    rejections,     // share of all requests
+    queue,          // requests that wait in front of the engines
+    late_requests,  // share of the served requests
+    saturation,     // 1 while the engines run at a limit and report no queue
+    traffic_count   // share of a traffic reading that did not reach the engines
+};
+std::string_view to_string(Symptom);
+
 struct EngineBreach {
     BreachKind kind{};
     double value = 0.0;  // in ms, or in requests for `queue`
     double limit = 0.0;
+};
+
+// The parts of the forecast margin, which add up to it.
+struct MarginParts {
+    double drift = 0.0;   // for an ordinary rise
+    double rises = 0.0;   // after rises that the forecast missed
+    double losses = 0.0;  // after replicas were lost
 };
 
 // Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
@@ -52,6 +71,9 @@ struct DemandResult {
     std::optional<double> waiting{};  // requests in front of the engines; empty without a source
     std::optional<double> rejected_rps{};
     std::optional<double> margin{};  // the part of `forecast` that covers past rises and lost replicas
+    std::optional<MarginParts> margin_parts{};
+    std::optional<double>
+        burst_floor{};  // the load of recurring bursts, which the forecast does not go below
 };
 
 struct CapacityResult {
@@ -60,6 +82,9 @@ struct CapacityResult {
     std::optional<double> attainment;   // 0..1, recent SLO attainment for the targets of this role
     AttainmentSource attainment_source = AttainmentSource::estimated;
     std::optional<double> estimated_attainment{};  // from FPMs, also while `attainment` is measured
+    std::optional<double> gain{};                  // the error budget's factor on drift and headroom
+    // 0..1. A trial has shown that a replica serves only this load; `utilization` includes it.
+    std::optional<double> learned_limit{};
 };
 
 struct StageResult {
@@ -77,6 +102,20 @@ struct ScheduleResult {
     bool capacity_unknown = false;  // `rps` cannot be converted to replicas yet
 };
 
+// Replicas above the need, ordered to find out whether they cure a symptom.
+struct TrialResult {
+    Symptom symptom{};
+    double level = 0.0;
+    Replicas replicas{};
+};
+
+// A symptom that is present, and that more replicas did not cure.
+struct BaselineResult {
+    Symptom symptom{};
+    double level = 0.0;
+    TimePoint retry_at{};
+};
+
 struct Stages {
     DemandResult demand;
     CapacityResult capacity;
@@ -89,6 +128,8 @@ struct Stages {
     std::optional<TimePoint> scale_down_at{};  // if the role waits for it, and the load stays as it is
     std::optional<ScheduleResult> schedule{};
     std::optional<EngineBreach> breach{};  // of one engine, while every engine has one
+    std::optional<TrialResult> trial{};
+    std::vector<BaselineResult> baselines{};
 };
 
 }  // namespace dynaplan

@@ -101,6 +101,7 @@ std::string source_of(DemandBasis basis) {
         case DemandBasis::predictor: return "the load predictor";
         case DemandBasis::traffic: return "traffic metrics";
         case DemandBasis::unserved: return "requests that the frontend queues or rejects";
+        case DemandBasis::bursts: return "recurring bursts";
         case DemandBasis::idle: return "idle engines";
         case DemandBasis::unknown: return "incomplete data";
         case DemandBasis::measured: break;
