@@ -82,7 +82,11 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         "demand": set(),
         "sizing": {"demand"},
         "classic": {"fleet", "demand", "sizing"},
-        "pipeline": {"fleet", "demand", "sizing"},
+        "pipeline/measure": {"fleet"},
+        "pipeline/demand": {"pipeline/measure", "demand", "sizing"},
+        "pipeline/decide": {"pipeline/measure", "pipeline/demand", "fleet", "sizing"},
+        "pipeline/explain": {"pipeline/measure", "pipeline/demand", "pipeline/decide"},
+        "pipeline": {"pipeline/measure", "pipeline/demand", "pipeline/decide", "pipeline/explain", "fleet", "demand", "sizing"},
     },
 }
 # Subfolders may include the headers directly in their layer. In these layers, they may include only the listed ones.

@@ -11,11 +11,14 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/capacity.cpp', 'pipeline/cost.cpp', 'pipeline/demand.cpp', 'pipeline/evidence.cpp', 'pipeline/histogram.cpp',
-    'pipeline/pipeline_evidence.cpp', 'pipeline/hold.cpp', 'pipeline/in_flight.cpp',
-  'pipeline/limit.cpp', 'pipeline/load_series.cpp', 'pipeline/meter.cpp', 'pipeline/outcome.cpp', 'pipeline/pipeline.cpp',
-  'pipeline/pipeline_state.cpp', 'pipeline/recommend.cpp', 'pipeline/recurrence.cpp', 'pipeline/stabilize.cpp',
-  'pipeline/traffic.cpp', 'pipeline/batch_limits.cpp')
+plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_state.cpp')
+plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
+  'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp')
+plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp', 'pipeline/demand/load_series.cpp',
+  'pipeline/demand/recurrence.cpp', 'pipeline/demand/traffic.cpp')
+plan_sources += files('pipeline/decide/capacity.cpp', 'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp',
+  'pipeline/decide/recommend.cpp', 'pipeline/decide/stabilize.cpp')
+plan_sources += files('pipeline/explain/outcome.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)

@@ -11,7 +11,7 @@
 #include <doctest/doctest.h>
 
 #include "fluid_fleet.hpp"
-#include "plan/pipeline/tuning.hpp"
+#include "plan/pipeline/measure/tuning.hpp"
 #include "wire/step/explanation.hpp"
 
 using namespace dynaplan;

@@ -7,7 +7,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 // A role takes GPUs from the other one for its present load or a schedule, not for a margin or a guess.
-std::optional<Replicas> claim_of(const Course& c) {
+std::optional<Replicas> claim_of(const RoleStages& c) {
     if (!c.demand.measured || c.demand.traffic.floor || c.demand.basis == DemandBasis::saturation)
         return std::max(c.recommended.needed, c.recommended.scheduled);
     return std::max(std::optional{c.tick.replicas_for(c.capacity.engines_for(c.demand.load))},
@@ -18,29 +18,29 @@ std::optional<Replicas> claim_of(const Course& c) {
 
 TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in, PerRole<RolePlan>& plans) {
     TickResult result;
-    PerRole<Course> courses = measure(in);
-    read_traffic(scheduled, in, courses, result);
+    PerRole<RoleStages> stages = measure(in);
+    read_traffic(scheduled, in, stages, result);
     const bool requested = in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
     std::optional<double> rise;  // that a role expects, if it orders
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        Course& c = courses[role];
+        RoleStages& c = stages[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
-        if (requested && c.tick.standing == Replicas{0}) c.demand.traffic.arrivals = true;
+        if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
         s.recommend.observe(c.demand, c.tick);
         c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
         if (std::min(c.recommended.result.replicas, config_.maximum(role).value_or(Replicas{INT64_MAX})) >
-            c.tick.standing)
-            rise = std::max(rise.value_or(1.0), ratio(c.demand.lasting, c.demand.load));
+            c.tick.counted_replicas)
+            rise = std::max(rise.value_or(1.0), ratio(c.demand.load_until_next_order, c.demand.load));
     }
     PerRole<LimitInput> wanted;
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        Course& c = courses[role];
+        RoleStages& c = stages[role];
         // An order blocks the other role too, which sees the same requests.
         if (rise && c.tick.blocked > c.tick.startup / 2.0)
-            c.demand.lasting = std::max(c.demand.lasting, *rise * c.demand.load);
+            c.demand.load_until_next_order = std::max(c.demand.load_until_next_order, *rise * c.demand.load);
         if (rise) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.scale_down_at = s.stabilize.next_scale_down();
@@ -54,13 +54,13 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
                         c.recommended.scheduled};
     }
     PerRole<Limited> limited = limit(wanted, plans, config_);
-    for (const Role role : roles_) courses[role].limited = std::move(limited[role]);
-    finish(courses, scheduled, result);
+    for (const Role role : roles_) stages[role].limited = std::move(limited[role]);
+    finish(stages, scheduled, result);
     return result;
 }
 
-// Surveys the engines, and ends the measuring interval unless a breach triggered this tick early.
-PerRole<Course> Pipeline::measure(const TickInput& in) {
+// Sums up the engines, and ends the measuring interval unless a breach triggered this tick early.
+PerRole<RoleStages> Pipeline::measure(const TickInput& in) {
     const bool open = std::ranges::any_of(
         roles_, [&](Role role) { return in.restraint[role].closed == Reason::decision_pending; });
     if (ordered_at_ && !open) acknowledged_after_ = in.now - *std::exchange(ordered_at_, std::nullopt);
@@ -81,17 +81,17 @@ PerRole<Course> Pipeline::measure(const TickInput& in) {
         evidence_.close(work, in.now, config_);
         rejecting_ = busiest_role(work, in);
     }
-    PerRole<Course> courses;
+    PerRole<RoleStages> stages;
     double upstream_requests = 0.0;
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        const RoleTick& tick = courses[role].tick = tick_of(role, in);
+        const RoleTick& tick = stages[role].tick = tick_of(role, in);
         if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
         if (const auto arrivals =
                 s.demand.measure(work[role], upstream_requests, s.meter.cost(), tick, config_)) {
             traffic_.add(role, *arrivals);
-            courses[role].work = work[role];
+            stages[role].work = work[role];
             upstream_requests = s.meter.cost().requests_in(
                 work[role].queued_tokens, work[role].queued_requests + arrivals->work.rejected);
         }
@@ -100,7 +100,7 @@ PerRole<Course> Pipeline::measure(const TickInput& in) {
         measured_at_ = in.now;
         resumed_ = false;
     }
-    return courses;
+    return stages;
 }
 
 RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
@@ -114,7 +114,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.expected = counts.expected[role];
     tick.unavailable = std::min(in.restraint[role].lost + in.restraint[role].overdue,
                                 std::max(tick.ready, Replicas{tuning::replaced_most}));
-    tick.standing = tick.expected.value_or(tick.ready) - tick.unavailable;
+    tick.counted_replicas = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.gain = config_.target_utilization ? 1.0 : s.capacity.gain();
@@ -126,9 +126,9 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead = tick.startup + 2.0 * config_.load_adjustment_interval;
     tick.restraint = in.restraint[role];
-    tick.survey =
-        s.meter.survey(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
-                       role == rejecting_ && evidence_.shedding(config_));
+    tick.fleet =
+        s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
+                          role == rejecting_ && evidence_.shedding(config_));
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
     tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);
@@ -139,7 +139,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
 
 // Without throughput ticks, the pipeline keeps the predictor's windows itself.
 void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
-                            const PerRole<Course>& courses, TickResult& result) {
+                            const PerRole<RoleStages>& stages, TickResult& result) {
     const Seconds interval = config_.throughput_adjustment_interval;
     if (!window_at_) window_at_ = in.now;
     if (config_.enable_throughput_scaling ? !scheduled.run_throughput : in.now - *window_at_ < interval)
@@ -151,7 +151,7 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     PerRole<TrafficAdvisor::RoleInput> inputs;
     for (const Role role : all_roles)
         inputs[role] = {
-            has_role(config_.mode, role) ? &courses[role].tick : nullptr, &state(role).meter,
+            has_role(config_.mode, role) ? &stages[role].tick : nullptr, &state(role).meter,
             std::max(Gpus{1}, config_.gpus(role).value_or(capabilities_[role].num_gpu.value_or(Gpus{1})))};
     traffic_.close(reading, inputs, config_, result);
     apply_targets();
@@ -159,29 +159,30 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     result.itl_over_estimate = itl_audit_.close(reading.is_known() ? reading.value().itl : std::nullopt);
 }
 
-void Pipeline::finish(const PerRole<Course>& courses, const ScheduledTick& scheduled, TickResult& result) {
-    result.measured = evidence_.measured(courses[roles_.front()].tick.now);
+void Pipeline::finish(const PerRole<RoleStages>& stages, const ScheduledTick& scheduled, TickResult& result) {
+    result.measured = evidence_.measured(stages[roles_.front()].tick.now);
     // Engines behind a router that caps them measure only the requests that it lets through.
-    const bool capped = std::ranges::any_of(roles_, [&](Role role) { return courses[role].demand.capped; });
+    const bool capped = std::ranges::any_of(roles_, [&](Role role) { return stages[role].demand.capped; });
     if (auto& m = result.measured;
-        m && capped && !(m->rejected_rps > 0.0) && !evidence_.sees_entry(courses[roles_.front()].tick.now))
+        m && capped && !(m->rejected_rps > 0.0) && !evidence_.sees_entry(stages[roles_.front()].tick.now))
         m->attainment = m->attainment_min = m->attainment_max = std::nullopt;
-    feed_back(courses);
-    estimate_elsewhere(courses, result.measured);
+    feed_back(stages);
+    estimate_elsewhere(stages, result.measured);
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        const Course& c = courses[role];
-        const Survey& survey = c.tick.survey;
+        const RoleStages& c = stages[role];
+        const FleetSummary& fleet = c.tick.fleet;
         write_role(c, s.meter, evidence_, traffic_.tokens_per_pass(), config_, result);
         result.scale_down_window =
             std::max(result.scale_down_window, std::optional{s.stabilize.window(c.demand, c.tick, config_)});
-        if (survey.ttft.count > 0.0) ttft_audit_.estimated(Seconds{survey.ttft.sum / survey.ttft.count});
-        if (survey.pass.count > 0.0)
-            itl_audit_.estimated(Seconds{survey.pass.sum / survey.pass.count / traffic_.tokens_per_pass()});
+        if (fleet.ttft.count > 0.0) ttft_audit_.estimated(Seconds{fleet.ttft.sum / fleet.ttft.count});
+        if (fleet.pass.count > 0.0)
+            itl_audit_.estimated(Seconds{fleet.pass.sum / fleet.pass.count / traffic_.tokens_per_pass()});
         if (c.limited.result.replicas > c.tick.desired()) ordered_at_ = c.tick.now;
-        if (scheduled.run_throughput) traffic_.cap_floor(role, step_range(c.tick.standing, config_).second);
+        if (scheduled.run_throughput)
+            traffic_.cap_floor(role, step_range(c.tick.counted_replicas, config_).second);
     }
-    write_decision(courses, scheduled, config_, result);
+    write_decision(stages, scheduled, config_, result);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -4,8 +4,8 @@
 
 #include <vector>
 
-#include "plan/pipeline/outcome.hpp"
-#include "plan/pipeline/stabilize.hpp"
+#include "plan/pipeline/decide/stabilize.hpp"
+#include "plan/pipeline/explain/outcome.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
 
@@ -80,14 +80,14 @@ private:
         return role == Role::prefill ? prefill_ : decode_;
     }
 
-    [[nodiscard]] PerRole<Course> measure(const TickInput&);
+    [[nodiscard]] PerRole<RoleStages> measure(const TickInput&);
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
     [[nodiscard]] Role busiest_role(const PerRole<Work>&, const TickInput&) const;
     [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
-    void feed_back(const PerRole<Course>&);
-    void estimate_elsewhere(const PerRole<Course>&, const std::optional<MeasuredOutcomes>&);
-    void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Course>&, TickResult&);
-    void finish(const PerRole<Course>&, const ScheduledTick&, TickResult&);
+    void feed_back(const PerRole<RoleStages>&);
+    void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
+    void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<RoleStages>&, TickResult&);
+    void finish(const PerRole<RoleStages>&, const ScheduledTick&, TickResult&);
     void apply_targets();
     template <class Archive>
     void archive(PolicySection, Archive&);

@@ -27,18 +27,18 @@ std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
     return traffic_.counts_requests() ? std::optional{true} : std::nullopt;
 }
 
-void Pipeline::feed_back(const PerRole<Course>& courses) {
+void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
     PerRole<Misses> estimated;
     for (const Role role : roles_)
-        estimated[role] = estimated_misses(courses[role].work, courses[role].tick.survey);
+        estimated[role] = estimated_misses(stages[role].work, stages[role].tick.fleet);
     const Role entry = roles_.front();
     const double rejected =
-        ratio(courses[entry].work.rejected, courses[entry].work.requests + courses[entry].work.rejected);
+        ratio(stages[entry].work.rejected, stages[entry].work.requests + stages[entry].work.rejected);
     estimated[entry].ttft = std::max(0.0, estimated[entry].ttft - rejected);
     estimated[rejecting_].ttft = std::min(1.0, estimated[rejecting_].ttft + rejected);
     const Role slowest = estimated.decode.ttft > estimated[entry].ttft ? Role::decode : entry;
     for (const Role role : roles_) {
-        const Course& c = courses[role];
+        const RoleStages& c = stages[role];
         Misses misses = evidence_.corrected(estimated[role], c.work);
         // With one role of two, the other one may have caused a late first token.
         if (role != slowest || config_.mode == Mode::decode) misses.ttft = estimated[role].ttft;
@@ -51,18 +51,18 @@ void Pipeline::feed_back(const PerRole<Course>& courses) {
 
 // The first token also waits for a decode pass, and for what no FPM shows, such as routing and KV transfer.
 // That part is learned while nothing queues for long.
-void Pipeline::estimate_elsewhere(const PerRole<Course>& courses,
+void Pipeline::estimate_elsewhere(const PerRole<RoleStages>& stages,
                                   const std::optional<MeasuredOutcomes>& measured) {
-    const Course& entry = courses[roles_.front()];
+    const RoleStages& entry = stages[roles_.front()];
     const double elapsed = entry.work.elapsed;
     const bool breach =
-        std::ranges::any_of(roles_, [&](Role role) { return courses[role].tick.survey.breach; });
+        std::ranges::any_of(roles_, [&](Role role) { return stages[role].tick.fleet.breach; });
     calm_s_ = breach ? 0.0 : calm_s_ + elapsed;
     const double decode = config_.mode != Mode::disagg
                               ? 0.0
                               : std::min(decode_.meter.first_token_s(),
                                          tuning::first_token_passes * decode_.meter.cost().configured.pass);
-    const Spread& estimate = entry.tick.survey.ttft;
+    const Spread& estimate = entry.tick.fleet.ttft;
     if (!measured) {
         unseen_ttft_s_ = 0.0;
     } else if (measured->ttft && estimate.count > 0.0 && calm_s_ >= tuning::outcome_window_s) {

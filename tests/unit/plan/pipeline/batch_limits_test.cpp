@@ -1,4 +1,4 @@
-#include "plan/pipeline/batch_limits.hpp"
+#include "plan/pipeline/measure/batch_limits.hpp"
 
 #include <doctest/doctest.h>
 

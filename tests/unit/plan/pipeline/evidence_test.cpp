@@ -1,4 +1,4 @@
-#include "plan/pipeline/evidence.hpp"
+#include "plan/pipeline/measure/evidence.hpp"
 
 #include <random>
 

@@ -3,8 +3,8 @@
 
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/load_series.hpp"
-#include "plan/pipeline/recurrence.hpp"
+#include "plan/pipeline/demand/load_series.hpp"
+#include "plan/pipeline/demand/recurrence.hpp"
 
 using namespace dynaplan::plan::pipeline;
 

@@ -1,0 +1,63 @@
+#include "plan/pipeline/decide/hold.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+// Missing data that forbids a scale-down.
+std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
+    if (const auto& since = tick.fleet.stalled_since)
+        return Hold{tick.role, Reason::engines_stuck, *since,
+                    *since + config.policy.engine_stuck + Seconds{tuning::memory_s}};
+    if (demand.unheard_since && !demand.traffic.idle && !tick.restraint.shrink_blocked)
+        return Hold{tick.role, Reason::engines_missing, *demand.unheard_since, std::nullopt};
+    if (const auto& since = demand.traffic.unreadable_since) {
+        // If the source stays away, FPMs alone decide.
+        const TimePoint deadline = *since + idle_time(config);
+        if (!demand.measured) return Hold{tick.role, Reason::traffic_unknown, *since, std::nullopt};
+        if (tick.now < deadline) return Hold{tick.role, Reason::traffic_unknown, *since, deadline};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTick& tick,
+          const PlannerConfig& config, std::vector<Hold>& holds) {
+    const Restraint& restraint = tick.restraint;
+    std::optional<Reason> blind = restraint.shrink_blocked;
+    if (const std::optional<Hold> missing = missing_data(demand, tick, config)) {
+        holds.push_back(*missing);
+        blind = missing->reason;
+        if (in.replicas == tick.counted_replicas && missing->reason == Reason::engines_stuck)
+            in.reason = missing->reason;
+    }
+    if (config.mode == Mode::agg && tick.fleet.ttft.count <= 0.0 && demand.measured &&
+        demand.basis != DemandBasis::idle)
+        blind = Reason::insufficient_data;  // the cost of prefill is unknown
+
+    // A scale-down removes the replicas that are not ready first. Any other count comes on top of them.
+    const Replicas desired = tick.desired();
+    if (in.replicas > tick.ready || in.replicas >= tick.counted_replicas)
+        in.replicas = in.replicas + tick.unavailable;
+    if (restraint.overdue > Replicas{0} && ready_suffice && config.load_scaling_down_sensitivity > 0)
+        in = {std::min(in.replicas, tick.ready + restraint.lost), Reason::scale_down};
+
+    if (restraint.closed) {
+        const Held held{{desired, *restraint.closed}, restraint.frozen};
+        if (restraint.closed == Reason::paused || restraint.closed == Reason::standby) return held;
+        // Replicas that have not started may be taken back, and so may a scale to zero.
+        const Replicas least = std::max({in.replicas, tick.ready, config.minimum(tick.role)});
+        if (least < desired && !blind) return {{least, in.reason}, false, true};
+        if (restraint.frozen && desired == Replicas{0} && in.replicas > desired) return {in, false, true};
+        if (restraint.frozen || in.replicas <= desired) return held;
+    }
+    if (blind && in.replicas < desired) return {{desired, *blind}};
+    // While engines are still being discovered, a scale-up must not end below the fleet that is known to
+    // exist.
+    if (restraint.growth_at_least && in.replicas > desired)
+        in.replicas = std::max(in.replicas, *restraint.growth_at_least + (in.replicas - desired));
+    return {in};
+}
+
+}  // namespace dynaplan::plan::pipeline

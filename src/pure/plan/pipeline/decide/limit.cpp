@@ -1,0 +1,78 @@
+#include "plan/pipeline/decide/limit.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
+    if (count == out.result.replicas) return;
+    out.result = {count, reason};
+    out.clamps.push_back(clamp);
+}
+
+// A minimum of 0 means 1 while requests arrive, and while nothing could wake the role.
+Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
+    const RoleTick& tick = *in.tick;
+    const bool may_sleep = config.policy.scale_to_zero != ScaleToZero::never && in.can_wake.value_or(true) &&
+                           (in.idle || tick.desired() == Replicas{0});
+    return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
+                     Replicas{may_sleep ? 0 : 1}});
+}
+
+Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
+    const RoleTick& tick = *in.tick;
+    Limited out{in.held.result, {}, {}};
+    if (in.held.frozen) return out;
+    const Replicas known =
+        std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
+    const Replicas lowest = step_range(tick.desired(), config).first;
+    const Replicas highest = std::max(step_range(known, config).second,
+                                      in.scheduled ? *in.scheduled + tick.unavailable : Replicas{0});
+    clamp_to(out, std::clamp(out.result.replicas, lowest, highest), ClampStage::step, Reason::step_capped);
+    // More replicas than desired may be ready, such as those of another leader. An overloaded role keeps
+    // them.
+    if (tick.fleet.breach && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
+        out.result = {tick.ready, Reason::latency_breach};
+    if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
+        if (tick.restraint.ready_unknown && out.result.replicas == tick.desired()) {
+            out.result.reason = Reason::engines_missing;  // the real fleet may be larger than the minimum
+        } else {
+            clamp_to(out, minimum, ClampStage::minimum, Reason::minimum_applied);
+        }
+    }
+    const bool zero_wanted = config.policy.scale_to_zero != ScaleToZero::never &&
+                             config.minimum(tick.role) == Replicas{0} &&
+                             (in.resting || tick.desired() == Replicas{0});
+    if (zero_wanted && !in.can_wake.value_or(false) && out.result.replicas == Replicas{1} &&
+        (out.result.reason == Reason::minimum_applied || out.result.reason == Reason::no_change))
+        out.result.reason = Reason::wake_unavailable;
+    return out;
+}
+
+}  // namespace
+
+std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
+    const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};
+    if (step == Replicas{0}) return {Replicas{0}, Replicas{INT64_MAX}};
+    const std::int64_t factor = config.policy.decision_step_max ? 1 : tuning::step_factor;
+    return {std::min(from - step, Replicas{(from.count() + factor - 1) / factor}),
+            std::max(from + step, Replicas{from.count() * factor})};
+}
+
+PerRole<Limited> limit(const PerRole<LimitInput>& in, PerRole<RolePlan>& plans, const PlannerConfig& config) {
+    PerRole<Limited> out;
+    for (const Role role : all_roles) {
+        if (in[role].tick == nullptr) continue;
+        out[role] = limit_role(in[role], config);
+        plans[role].wish = plans[role].target = out[role].without_budget = out[role].result.replicas;
+        plans[role].claim = in[role].needed;
+    }
+    limit_fleet(plans, config, Division::pending);
+    for (const Role role : all_roles) {
+        const Reason reason = plans[role].limited_by.value_or(Reason::budget_capped);
+        clamp_to(out[role], plans[role].target, clamp_of(reason), reason);
+    }
+    return out;
+}
+
+}  // namespace dynaplan::plan::pipeline

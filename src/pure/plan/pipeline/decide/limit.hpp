@@ -1,0 +1,31 @@
+// Stage 6: what do the step size, the minimum, the maximum and the budgets allow?
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/decide/hold.hpp"
+#include "plan/sizing/fleet_limits.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct LimitInput {
+    const RoleTick* tick = nullptr;  // null: the mode does not have the role
+    Held held;
+    std::optional<Replicas> needed;  // decides which role gets GPUs when the budget is short
+    bool idle = false;               // traffic is known to have stopped
+    bool resting = false;            // the engines are idle
+    std::optional<bool> can_wake;    // a request would bring the role back from zero; empty: no source says
+    std::optional<Replicas> scheduled{};  // is ordered in one step
+};
+
+struct Limited {
+    StageResult result;
+    Replicas without_budget{};
+    std::vector<ClampStage> clamps;
+};
+
+// The lowest and highest count that one decision may set.
+[[nodiscard]] std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig&);
+[[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, PerRole<RolePlan>&, const PlannerConfig&);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,132 @@
+#include "plan/pipeline/decide/stabilize.hpp"
+
+#include <utility>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr Seconds minute{60.0};
+
+// The count that is safe to scale down to now. Without evidence it is the current count.
+Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
+                    const PlannerConfig& config) {
+    const Replicas floor = demand.traffic.floor.value_or(Replicas{0});
+    if (!demand.measured)
+        return demand.traffic.idle || (demand.traffic.floor && demand.traffic.arrivals)
+                   ? floor
+                   : tick.counted_replicas;
+    // The default sensitivity leaves the usual gap to the scale-up threshold. 100 leaves none; less widens
+    // it.
+    const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
+    const auto sensitivity =
+        static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
+    const double gap =
+        std::min(tuning::keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
+        std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double load = (demand.forecast + gap) * std::max(1.0, usual / sensitivity);
+    double engines = capacity.engines_for(load);
+    engines +=
+        std::max(0.0, tick.ready_engines() - engines) * capacity.recompute / (1.0 + capacity.recompute);
+    return std::max(floor, tick.replicas_for(engines));
+}
+
+}  // namespace
+
+void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, bool scheduled) {
+    std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{tuning::history_s}; });
+    const std::optional<Replicas> before = std::exchange(last_count_, tick.desired());
+    if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.counted_replicas);
+    const bool grew = tick.desired() > *before;
+    // A scale-down that failed, a schedule, or a replacement for a lost replica says nothing about the load.
+    const bool ordered = tick.ready < tick.counted_replicas || tick.restraint.load_growth_blocked;
+    if (tick.desired() == *before || (grew && !ordered)) return;
+    if (grew && tick.counted_replicas > asked_)
+        enough_.add(tick.now, tick.counted_replicas);  // somebody else added them
+    if (grew && (scheduled || tick.unavailable > Replicas{0})) return;
+    if (!grew) {
+        shrank_from_.add(tick.now, *before);
+        shrank_at_load_ = demand.mean;
+    }
+    (grew ? grew_at_ : shrank_at_) = tick.now;
+    if (std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt) < tick.now - Seconds{tuning::memory_s})
+        return;
+    reversals_.push_back(tick.now);
+    const double noise = tuning::deviations * demand.swing * std::sqrt(demand.load);
+    if (grew && demand.load < shrank_at_load_ / tuning::near_share + noise)
+        failed_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
+}
+
+Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
+                               const PlannerConfig& config) const {
+    if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
+    double seconds = std::max(tuning::level_s, tuning::window_startups * tick.startup.count());
+    // Without FPMs, readings come minutes apart, and one is not enough.
+    if (!demand.measured && demand.traffic.floor)
+        seconds =
+            std::max(seconds, (tuning::min_readings - 0.5) * config.throughput_adjustment_interval.count());
+    const std::size_t roles = config.mode == Mode::disagg ? 2 : 1;
+    if (static_cast<double>(roles * reversals_.size()) >= tuning::max_reversals)
+        seconds = std::max(seconds, tuning::memory_s);
+    return Seconds{std::min(tuning::history_s, seconds)};
+}
+
+StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
+                                const RoleTick& tick, const PlannerConfig& config) {
+    track_changes(demand, tick, in.reason == Reason::schedule_applied);
+    const Seconds window = this->window(demand, tick, config);
+    Replicas enough = enough_now(demand, capacity, tick, config);
+    const bool could_shrink =
+        enough < tick.counted_replicas && !tick.fleet.breach && tick.fleet.backlogged == 0;
+    if (tick.now - failed_.at < Seconds{tuning::history_s} &&
+        demand.mean > tuning::near_share * failed_.load && config.scale_down_window == Seconds{0.0})
+        enough = std::max(enough, failed_.count + Replicas{1});
+    if (tick.fleet.breach) enough = std::max(enough, tick.ready + Replicas{1});
+    enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
+    // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
+    if (in.replicas > tick.counted_replicas)
+        enough_.add(
+            tick.now,
+            std::min(in.replicas, tick.replicas_for(capacity.engines_for(demand.load_until_next_order))));
+    enough_.forget_before(tick.now - std::max(Seconds{tuning::history_s}, window));
+    shrank_from_.forget_before(tick.now - minute);
+    next_.reset();
+    asked_ = in.replicas;
+    if (in.replicas >= tick.counted_replicas) return in;
+    if (config.load_scaling_down_sensitivity == 0)
+        return {tick.counted_replicas, Reason::scale_down_disabled};
+    if (demand.traffic.idle) return {in.replicas, Reason::scale};  // policy.idle_windows was the wait
+    if (tick.counted_replicas == Replicas{1}) return {tick.counted_replicas, Reason::no_change};
+
+    StageResult out{std::max(in.replicas, Replicas{1}), in.reason};
+    const auto keep = [&](Replicas count, Reason reason) {
+        count = std::min(count, tick.counted_replicas);
+        if (count > out.replicas) out = {count, reason};
+    };
+    // Engines that still work off a backlog cannot take over the load of others.
+    keep(enough + tick.replicas_for(static_cast<double>(tick.fleet.backlogged)),
+         Reason::scale_down_refused_consolidation);
+    // A source of outcomes may be wrong, so it keeps only about twice what the engines need.
+    if (capacity.missing)
+        keep(std::min(tick.ready, enough + enough + Replicas{1}),
+             capacity.futile ? Reason::growth_ineffective : Reason::scale_down_refused_consolidation);
+    const bool waits = out.replicas < tick.counted_replicas;
+    keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
+    const Replicas from = std::max(tick.counted_replicas,
+                                   shrank_from_.largest(tick.now - minute).value_or(tick.counted_replicas));
+    const auto removable =
+        static_cast<std::int64_t>(static_cast<double>(from.count()) * config.scale_down_rate / 100.0);
+    const Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
+    if (tick.ready >= tick.counted_replicas) keep(by_rate, Reason::step_capped);
+    if (waits && out.replicas == tick.counted_replicas) {
+        next_ = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;
+        if (by_rate >= tick.counted_replicas)
+            next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
+    }
+    if (could_shrink && enough >= tick.counted_replicas &&
+        !capacity.missing)  // only `failed_` keeps the replicas
+        next_ = failed_.at + Seconds{tuning::history_s} + window;
+    return out;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,96 @@
+// Stage 1: how much work will arrive when a replica that is ordered now is ready?
+//
+// Arriving load is the load that was served plus the growth of the backlog. The forecast follows its level
+// and trend, or the last period if it repeats, and adds a margin in proportion.
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/demand/load_series.hpp"
+#include "plan/pipeline/demand/recurrence.hpp"
+#include "plan/pipeline/demand/traffic.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// Loads are in engines.
+struct Demand {
+    DemandBasis basis = DemandBasis::unknown;
+    bool measured = false;
+    bool jumping = false;  // the next interval will show the size of a jump
+    bool capped = false;   // the engines have recently looked capped by a router
+    double load = 0.0;
+    double mean = 0.0;  // of the load over several minutes
+    double served = 0.0;
+    double swing = 0.0;                  // standard deviation at a load of 1
+    double forecast = 0.0;               // within the horizon
+    double margin = 0.0;                 // the part of `forecast` for rises and losses that nothing predicts
+    double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
+    std::optional<double> rps;
+    std::optional<TimePoint> unheard_since;  // too few of the ready engines report
+    Seconds horizon{0.0};
+    TrafficAdvice traffic;
+};
+
+class DemandStage {
+public:
+    explicit DemandStage(double step_s) : step_s_{step_s}, series_{step_s} {}
+
+    // Takes one measuring interval. `upstream_requests` is what prefill queued or lost in front of a decode
+    // role. Returns nothing if the engines were not heard.
+    std::optional<Arrivals> measure(Work, double upstream_requests, const Cost&, const RoleTick&,
+                                    const PlannerConfig&);
+    [[nodiscard]] Demand run(const RoleTick&, const TrafficAdvice&, const PlannerConfig&) const;
+    // Takes an interval about which nothing is known.
+    void restart(Seconds gap, const RoleTick&);
+    // The unit of load has changed.
+    void scale(double factor);
+
+    template <class Archive>
+    void archive(Archive& a) {
+        Dropped<double> gone;
+        Dropped<std::vector<double>> gone_list;
+        a(series_, bursts_, days_, forecasts_, errors_, gone, served_, random_swing_, hidden_for_s_,
+          requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
+          unheard_since_, silent_);
+        a.added(gone_list, gone, behind_s_, served_all_s_, rise_, loss_, peak_);
+    }
+
+private:
+    [[nodiscard]] double horizon_s(const RoleTick& tick) const {
+        return tick.startup.count() + 2.0 * step_s_;
+    }
+    [[nodiscard]] std::optional<double> recurring(double seconds) const;
+    [[nodiscard]] double expected(double seconds) const;
+    [[nodiscard]] double with_margin(double load, const RoleTick&) const;
+    [[nodiscard]] double swing(const RoleTick&) const;
+    [[nodiscard]] double plausible(double load) const;
+    void skip(double seconds);
+    void score_forecast(const RoleTick&, const PlannerConfig&);
+
+    double step_s_;
+    LoadSeries series_;
+    Recurrence bursts_{tuning::persist_s};
+    Recurrence days_{tuning::daily_bucket_s};
+    std::vector<double> forecasts_;                  // whose time has not come, oldest first
+    std::vector<std::pair<double, double>> errors_;  // each with the load at its time
+    double rise_ = 0.0;                              // their quantile, as a share of the forecast
+    double loss_ = 0.0;                              // lost replicas over the remaining ones; decays
+    double peak_ = 0.0;                              // the highest load among the errors
+    double served_ = 0.0;
+    double requests_ = 0.0;  // decayed sums for the request rate
+    double requests_s_ = 0.0;
+    double unheard_ = 1.0;  // ready engines per reporting engine in the last interval
+    double saturated_s_ = 0.0;
+    double hidden_for_s_ = 0.0;  // until trends are believed again after saturation
+    double random_swing_ = 0.0;
+    double idle_s_ = 0.0;
+    double blind_s_ = 0.0;
+    Work carried_;  // into the next interval
+    bool ever_measured_ = false;
+    std::optional<TimePoint> unheard_since_;
+    bool silent_ = false;        // no engine was heard in the last interval
+    double behind_s_ = 0.0;      // since the fleet fell behind; 0 once it has caught up
+    double served_all_s_ = 0.0;  // since that was last seen
+};
+
+}  // namespace dynaplan::plan::pipeline

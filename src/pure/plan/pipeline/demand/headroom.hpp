@@ -1,0 +1,32 @@
+// The spare engines that random arrivals need. An engine at its limit meets the targets only on average.
+#pragma once
+
+#include <optional>
+
+#include "core/config.hpp"
+#include "plan/pipeline/measure/cost.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct Capacity {
+    std::optional<double> utilization;  // fixed by the configuration
+    double deviations = 0.0;            // headroom for the batch size, per square root of load
+    double prompt_share = 0.0;          // of the load
+    double patience = 0.0;              // prompt service times that a request may wait
+    double late_share = 0.0;            // of requests may miss the TTFT target
+    double randomness = 1.0;            // 0 for evenly paced arrivals
+    double gain = 1.0;                  // from the error budget
+    double recompute = 0.0;  // load that the lost prefix cache of each removed engine adds for a while
+    bool missing = false;    // the budget is overspent, and requests still miss for lack of replicas
+    bool futile = false;     // the largest margins did not end the misses
+    bool unreachable = false;
+    std::optional<double> attainment;  // estimated
+
+    // The engines that serve this load within the targets; not rounded.
+    [[nodiscard]] double engines_for(double load) const;
+};
+
+// The capacity before any feedback. Without a measured swing, arrivals are assumed to be random.
+[[nodiscard]] Capacity initial_capacity(const Cost&, std::optional<double> swing, const PlannerConfig&);
+
+}  // namespace dynaplan::plan::pipeline

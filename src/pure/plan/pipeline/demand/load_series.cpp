@@ -1,0 +1,108 @@
+#include "plan/pipeline/demand/load_series.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "plan/pipeline/measure/tuning.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+std::size_t LoadSeries::steps_in(double seconds) const {
+    return static_cast<std::size_t>(std::max(1.0, std::round(seconds / step_s_)));
+}
+
+void LoadSeries::add(double load) {
+    const double before = mean(steps_in(tuning::level_s));
+    jumps_ = size() > 0 && load > before + tuning::deviations * noise(load) ? jumps_ + 1 : 0;
+    sums_.push_back(sums_.back() + load);
+    if (const std::size_t kept = steps_in(tuning::trend_s); size() > 2 * kept) {
+        sums_.erase(sums_.begin(), sums_.end() - static_cast<std::ptrdiff_t>(kept) - 1);
+        const double base = sums_.front();
+        for (double& sum : sums_) sum -= base;
+    }
+    measure_noise(dispersion_, 1, size() > 4 ? 2 : 1);
+    const std::size_t block = steps_in(tuning::persist_s);
+    measure_noise(swing_, block, block);
+}
+
+// Second differences measure noise without the trend. Their mean size is 1.95 standard deviations.
+void LoadSeries::measure_noise(Noise& noise, std::size_t block, std::size_t lag) const {
+    constexpr double per_deviation = 1.95;
+    const std::size_t span = 2 * lag + block;
+    if (size() < span || mean(span) < tuning::negligible_load) return;
+    double sample = std::abs(mean(block) - 2.0 * mean(block, lag) + mean(block, 2 * lag)) / per_deviation /
+                    std::sqrt(mean(span));
+    if (noise.seconds > tuning::level_s / 2.0)
+        sample = std::min(sample, tuning::deviations * noise.at_one + tuning::negligible_load);
+    noise.seconds = std::min(noise.seconds + step_s_, tuning::memory_s);
+    noise.at_one += (sample - noise.at_one) * step_s_ / noise.seconds;
+}
+
+double LoadSeries::swing(double load) const {
+    const double independent =
+        dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(tuning::persist_s)));
+    return std::max(swing_.at_one, independent) * std::sqrt(std::max(load, 0.0));
+}
+
+void LoadSeries::scale(double factor) {
+    for (double& sum : sums_) sum *= factor;
+    dispersion_.at_one *= std::sqrt(factor);
+    swing_.at_one *= std::sqrt(factor);
+}
+
+double LoadSeries::mean(std::size_t steps, std::size_t back) const {
+    if (back >= size()) return 0.0;
+    const std::size_t end = size() - back;
+    const std::size_t count = std::min(steps, end);
+    return std::max(0.0, (sums_[end] - sums_[end - count]) / static_cast<double>(count));
+}
+
+double LoadSeries::noise(double load) const { return dispersion_.at_one * std::sqrt(std::max(load, 0.0)); }
+
+// Widens the window while its mean stays within the confidence interval of every shorter one.
+double LoadSeries::level() const {
+    const std::size_t longest = std::min(size(), steps_in(tuning::level_s));
+    const double deviation = tuning::deviations * noise(std::max(mean(1), mean(longest)));
+    std::size_t accepted = 1;
+    double low = mean(1) - deviation;
+    double high = mean(1) + deviation;
+    while (accepted < longest) {
+        const std::size_t steps = std::min(longest, accepted + 1 + accepted / 2);
+        const double m = mean(steps);
+        if (m < low || m > high) return mean((accepted + 1) / 2);
+        const double interval = deviation / std::sqrt(static_cast<double>(steps));
+        low = std::max(low, m - interval);
+        high = std::min(high, m + interval);
+        accepted = steps;
+    }
+    return mean(accepted);
+}
+
+// A trend is a rise through four consecutive blocks. A jump leaves at least one of the three differences
+// flat.
+double LoadSeries::ahead(double seconds) const {
+    double most = level();
+    const std::size_t longest = std::min(size(), steps_in(tuning::trend_s)) / 4;
+    for (std::size_t block = tuning::trend_shortest_steps; block <= longest; block += 1 + block / 3) {
+        const auto width = static_cast<double>(block);
+        const double newest = mean(block);
+        const double second = mean(block, block);
+        const double third = mean(block, 2 * block);
+        const double oldest = mean(block, 3 * block);
+        const double error = swing(newest) * std::sqrt(2.0 * tuning::persist_s / step_s_ / width);
+        if (newest - oldest <= tuning::deviations * error) continue;
+        const double weakest = std::min({newest - second, second - third, third - oldest});
+        const double rise = std::min(
+            std::clamp((newest - third) / 2.0, newest - second - error / 2.0, newest - second + error),
+            tuning::trend_unevenness * weakest);
+        if (3.0 * tuning::trend_unevenness * weakest < newest - oldest) continue;
+        const double now = std::min(newest + rise / 2.0, mean((block + 1) / 2) + rise / 4.0);
+        // A rise that barely stands out from the noise is not followed far.
+        const double reach =
+            tuning::trend_reach_blocks * (1.0 - tuning::deviations * error / (newest - oldest));
+        most = std::max(most, now + rise * std::min(seconds / step_s_ / width, reach));
+    }
+    return most;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,76 @@
+#include "plan/pipeline/demand/recurrence.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <span>
+
+#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/work.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+void Recurrence::add(double load, double seconds) {
+    constexpr std::size_t kept = 2 * tuning::period_longest;
+    constexpr std::size_t search_every = tuning::period_shortest / 4;
+    const std::size_t searches = closed_ / search_every;
+    seconds = std::min(seconds, static_cast<double>(kept) * bucket_s_);
+    while (open_s_ + seconds >= bucket_s_) {
+        const double rest = bucket_s_ - open_s_;
+        buckets_.push_back(std::max(0.0, (open_sum_ + load * rest) / bucket_s_));
+        seconds -= rest;
+        open_sum_ = open_s_ = 0.0;
+        ++closed_;
+    }
+    open_sum_ += load * seconds;
+    open_s_ += std::max(0.0, seconds);
+    if (buckets_.size() > kept) buckets_.erase(buckets_.begin(), buckets_.end() - kept);
+    if (closed_ / search_every != searches) search();
+}
+
+void Recurrence::scale(double factor) {
+    for (double& load : buckets_) load *= factor;
+    open_sum_ *= factor;
+}
+
+// A period is a lag at which the past explains most of the recent variation, and far better than at half that
+// lag. The second condition rules out slow drift, which resembles itself at every short lag.
+void Recurrence::search() {
+    const std::size_t n = buckets_.size();
+    const auto mismatch = [&](std::size_t lag, std::size_t span, double enough) {
+        double sum = 0.0;
+        for (std::size_t i = n - span; i < n && sum <= enough; ++i) {
+            const double difference = buckets_[i] - buckets_[i - lag];
+            sum += difference * difference;
+        }
+        return sum;
+    };
+    std::vector<double> sums{0.0};  // over the newest k buckets
+    std::vector<double> squares{0.0};
+    for (std::size_t i = n; i-- > 0;) {
+        sums.push_back(sums.back() + buckets_[i]);
+        squares.push_back(squares.back() + buckets_[i] * buckets_[i]);
+    }
+    period_ = 0;
+    double best = tuning::period_mismatch_share;
+    for (std::size_t lag = tuning::period_shortest; lag <= tuning::period_longest && lag < n; ++lag) {
+        const std::size_t span = std::min(n - lag, std::max(lag + lag / 4, 4 * tuning::period_shortest));
+        if (span < std::max(lag / 4, tuning::period_shortest)) break;
+        const double variation = squares[span] - sums[span] * sums[span] / static_cast<double>(span);
+        if (variation <= tuning::period_variation_share * squares[span]) continue;
+        const double error = mismatch(lag, span, best * variation);
+        if (error >= best * variation || mismatch(lag / 2, span, variation) <= variation) continue;
+        best = error / variation;
+        period_ = lag;
+        growth_ = ratio(sums[span], sums[span + lag] - sums[lag], 1.0);
+    }
+}
+
+std::optional<double> Recurrence::peak_ahead(double seconds) const {
+    if (period_ == 0) return std::nullopt;
+    const double wanted =
+        std::min(static_cast<double>(period_), std::floor((open_s_ + seconds) / bucket_s_) + 1.0);
+    return growth_ *
+           std::ranges::max(std::span{buckets_}.last(period_).first(static_cast<std::size_t>(wanted)));
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,53 @@
+// What every stage knows about a role at a tick.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/config.hpp"
+#include "core/tick.hpp"
+#include "plan/pipeline/measure/meter.hpp"
+#include "plan/pipeline/measure/risk.hpp"
+#include "plan/pipeline/measure/tuning.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// How long a role must be without requests before it goes to its minimum.
+inline Seconds idle_time(const PlannerConfig& config) {
+    return static_cast<double>(config.policy.idle_windows) * config.throughput_adjustment_interval;
+}
+
+struct RoleTick {
+    Role role{};
+    TimePoint now{};
+    Replicas ready{};
+    std::optional<Replicas> expected;
+    Replicas counted_replicas{};  // ready and starting
+    Replicas unavailable{};       // lost or overdue, and to be replaced if needed
+    double ranks = 1.0;           // engines per replica
+    double caution = 1.0;         // factor on reserves
+    double gain = 1.0;            // another one, from the error budget
+    Seconds startup{0.0};
+    Seconds blocked{
+        0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
+    Restraint restraint;
+    FleetSummary fleet;
+    bool wakes_by_other_means = false;  // than traffic readings
+    bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
+    const ScheduleSet* schedule = nullptr;
+    double request_load = 0.0;  // of 1 request per second, in engines; 0 while it is unknown
+    Seconds lead{0.0};          // how long before a range its replicas are ordered
+
+    [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
+    [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
+    [[nodiscard]] double counted_engines() const {
+        return static_cast<double>(counted_replicas.count()) * ranks;
+    }
+    [[nodiscard]] Replicas replicas_for(double engines) const {
+        constexpr double rounding = 1e-6;
+        const double count = std::ceil(engines / ranks - rounding);
+        return Replicas{count > 0.0 ? static_cast<std::int64_t>(std::min(count, tuning::most_replicas)) : 0};
+    }
+};
+
+}  // namespace dynaplan::plan::pipeline

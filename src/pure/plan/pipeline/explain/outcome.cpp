@@ -1,0 +1,182 @@
+#include "plan/pipeline/explain/outcome.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+// The reason of a role in the terms that decisions and Dynamo's gauges use. The stages hold the details.
+Reason summary_of(const RoleStages& c) {
+    const auto [count, reason] = c.limited.result;
+    if (c.recommended.result.reason == Reason::scale_from_zero && count > c.tick.desired())
+        return Reason::scale_from_zero;
+    if (count == c.tick.desired()) {
+        const bool content = reason == Reason::no_change || reason == Reason::minimum_applied ||
+                             reason == Reason::floor_applied || reason == Reason::scale;
+        if (c.capacity.unreachable && c.demand.basis != DemandBasis::idle &&
+            (content || reason == Reason::insufficient_data ||
+             c.recommended.result.reason == Reason::scale_down))
+            return Reason::sla_unreachable;
+        return content ? Reason::no_change : reason;
+    }
+    if (count < c.tick.desired())
+        return reason == Reason::budget_capped || reason == Reason::scale ? reason : Reason::scale_down;
+    return reason == Reason::latency_breach || reason == Reason::backlog || reason == Reason::unserved_demand
+               ? Reason::scale_up
+               : reason;
+}
+
+// Where only the minimum or a traffic reading moved the role, the load reason still says what is missing.
+Reason load_reason_of(const RoleStages& c, const PlannerConfig& config) {
+    if (!config.enable_load_scaling && !c.tick.restraint.closed) return Reason::disabled;
+    if (c.demand.measured || c.tick.fleet.breach || c.limited.result.replicas == c.tick.desired())
+        return summary_of(c);
+    return c.tick.fleet.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data;
+}
+
+// Which role speaks for the deployment.
+int urgency_of(const RoleStages& c) {
+    const Replicas count = c.limited.result.replicas;
+    if (count != c.tick.desired()) return count > c.tick.desired() ? 4 : 3;
+    if (c.recommended.result.replicas > c.tick.counted_replicas || c.recommended.hold) return 2;
+    return summary_of(c) == Reason::no_change ? 0 : 1;
+}
+
+Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence,
+                 const std::optional<MeasuredOutcomes>& measured) {
+    Stages s;
+    s.demand.basis = c.recommended.from_traffic ? DemandBasis::traffic : c.demand.basis;
+    s.demand.horizon = c.demand.horizon;
+    s.demand.traffic_disagrees = c.demand.traffic.disagrees;
+    if (c.demand.measured) {
+        s.demand.load = c.demand.load / c.tick.ranks;
+        s.demand.forecast = c.demand.forecast / c.tick.ranks;
+        s.demand.margin = c.demand.margin / c.tick.ranks;
+        if (c.demand.forecast > 0.0)
+            s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
+    }
+    s.capacity.bottleneck = cost.bottleneck;
+    s.demand.waiting = evidence.waiting(c.tick.role);
+    s.demand.rejected_rps = evidence.rejected_rps();
+    const bool hidden = c.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
+    if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.capacity.attainment;
+    if (measured && measured->attainment) {
+        s.capacity.attainment = measured->attainment;
+        s.capacity.attainment_source = AttainmentSource::measured;
+    } else if (hidden) {
+        s.capacity.attainment_source = AttainmentSource::unknown;
+    }
+    s.recommend = c.recommended.result;
+    s.stabilize = c.stabilized;
+    s.hold = c.held.result;
+    s.limit = c.limited.result;
+    s.schedule = c.recommended.schedule;
+    return s;
+}
+
+void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pass,
+                     const PlannerConfig& config, RoleWhy& why, TickResult& out) {
+    const FleetSummary& fleet = c.tick.fleet;
+    if (fleet.ttft.count > 0.0) out.diagnostics.estimated_ttft = Seconds{fleet.ttft.most};
+    if (fleet.pass.count > 0.0) out.diagnostics.estimated_itl = Seconds{fleet.pass.most / tokens_per_pass};
+    if (cost.ttft_unreachable()) why.best_reachable = out.best_reachable_ttft = Seconds{cost.best.ttft};
+    if (cost.itl_unreachable())
+        why.best_reachable = out.best_reachable_itl = Seconds{cost.best.pass / tokens_per_pass};
+    const bool prefill = c.tick.role == Role::prefill;
+    const Spread& spread = prefill ? fleet.ttft : fleet.pass;
+    if (spread.count <= 0.0) return;
+    why.estimate_max = Seconds{spread.most / (prefill ? 1.0 : tokens_per_pass)};
+    why.estimate_min = Seconds{spread.least / (prefill ? 1.0 : tokens_per_pass)};
+    why.target = prefill ? config.ttft : config.itl;
+    why.threshold = *why.target * static_cast<double>(config.load_scaling_down_sensitivity) / 100.0;
+}
+
+}  // namespace
+
+void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidence, double tokens_per_pass,
+                const PlannerConfig& config, TickResult& out) {
+    const RoleTick& tick = c.tick;
+    const Role role = tick.role;
+    const TrafficAdvice& traffic = c.demand.traffic;
+    RoleWhy& why = out.why.role[role].emplace();
+    why.stages = stages_of(c, meter.cost(), evidence, out.measured);
+    if (c.limited.result.reason == c.stabilized.reason && tick.counted_replicas > config.minimum(role))
+        why.stages->scale_down_at = c.scale_down_at;
+    if (auto& breach = why.stages->breach = tick.fleet.cause; breach && breach->kind == BreachKind::itl)
+        *breach = {BreachKind::itl, breach->value / tokens_per_pass, breach->limit / tokens_per_pass};
+    why.ready = tick.ready;
+    why.expected = tick.expected;
+    why.minimum = config.minimum(role);
+    why.engines = tick.fleet.engines;
+    why.engines_left_out = tick.fleet.silent + tick.fleet.stuck;
+    why.engines_untrusted = meter.model().engines_untrusted();
+    write_estimates(c, meter.cost(), tokens_per_pass, config, why, out);
+    why.demand_rps = c.demand.rps;
+    if (meter.cost().per_request > 0.0)
+        why.engine_rps = tick.ranks * traffic.request_scale / meter.cost().per_request;
+    if (traffic.floor && (c.recommended.from_traffic || !c.demand.measured)) {
+        why.demand_rps = traffic.rps;
+        why.engine_rps = traffic.replica_rps;
+    }
+    why.load_reason = load_reason_of(c, config);
+    why.load_desired = c.recommended.result.replicas;
+    if (c.recommended.needed)
+        why.floor = why.throughput_desired = std::max(*c.recommended.needed, config.minimum(role));
+    why.clamps = c.limited.clamps;
+    if (c.recommended.from_traffic && config.enable_load_scaling)
+        why.clamps.insert(why.clamps.begin(), ClampStage::floor);
+    if (c.held.result.replicas != c.recommended.result.replicas + tick.unavailable)
+        why.clamps.insert(why.clamps.begin(), ClampStage::guard);
+    if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
+    const bool wanted_change =
+        c.recommended.result.replicas != tick.counted_replicas || c.recommended.hold || tick.restraint.closed;
+    if (c.limited.result.replicas == tick.desired() && wanted_change) why.held = c.limited.result.reason;
+
+    out.diagnostics.engine_rps[role] = why.engine_rps;
+    if (config.mode == Mode::agg) out.diagnostics.engine_rps.prefill = why.engine_rps;
+    out.diagnostics.throughput_lower_bound[role] = why.floor.value_or(Replicas{1});
+    out.asked[role] = c.recommended.result.replicas + tick.unavailable;
+    out.without_budget[role] = c.limited.without_budget;
+    out.engines_silent += tick.fleet.silent;
+    out.engines_stuck += tick.fleet.stuck;
+    out.hot_engine[role] = tick.fleet.hot;
+    out.slow_engine[role] = tick.fleet.slow;
+    if (c.recommended.hold) out.holds.push_back(*c.recommended.hold);
+}
+
+void write_decision(const PerRole<RoleStages>& stages, const ScheduledTick& tick, const PlannerConfig& config,
+                    TickResult& out) {
+    Diagnostics& d = out.diagnostics;
+    ScalingTarget target;
+    bool changed = false;
+    int urgency = -1;
+    for (const Role role : roles_in(config.mode)) {
+        const RoleStages& c = stages[role];
+        const bool moves = c.limited.result.replicas != c.tick.desired();
+        if (moves || config.policy.equal_decision == EqualDecision::reference)
+            target[role] = c.limited.result.replicas;
+        changed = changed || moves;
+        out.cancels = out.cancels || (moves && c.held.cancels);
+        const Reason load_reason = load_reason_of(c, config);
+        if (urgency_of(c) > urgency) {
+            urgency = urgency_of(c);
+            out.reason = summary_of(c);
+            d.load_decision_reason = load_reason;
+        }
+        if (config.mode == Mode::disagg || config.mode == Mode::agg)
+            d.load_decision_reason_of[role] = load_reason;
+        if (config.mode == Mode::agg)
+            d.load_decision_reason_of.prefill =
+                c.tick.fleet.ttft.count > 0.0 ? load_reason : Reason::insufficient_data;
+        if (!tick.run_throughput) continue;
+        const Reason sized = config.enable_load_scaling ? Reason::set_lower_bound : Reason::scale;
+        const Reason reason = !c.demand.traffic.read ? Reason::traffic_unknown
+                              : c.recommended.needed ? sized
+                                                     : Reason::model_not_ready;
+        out.why.role[role]->throughput_reason = reason;
+        if (config.mode == Mode::disagg) d.throughput_decision_reason_of[role] = reason;
+        if (!d.throughput_decision_reason || reason != sized) d.throughput_decision_reason = reason;
+    }
+    if (changed) out.scale_to = target;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,28 @@
+// Writes the stages' results into the answer of a tick: the decision, its explanation and the diagnostics.
+#pragma once
+
+#include "plan/pipeline/decide/limit.hpp"
+#include "plan/pipeline/decide/recommend.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// One role on its way through the stages.
+struct RoleStages {
+    RoleTick tick;
+    Work work;  // of the measuring interval that this tick ended, if any
+    Demand demand;
+    Capacity capacity;
+    Recommendation recommended;
+    StageResult stabilized;
+    std::optional<TimePoint> scale_down_at;
+    Held held;
+    Limited limited;
+};
+
+// Call with TickResult::measured set.
+void write_role(const RoleStages&, const Meter&, const Evidence&, double tokens_per_pass,
+                const PlannerConfig&, TickResult&);
+// Call after write_role() for each role of the mode.
+void write_decision(const PerRole<RoleStages>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,178 @@
+#include "plan/pipeline/measure/cost.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "plan/pipeline/measure/tuning.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+// A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
+// idle latency.
+double reachable(double target, double best, bool was_unreachable) {
+    const bool unreachable = best > target * (was_unreachable ? tuning::near_share : 1.0);
+    return unreachable ? best + std::max(target, best / 2.0) : target;
+}
+
+double prompt_time(const model::PassFit& fit, double tokens, double context, double pass_tokens) {
+    const double chunks = std::max(1.0, std::ceil(ratio(tokens, pass_tokens)));
+    return chunks * fit({tokens / chunks, tokens / chunks * context});
+}
+
+}  // namespace
+
+void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate,
+                  std::span<const EngineTraits> engines) {
+    known = model.ready() && mix.passes > 0.0;
+    if (!known) return;
+    const double requests = std::max(1.0, mix.requests);
+    // Requests that are still running have not caused all of their work yet.
+    const double served = std::max(requests - tuning::running_work_share * mix.running, requests / 2.0);
+    prompt_tokens = mix.tokens / requests;
+    decode_passes = mix.decodes / served;
+    computed_share = std::min(1.0 - hit_rate,
+                              ratio(prompt_tokens, prompt_tokens + ratio(mix.cached, mix.cached_among), 1.0));
+    if (kind != EngineKind::decode && model.with_prefill().ready() && mix.tokens > 0.0)
+        update_prefill(model.with_prefill(), mix, targets.ttft);
+    if (kind != EngineKind::prefill) {
+        const model::PassFit& fit = model.for_decode();
+        // Engines that have only been seen full must not make the target look unreachable.
+        double most = mix.busy / mix.passes;
+        if (!model.without_prefill().fixed_measured() && most > targets.pass)
+            most = targets.pass * tuning::guessed_fixed_share;
+        fixed = std::min(fit.fixed(), most);
+        bends = fit.bends();
+        best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
+    }
+    planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
+               reachable(targets.pass, best.pass, itl_unreachable())};
+    configured = targets;
+    find_first_at_limit(mix, engines);
+    const Limited all = limited(mix, limits, slowdown, true);
+    per_request = overhead * share * all.seconds / served;
+    const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
+    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / tuning::min_samples) : 1.0);
+    bottleneck = all.by;
+    batch = all.batch;
+}
+
+// A router that follows the load fills all engines at once. Any other router fills one of them first.
+void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> engines) {
+    struct Priced {
+        double load;  // at its share
+        double own;   // engine-seconds for the whole mix
+        const EngineTraits* engine;
+    };
+    if (engines.empty()) return;
+    std::vector<Priced> priced;
+    priced.reserve(engines.size());
+    double rate = 0.0;  // at which all engines together serve the mix
+    for (const EngineTraits& e : engines) {
+        const EngineTraits* last = priced.empty() ? nullptr : priced.back().engine;
+        const bool same = last != nullptr && e.slowdown == last->slowdown &&
+                          e.limits.sequences == last->limits.sequences &&
+                          e.limits.kv_tokens == last->limits.kv_tokens;
+        const double own = same ? priced.back().own : limited(mix, e.limits, e.slowdown, true).seconds;
+        const bool reachable =
+            e.slowdown * best.pass <= planned.pass && e.slowdown * best.ttft <= planned.ttft;
+        priced.push_back({reachable ? own * e.share : 0.0, own, &e});
+        rate += ratio(1.0, own);
+    }
+    const auto size = static_cast<double>(engines.size());
+    const auto first = priced.begin() + static_cast<std::ptrdiff_t>(spared_share * size);
+    std::ranges::nth_element(priced, first, std::greater{}, &Priced::load);
+    slowdown = first->engine->slowdown;
+    limits.sequences = first->engine->limits.sequences;
+    limits.kv_tokens = first->engine->limits.kv_tokens;
+    const double even = ratio(size, rate);
+    imbalance = std::clamp(ratio(first->load, even), 1.0, tuning::max_guess_factor);
+    share = ratio(imbalance * even, first->own, 1.0);
+}
+
+void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {
+    const double context = mix.attention / mix.tokens;
+    const double largest = std::max(1.0, limits.pass_tokens);
+    const auto time_of = [&](double tokens) {
+        return fit({tokens, tokens * context, mix.decodes / mix.passes, mix.kv / mix.passes});
+    };
+    prompt_s = prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
+    best.ttft = prompt_s + elsewhere;
+    per_token = time_of(largest) / largest;
+    if (kind != EngineKind::prefill) return;
+
+    // Under load, prompts share passes up to the size that the TTFT target allows.
+    double low = std::min(prompt_tokens, largest);
+    double high = std::clamp(limits.pass_prompts * prompt_tokens, low, largest);
+    constexpr int halvings = 10;
+    for (int i = 0; i < halvings; ++i) {
+        const double middle = (low + high) / 2.0;
+        (time_of(middle) * tuning::passes_per_ttft <= ttft ? low : high) = middle;
+    }
+    const double at_limit = time_of(low) / low * mix.tokens * ratio(mix.modelled, mix.predicted, 1.0);
+    batching = std::min(ratio(at_limit, mix.busy, 1.0), 1.0);
+}
+
+Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slower, bool by_latency) const {
+    if (kind == EngineKind::prefill) return {slower * w.busy * batching, Bottleneck::compute, 0.0};
+    // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
+    const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
+    const bool by_ttft =
+        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > tuning::first_token_passes * best.pass);
+    const auto along = [&](double constant, double rest) {
+        const double work = slower * std::max(rest, tuning::least_work_share * w.busy);
+        constant *= slower;
+        Limited most{work + constant * ratio(w.tokens, own.pass_tokens), Bottleneck::compute, 0.0};
+        most.batch = ratio(w.decodes * planned.pass, most.seconds);  // Little's law
+        const auto fill = [&](double passes, Bottleneck by) {
+            if (work + constant * passes > most.seconds)
+                most = {work + constant * passes, by, ratio(w.decodes, passes)};
+        };
+        const auto within = [&](double pass, Bottleneck by) {
+            const double seconds = work / std::max(1.0 - constant / pass, 2.0 * tuning::least_work_share);
+            if (by_latency && seconds > most.seconds) most = {seconds, by, w.decodes * pass / seconds};
+        };
+        fill(ratio(w.decodes, own.sequences), Bottleneck::sequences);
+        fill(ratio(w.kv, own.kv_tokens), Bottleneck::kv_cache);
+        within(planned.pass, Bottleneck::itl);
+        if (by_ttft) within(std::max(left / tuning::passes_per_ttft, 2.0 * best.pass), Bottleneck::ttft);
+        return most;
+    };
+    double constant = fixed;
+    double rest = w.busy - fixed * w.passes + bends[0] * (w.decodes - w.first_bend) +
+                  bends[1] * (w.decodes - w.second_bend);
+    Limited least = along(constant, rest);
+    for (std::size_t i = 0; i < bends.size(); ++i) {
+        constant += bends[i] * model::PassFit::bend_batches[i];
+        rest -= bends[i] * w.decodes;
+        if (const Limited next = along(constant, rest); next.seconds < least.seconds) least = next;
+    }
+    return least;
+}
+
+Work predicted_work(EngineKind kind, const model::PassModel& model, const EngineLimits& limits,
+                    double prompt_tokens, double context, double decode_passes) {
+    Work w;
+    w.requests = 1.0;
+    if (kind != EngineKind::decode && model.with_prefill().ready()) {
+        w.tokens = prompt_tokens;
+        w.attention = prompt_tokens * prompt_tokens / 2.0;
+        w.passes = std::max(1.0, std::ceil(ratio(prompt_tokens, limits.pass_tokens)));
+        w.busy = prompt_time(model.with_prefill(), prompt_tokens, prompt_tokens / 2.0, limits.pass_tokens);
+    }
+    if (kind != EngineKind::prefill) {
+        // Full batches, so that the fixed cost of a pass does not drown the work.
+        const double batch = limits.sequences > 0.0 ? limits.sequences : tuning::assumed_size;
+        w.decodes = decode_passes;
+        w.kv = decode_passes * context;
+        w.passes += decode_passes / batch;
+        w.first_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[0] / batch);
+        w.second_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[1] / batch);
+        w.busy += decode_passes / batch * model.for_decode()({0.0, 0.0, batch, batch * context});
+    }
+    return w;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,123 @@
+// Converts measured work into load: the engine time that the work takes on engines that run at their limit.
+//
+// A decode pass has a fixed cost c. The rest of its time is work W, which hardly depends on the number of
+// engines that share it. An engine that runs passes back to back at the ITL target spends c / ITL of its time
+// on fixed cost, so the load is W / (1 - c / ITL). If sequence slots or KV cache bound the batch first, the
+// load is W plus c for each full batch. A concave pass time is the lowest of several such straight lines.
+// Prefill load is the measured time, less what larger passes would save.
+#pragma once
+
+#include <span>
+
+#include "core/archive.hpp"
+#include "core/stages.hpp"
+#include "model/pass_model.hpp"
+#include "plan/fleet/dialect.hpp"
+#include "plan/pipeline/measure/work.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// Per engine; 0 means unknown.
+struct EngineLimits {
+    double pass_tokens = 0.0;
+    double sequences = 0.0;
+    double kv_tokens = 0.0;
+    double pass_prompts = 0.0;  // the most that were available for one pass
+    bool operator==(const EngineLimits&) const = default;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(pass_tokens, sequences, kv_tokens, pass_prompts);
+    }
+};
+
+// What sets one engine apart from the others of its role.
+struct EngineTraits {
+    EngineLimits limits;
+    double slowdown = 1.0;  // pass time over that of a typical engine
+    double share = 1.0;     // of the requests, over an even share
+};
+
+struct Targets {
+    double ttft = 0.0;  // seconds
+    double pass = 0.0;  // seconds of a decode pass that meet the ITL target
+    bool operator==(const Targets&) const = default;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(ttft, pass);
+    }
+};
+
+struct Cost {
+    bool known = false;
+    EngineKind kind{};
+    EngineLimits limits;     // of the engine that reaches its limit first,
+    double slowdown = 1.0;   // its pass time over that of a typical engine,
+    double share = 1.0;      // and its load over the load of an even share of the requests
+    double imbalance = 1.0;  // load over the load behind a router that fills all engines at once
+    double overhead = 1.0;   // engine time per second of reported pass time
+    Targets configured;
+    Targets planned;     // relaxed where an idle engine misses the configured target
+    Targets best;        // what an idle engine achieves
+    double fixed = 0.0;  // seconds of every decode pass
+    model::PassFit::Bends bends{};
+    double batching = 1.0;        // prefill time at the limit over measured prefill time
+    double per_token = 0.0;       // seconds to work off one computed prompt token
+    double per_request = 0.0;     // load in engine-seconds
+    double per_waiting = 0.0;     // the same for a backlog; less while sampled FPMs have shown few requests
+    double prompt_tokens = 0.0;   // computed per request
+    double computed_share = 1.0;  // of prompt tokens: not found in the prefix cache
+    double decode_passes = 0.0;   // per request
+    double batch = 0.0;           // of an engine at its limit
+    Bottleneck bottleneck = Bottleneck::compute;
+    double prompt_s = 0.0;      // on an idle engine; `best` adds `elsewhere` to it
+    double spared_share = 0.0;  // of the engines may be overloaded within the error budget; below 1
+    double elsewhere = 0.0;     // seconds of the TTFT that pass outside these engines
+
+    // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
+    // reading.
+    void update(const model::PassModel&, const Work& mix, const Targets&, double hit_rate,
+                std::span<const EngineTraits> engines = {});
+
+    // Engine-seconds within the latency targets.
+    [[nodiscard]] double load(const Work& work) const {
+        return overhead * share * limited(work, limits, slowdown, true).seconds;
+    }
+    // Engine-seconds at any latency.
+    [[nodiscard]] double throughput_load(const Work& work) const {
+        return overhead * share * limited(work, limits, slowdown, false).seconds;
+    }
+    // Queued work in requests of the mean size.
+    [[nodiscard]] double requests_in(double tokens, double requests) const {
+        return ratio(tokens * computed_share, prompt_tokens) + requests;
+    }
+    // The swing that Poisson arrivals cause at a load of 1.
+    [[nodiscard]] double random_swing() const { return std::sqrt(per_request / tuning::persist_s); }
+    [[nodiscard]] bool ttft_unreachable() const { return planned.ttft > configured.ttft; }
+    [[nodiscard]] bool itl_unreachable() const { return planned.pass > configured.pass; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
+          per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
+        a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance);
+        if constexpr (Archive::reading) {
+            if (bottleneck > Bottleneck::kv_cache) a.fail();
+        }
+    }
+
+private:
+    struct Limited {
+        double seconds;
+        Bottleneck by;
+        double batch;
+    };
+    [[nodiscard]] Limited limited(const Work&, const EngineLimits&, double slower, bool by_latency) const;
+    void find_first_at_limit(const Work& mix, std::span<const EngineTraits>);
+    void update_prefill(const model::PassFit&, const Work& mix, double ttft);
+};
+
+// The work of one request of these lengths as the model predicts it, for sizing without measured work.
+[[nodiscard]] Work predicted_work(EngineKind, const model::PassModel&, const EngineLimits&,
+                                  double prompt_tokens, double context, double decode_passes);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,211 @@
+#include "plan/pipeline/measure/evidence.hpp"
+
+#include "plan/pipeline/measure/risk.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double max_count = 1e12;  // keeps sums finite
+
+double bounded_count(double count) { return count > 0.0 ? std::min(count, max_count) : 0.0; }
+
+TimePoint expiry(TimePoint now, Seconds window) {
+    return now + Seconds{tuning::min_readings *
+                         std::clamp(window.count(), tuning::step_s, tuning::outcome_window_s)};
+}
+
+}  // namespace
+
+// Requests that were pending one target ago, and that the first tokens since then cannot account for.
+double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
+    while (arrived_.size() > 1 && arrived_[1].first <= now - target) arrived_.erase(arrived_.begin());
+    if (arrived_.empty() || now - arrived_.back().first >= target / tuning::min_samples)
+        arrived_.emplace_back(now, first_tokens_ + pending);
+    const auto& [at, arrived] = arrived_.front();
+    return at <= now - target ? std::clamp(arrived - first_tokens_, 0.0, pending) : 0.0;
+}
+
+void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig& config) {
+    if ((!e.ttft && !e.itl) || (e.from_engines && frontend_until_ >= now)) return;
+    latency_until_ = expiry(now, e.window);
+    if (e.ttft && !e.from_engines) frontend_until_ = latency_until_;
+    if (e.itl) {
+        open_.tokens += bounded_count(count_of(*e.itl));
+        open_.itl_ms += bounded_count(e.itl->sum_ms);
+        open_.slow_tokens += bounded_count(count_above(*e.itl, config.itl).max);
+    }
+    if (!e.ttft) return;
+    const double served = bounded_count(count_of(*e.ttft));
+    // Engines do not see the wait in front of them. Each request takes an equal share of it along.
+    const double in_front = waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0);
+    const double share_s = ratio(waited_s_, served + in_front + bounded_count(e.pending.value_or(0.0)));
+    waited_s_ = std::max(0.0, waited_s_ - served * share_s);
+    const Millis waited = Seconds{e.from_engines ? share_s : 0.0};
+    const Bounded late = count_above(*e.ttft, config.ttft - waited);
+    open_.first_tokens += served;
+    open_.ttft_ms += bounded_count(e.ttft->sum_ms + served * waited.count());
+    first_tokens_ += served;
+    const double pending = e.from_engines ? e.pending.value_or(0.0) + in_front : e.pending.value_or(in_front);
+    const double overdue = count_overdue(bounded_count(pending), now, config.ttft);
+    // An overdue request that is cancelled stays counted as missed.
+    const double more = std::max(overdue - std::exchange(overdue_, overdue), -bounded_count(late.max));
+    open_.requests += served + more;
+    for (const auto bound : {&Bounded::min, &Bounded::likely, &Bounded::max})
+        open_.late.*bound += std::max(0.0, bounded_count(late.*bound) + more);
+}
+
+void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
+    if (e.from_engines) {
+        engine_rejected_ += bounded_count(e.rejected.value_or(0.0));
+        engine_s_ += e.window.count();
+        engines_until_ = expiry(now, e.window);
+        return;
+    }
+    if (e.can_wake && std::exchange(can_wake_, e.can_wake) != e.can_wake) can_wake_since_ = now;
+    PerRole<std::optional<double>> waiting = e.waiting;
+    if (mode == Mode::agg && waiting.prefill)
+        waiting = {std::nullopt, *waiting.prefill + waiting.decode.value_or(0.0)};
+    double seen = e.rejected.value_or(0.0) + e.unrouted.value_or(0.0);
+    for (const Role role : all_roles) {
+        std::optional<double> count;
+        if (waiting[role] && has_role(mode, role)) count = bounded_count(*waiting[role]);
+        // What the first report holds arrived at an unknown time.
+        if (count && waiting_[role]) growth_[role] += *count - *waiting_[role];
+        waiting_[role] = count;
+        seen += count.value_or(0.0);
+        waited_s_ += count.value_or(0.0) * std::min(e.window.count(), tuning::outcome_window_s);
+    }
+    if (seen > 0.0) unserved_at_ = now;
+    open_.rejected += bounded_count(e.rejected.value_or(0.0));
+    rejected_rps_ = e.rejected ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
+    unserved_s_ += e.window.count();
+    unserved_until_ = expiry(now, e.window);
+}
+
+void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& config) {
+    if (unserved_until_ < now) {
+        waiting_ = {};
+        growth_per_s_ = {};
+        rejected_rps_.reset();
+        if (can_wake_.value_or(false)) take(UnservedObserved{.can_wake = false}, now, config.mode);
+    } else if (unserved_s_ > 0.0) {
+        for (const Role role : all_roles) growth_per_s_[role] = ratio(growth_[role], unserved_s_);
+        if (rejected_rps_) rejected_rps_ = ratio(open_.rejected, unserved_s_);
+    }
+    if (unserved_at_ < now - Seconds{tuning::persist_s}) waited_s_ = 0.0;  // those requests have given up
+    // A gateway may count the engines' rejections too, so the two are not added.
+    if (engine_s_ > 0.0) engine_rejected_rps_ = engine_rejected_ / std::exchange(engine_s_, 0.0);
+    if (engines_until_ < now) engine_rejected_rps_.reset();
+    open_.rejected = std::max(open_.rejected, std::exchange(engine_rejected_, 0.0));
+    growth_ = {};
+    unserved_s_ = 0.0;
+    if (latency_until_ < now) {
+        latency_until_.reset();
+        arrived_.clear();
+        overdue_ = 0.0;
+    }
+    for (const Role role : all_roles) work[role].queued_requests += growth_per_s_[role] * work[role].elapsed;
+    Work& entry = work[entry_role(config.mode)];
+    entry.rejected = rejected_rps().value_or(0.0) * entry.elapsed;
+
+    // The histogram counts tokens, but the target applies to a request's mean. The FPMs show how many
+    // requests share a slow engine, unless the measured mean proves them too optimistic.
+    const Work& decode = work.decode;
+    open_.decodes = decode.decodes > 0.0 ? decode.decodes : open_.tokens;
+    if (open_.slow_tokens > 0.0 || open_.tokens <= 0.0) {
+        const Seconds explained{tuning::correction_least * ratio(decode.decode_time, decode.decodes)};
+        open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
+                               ? 1.0
+                               : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
+    }
+    open_.admitted = entry.requests;
+    open_.end = now;
+    open_.seconds = entry.elapsed;
+    if (latency_until_ || rejected_rps()) closed_.push_back(open_);
+    open_ = {};
+    // By their middle, so that jitter of the ticks does not decide.
+    std::erase_if(closed_, [&](const Interval& i) {
+        return (now - i.end).count() + i.seconds / 2.0 >= tuning::outcome_window_s;
+    });
+}
+
+void Evidence::resume() {
+    const Evidence before = std::exchange(*this, {});
+    can_wake_ = before.can_wake_;
+    can_wake_since_ = before.can_wake_since_;
+}
+
+std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
+    const bool latency = latency_until_ >= now;
+    if (!latency && !rejected_rps() && !waiting_.prefill && !waiting_.decode) return std::nullopt;
+    Interval sum;
+    Bounded good;
+    for (const Interval& i : closed_) {
+        for (const auto member :
+             {&Interval::seconds, &Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
+              &Interval::tokens, &Interval::itl_ms, &Interval::rejected})
+            sum.*member += i.*member;
+    }
+    // A request counts at its first token, and gets the ITL of the time after that.
+    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{tuning::step_s};
+    for (auto first = closed_.begin(); first != closed_.end(); ++first) {
+        double tokens = 0.0;
+        double slow = 0.0;
+        for (auto later = first; later != closed_.end() && later->end - first->end <= decoding; ++later) {
+            tokens += later->decodes;
+            slow += later->decodes * later->slow_share;
+        }
+        const Interval& i = *first;
+        const auto in_time = [&](double late) {
+            return std::max(0.0, i.requests - late) * (1.0 - ratio(slow, tokens));
+        };
+        good = {good.min + in_time(i.late.max), good.likely + in_time(i.late.likely),
+                good.max + in_time(i.late.min)};
+    }
+    MeasuredOutcomes m;
+    m.window = Seconds{std::min(tuning::outcome_window_s, std::round(sum.seconds))};
+    m.requests = sum.requests + sum.rejected;
+    m.rejected_rps = rejected_rps();
+    if (waiting_.prefill || waiting_.decode)
+        m.waiting = waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0);
+    if (!latency) return m;
+    if (sum.first_tokens > 0.0) m.ttft = Millis{sum.ttft_ms / sum.first_tokens};
+    if (sum.tokens > 0.0) m.itl = Millis{sum.itl_ms / sum.tokens};
+    // Without a TTFT histogram, nothing counts the requests that were served.
+    if (m.requests > 0.0 && !arrived_.empty()) {
+        m.attainment = good.likely / m.requests;
+        m.attainment_min = good.min / m.requests;
+        m.attainment_max = good.max / m.requests;
+    }
+    return m;
+}
+
+bool Evidence::shedding(const PlannerConfig& config) const {
+    double rejected = 0.0;
+    double admitted = 0.0;
+    for (const Interval& i : closed_) {
+        rejected += i.rejected;
+        admitted += i.admitted;
+    }
+    return rejected_rps() > 0.0 &&
+           rejected > 1.0 + allowed_misses(config.ttft_percentile, config) * (admitted + rejected);
+}
+
+// Within a bucket, the estimate decides: a guess that is slightly too high would add replicas for ever.
+Misses Evidence::corrected(Misses m, const Work& work) const {
+    if (!latency_until_) return m;
+    const auto latest =
+        std::find_if(closed_.rbegin(), closed_.rend(), [](const Interval& i) { return i.requests > 0.0; });
+    if (latest == closed_.rend()) return m;
+    const auto share = [&](double late) {
+        return (late + latest->rejected) / (latest->requests + latest->rejected);
+    };
+    const double unavoidable = ratio(work.unavoidable_requests, work.requests);
+    m.ttft = std::min(std::max(m.ttft, share(latest->late.min) - unavoidable), share(latest->late.max));
+    if (latest->tokens > 0.0)
+        m.itl = std::max(0.0, latest->slow_share - ratio(work.unavoidable_decodes, work.decodes));
+    return m;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,172 @@
+// Measures the engines of one role: the work that they do, and the latency that each has now.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "core/config.hpp"
+#include "plan/pipeline/measure/batch_limits.hpp"
+#include "plan/pipeline/measure/in_flight.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// A latency estimate across engines, in seconds.
+struct Spread {
+    double least = 0.0;
+    double most = 0.0;
+    double sum = 0.0;
+    double count = 0.0;
+    void add(double seconds) {
+        least = count > 0.0 ? std::min(least, seconds) : seconds;
+        most = std::max(most, seconds);
+        sum += seconds;
+        count += 1.0;
+    }
+};
+
+// The state of a role's engines at a tick.
+struct FleetSummary {
+    std::int64_t engines = 0;  // reporting and not stuck
+    std::int64_t silent = 0;
+    std::int64_t stuck = 0;
+    std::int64_t backlogged = 0;             // far behind
+    std::optional<TimePoint> stalled_since;  // the last pass of an engine that sits on queued work
+    std::optional<TimePoint> heard_at;       // the newest report
+    Spread ttft;
+    Spread pass;
+    Spread backlog;          // engine-seconds of queued load
+    bool held_back = false;  // the breach is in front of the engines
+    InFlight in_flight;
+    bool breach = false;                // every engine misses a target
+    bool severe = false;                // by more than chance explains
+    std::optional<EngineBreach> cause;  // then that of one engine; an ITL is per pass
+    std::optional<std::size_t> hot;     // positions in the snapshot
+    std::optional<std::size_t> slow;
+};
+
+class Meter {
+public:
+    Meter(const PlannerConfig&, Role);
+
+    // O(1) amortised. Returns false for a warm-up outlier.
+    bool take(const EngineObservation&, TimePoint now, const PassTotals* totals = nullptr);
+    void forget(EngineIndex);
+    void resume();
+    void set_card(const Capabilities&);
+    // Returns the factor by which the new targets change the load of the same work.
+    double set_targets(const Targets&, double allowed_misses, double hit_rate, double tokens_per_pass);
+
+    // Sets the part of the TTFT that passes outside these engines. It takes effect with the next interval.
+    void set_elsewhere(double seconds) { cost_.elsewhere = seconds / cost_.overhead; }
+
+    // Ends a measuring interval and returns its work.
+    Work close(Seconds elapsed);
+    // `waiting` requests queue in front of the engines. `shedding`: others are rejected for this role.
+    [[nodiscard]] FleetSummary summarize(std::span<const EngineObservation>, TimePoint now, double waiting,
+                                         bool shedding);
+    [[nodiscard]] bool in_breach(EngineIndex) const;
+
+    // The recent mean time from a request's arrival at an engine without a queue to the end of its first
+    // pass.
+    [[nodiscard]] double first_token_s() const {
+        return cost_.overhead * ratio(mix_.first_token_s, mix_.unqueued);
+    }
+    // The time of a mean prompt on an idle engine.
+    [[nodiscard]] double idle_ttft_s() const { return cost_.overhead * cost_.prompt_s; }
+    [[nodiscard]] const Cost& cost() const { return cost_; }
+    [[nodiscard]] std::optional<double> accept_length() const { return dialect_.accept_length(); }
+    // The cost of requests of these lengths by the model alone.
+    [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
+    [[nodiscard]] model::FleetPassModel& model() { return model_; }
+    [[nodiscard]] const model::FleetPassModel& model() const { return model_; }
+
+    // Without the model, which has its own checkpoint section.
+    template <class Archive>
+    void archive(Archive& a) {
+        a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, Dropped<std::array<double, 18>>{},
+          targets_, hit_rate_, tokens_per_pass_);
+        a.added(in_flight_, expiry_s_, uncredited_s_);
+    }
+
+private:
+    // Follows a queue one report late, as the median of three, so that a single reading counts for nothing.
+    struct Confirmed {
+        std::array<double, 2> ahead{};  // the last two readings, less what has been counted
+        double add(double growth);
+    };
+    struct Engine {
+        double pass_now = 0.0;           // seconds of a decode pass at the current batch
+        std::array<double, 2> before{};  // seconds of the two passes before it
+        double pass_recent = 0.0;        // moving average over about one request
+        double decode_time = 0.0;        // decayed sums for the long-run ITL, stalls included
+        double decodes = 0.0;
+        BatchLimits batch;
+        EngineLimits card;
+        bool working = false;   // has run a pass
+        bool at_limit = false;  // of slots or KV cache
+        double pace = 1.0;      // pass time over that of a typical engine, for about a minute
+        double slowdown = 1.0;  // the same if it clearly differs from 1
+        double share = 0.0;     // of the recent requests, over an even share
+        double arrivals = 0.0;  // in this interval,
+        double busy_s = 0.0;    // its time in passes,
+        double held_s = 0.0;    // and the same times the requests that it held
+        bool skewed = false;    // has been hot, and has had more than its share since
+        bool sticky = false;
+        Confirmed tokens;
+        Confirmed requests;
+        Confirmed running;
+        std::optional<TimePoint> alone_since;  // in breach while most engines are not
+        bool breach = false;                   // at the last tick
+        bool hot = false;
+        double last_s = 0.0;  // of the last pass, which ended at `last_at`
+        TimePoint last_at{};
+        double prompt_s = 0.0;  // spent on the newest prompt so far
+        double paused_s = 0.0;  // in passes with prefill only, since the last decode pass
+        double joining = 0.0;   // requests that started in them
+        template <class Archive>
+        void archive(Archive& a) {
+            a(pass_now, before, pass_recent, decode_time, decodes, Dropped<std::array<double, 2>>{}, at_limit,
+              slowdown, alone_since, breach, hot);
+            a.added(last_s, last_at, prompt_s, paused_s, joining, batch, card, working, pace, share, arrivals,
+                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky);
+        }
+    };
+    struct Latency {
+        double ttft = 0.0;
+        double pass = 0.0;
+        double backlog = 0.0;
+        std::optional<EngineBreach> breach;
+        bool severe = false;
+    };
+    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;
+    [[nodiscard]] double wait(const Backlog&, const Engine&) const;
+    void add_work(Engine&, const PassFacts&, double seconds, double predicted);
+    void close_engines(const Work&);
+    void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
+    void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
+    void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
+                       FleetSummary&);
+    [[nodiscard]] double slowdown_of(EngineIndex) const;
+    void cap_engines();
+    void update_cost();
+
+    Policy policy_;
+    model::FleetPassModel model_;
+    Dialect dialect_;
+    std::vector<Engine> engines_;
+    Cost cost_;
+    Work open_;              // of the current interval
+    Work mix_;               // of recent intervals, decayed
+    double worked_s_ = 0.0;  // the time that has entered mix_
+    double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
+    EngineLimits card_;      // of engines without their own
+    InFlight in_flight_;
+    double uncredited_s_ = 0.0;  // the last interval, until it has counted as evidence of a limit
+    double expiry_s_ = 0.0;      // since the largest batches last expired
+    Targets targets_;
+    double hit_rate_ = 0.0;
+    double tokens_per_pass_ = 1.0;
+};
+
+}  // namespace dynaplan::plan::pipeline
