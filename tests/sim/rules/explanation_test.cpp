@@ -11,7 +11,7 @@
 #include <doctest/doctest.h>
 
 #include "fluid_fleet.hpp"
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 #include "wire/step/explanation.hpp"
 
 using namespace dynaplan;
@@ -19,7 +19,7 @@ using namespace dynaplan::fluid;
 
 namespace {
 
-static_assert(plan::pipeline::tuning::level_s == 120.0, "explanations say: a mean over up to 2 minutes");
+static_assert(plan::pipeline::level_window_s == 120.0, "explanations say: a mean over up to 2 minutes");
 
 bool says(const std::string& text, std::string_view words) { return text.find(words) != std::string::npos; }
 

@@ -6,12 +6,16 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double min_step_share = 0.85;  // of a measuring interval; a tick this early is jitter
+constexpr int max_replaced = 8;  // or as many as are ready; more unavailable replicas point to a full cluster
+constexpr double max_startup_s = 3600.0;  // no forecast reaches further
+
 // A role takes GPUs from the other one for its present load or a schedule, not for a margin or a guess.
 std::optional<Replicas> claim_of(const RoleStages& c) {
     if (!c.demand.measured || c.demand.traffic.floor || c.demand.basis == DemandBasis::saturation)
-        return std::max(c.recommended.needed, c.recommended.scheduled);
+        return std::max(c.recommended.needed, c.recommended.scheduled.replicas);
     return std::max(std::optional{c.tick.replicas_for(c.capacity.engines_for(c.demand.load))},
-                    c.recommended.scheduled);
+                    c.recommended.scheduled.replicas);
 }
 
 }  // namespace
@@ -51,7 +55,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
                         c.demand.traffic.idle,
                         c.demand.basis == DemandBasis::idle,
                         can_wake(c.tick),
-                        c.recommended.scheduled};
+                        c.recommended.scheduled.replicas};
     }
     PerRole<Limited> limited = limit(wanted, plans, config_);
     for (const Role role : roles_) stages[role].limited = std::move(limited[role]);
@@ -68,7 +72,7 @@ PerRole<RoleStages> Pipeline::measure(const TickInput& in) {
     // The first interval, and the first after a restart, has no known beginning.
     const bool whole = measured_at_ && !resumed_;
     const Seconds elapsed = measured_at_ ? in.now - *measured_at_ : Seconds{step_s_};
-    const bool closes = elapsed.count() >= tuning::most_share * step_s_;
+    const bool closes = elapsed.count() >= min_step_share * step_s_;
     PerRole<Work> work;
     if (closes) {
         for (const Role role : roles_) {
@@ -113,12 +117,12 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.ready = counts.ready[role].value_or(Replicas{0});
     tick.expected = counts.expected[role];
     tick.unavailable = std::min(in.restraint[role].lost + in.restraint[role].overdue,
-                                std::max(tick.ready, Replicas{tuning::replaced_most}));
+                                std::max(tick.ready, Replicas{max_replaced}));
     tick.counted_replicas = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.gain = config_.target_utilization ? 1.0 : s.capacity.gain();
-    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{tuning::history_s});
+    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
     if (s.meter.cost().known)

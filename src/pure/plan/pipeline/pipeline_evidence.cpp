@@ -3,6 +3,14 @@
 
 namespace dynaplan::plan::pipeline {
 
+namespace {
+
+constexpr double wake_grace_s = 60.0;      // a source or the planner restarts within this time
+constexpr double unseen_window_s = 120.0;  // of the mean TTFT that no FPM shows
+constexpr double max_unseen_share = 0.5;   // of the target; routing and KV transfer do not take longer
+
+}  // namespace
+
 bool Pipeline::observe_unserved(const UnservedObserved& e, TimePoint now) {
     evidence_.take(e, now, config_.mode);
     // A role at zero has no FPM that could trigger a tick.
@@ -20,8 +28,7 @@ Role Pipeline::busiest_role(const PerRole<Work>& work, const TickInput& in) cons
 std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
     if (config_.policy.scale_to_zero == ScaleToZero::always) return true;
     // A restart of the source or the planner does not bring a replica back.
-    if (tick.desired() == Replicas{0} &&
-        tick.now - evidence_.can_wake_since() < Seconds{tuning::outcome_window_s})
+    if (tick.desired() == Replicas{0} && tick.now - evidence_.can_wake_since() < Seconds{wake_grace_s})
         return std::nullopt;
     if (evidence_.can_wake()) return evidence_.can_wake();
     return traffic_.counts_requests() ? std::optional{true} : std::nullopt;
@@ -61,14 +68,14 @@ void Pipeline::estimate_elsewhere(const PerRole<RoleStages>& stages,
     const double decode = config_.mode != Mode::disagg
                               ? 0.0
                               : std::min(decode_.meter.first_token_s(),
-                                         tuning::first_token_passes * decode_.meter.cost().configured.pass);
+                                         first_token_passes * decode_.meter.cost().configured.pass);
     const Spread& estimate = entry.tick.fleet.ttft;
     if (!measured) {
         unseen_ttft_s_ = 0.0;
-    } else if (measured->ttft && estimate.count > 0.0 && calm_s_ >= tuning::outcome_window_s) {
+    } else if (measured->ttft && estimate.count > 0.0 && calm_s_ >= outcome_window_s) {
         const double error = Seconds{*measured->ttft}.count() - estimate.sum / estimate.count;
-        unseen_ttft_s_ = std::clamp(unseen_ttft_s_ + error * std::min(1.0, elapsed / tuning::level_s),
-                                    -decode, tuning::unseen_ttft_max_share * Seconds{config_.ttft}.count());
+        unseen_ttft_s_ = std::clamp(unseen_ttft_s_ + error * std::min(1.0, elapsed / unseen_window_s),
+                                    -decode, max_unseen_share * Seconds{config_.ttft}.count());
     }
     state(roles_.front()).meter.set_elsewhere(std::max(0.0, decode + unseen_ttft_s_));
     if (config_.mode == Mode::disagg)

@@ -9,7 +9,7 @@ namespace {
 // The longest measuring interval that is a whole number of load intervals, or divides one.
 double step_of(const PlannerConfig& config) {
     const double interval = config.load_adjustment_interval.count();
-    return interval / std::ceil(interval / tuning::step_s);
+    return interval / std::ceil(interval / max_step_s);
 }
 
 std::int64_t count_of(double value) {

@@ -8,7 +8,7 @@ namespace {
 std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
     if (const auto& since = tick.fleet.stalled_since)
         return Hold{tick.role, Reason::engines_stuck, *since,
-                    *since + config.policy.engine_stuck + Seconds{tuning::memory_s}};
+                    *since + config.policy.engine_stuck + Seconds{Meter::stuck_queue_s}};
     if (demand.unheard_since && !demand.traffic.idle && !tick.restraint.shrink_blocked)
         return Hold{tick.role, Reason::engines_missing, *demand.unheard_since, std::nullopt};
     if (const auto& since = demand.traffic.unreadable_since) {

@@ -4,6 +4,8 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
+
 void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
     if (count == out.result.replicas) return;
     out.result = {count, reason};
@@ -54,7 +56,7 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
 std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
     const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};
     if (step == Replicas{0}) return {Replicas{0}, Replicas{INT64_MAX}};
-    const std::int64_t factor = config.policy.decision_step_max ? 1 : tuning::step_factor;
+    const std::int64_t factor = config.policy.decision_step_max ? 1 : step_factor;
     return {std::min(from - step, Replicas{(from.count() + factor - 1) / factor}),
             std::max(from + step, Replicas{from.count() * factor})};
 }

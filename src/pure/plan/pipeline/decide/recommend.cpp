@@ -6,39 +6,15 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-// The largest of the ranges that are in progress or begin within `ahead`.
-std::optional<ScheduleResult> largest_range(Seconds ahead, const Capacity& capacity, const RoleTick& tick) {
-    const TimePoint now = tick.now + tick.schedule->clock_offset;
-    std::optional<ScheduleResult> largest;
-    for (const ScheduleRange& range : tick.schedule->ranges) {
-        if (range.begin > now + ahead) break;
-        double engines =
-            static_cast<double>(range.minimum[tick.role].value_or(Replicas{0}).count()) * tick.ranks;
-        // One replica is enough to measure what a request costs.
-        if (range.rps > 0.0)
-            engines = std::max({engines, tick.ranks, capacity.engines_for(*range.rps * tick.request_load)});
-        const Replicas count = tick.replicas_for(engines);
-        if (count <= (largest ? largest->replicas : Replicas{0})) continue;
-        largest = ScheduleResult{range.name,      count,     std::max(Seconds{0.0}, range.begin - now),
-                                 range.end - now, range.rps, range.rps > 0.0 && tick.request_load <= 0.0};
-    }
-    return largest;
-}
-
-// `ordering`: this tick makes an order anyway, which could block the next one until it is too late.
-void find_scheduled(const Capacity& capacity, const RoleTick& tick, bool ordering, Recommendation& r) {
-    // To a fleet that has not been counted yet, the scheduled count could be a scale-down.
-    if (tick.schedule == nullptr || (tick.restraint.ready_unknown && !tick.expected)) return;
-    r.schedule = largest_range(tick.lead, capacity, tick);
-    if (ordering || (r.schedule && r.schedule->replicas > tick.counted_replicas))
-        r.schedule = largest_range(tick.lead + tick.blocked, capacity, tick);
-    if (r.schedule) r.scheduled = r.schedule->replicas;
-    // Replicas are not released for less time than they take to start.
-    auto next = largest_range(tick.lead + tick.startup, capacity, tick);
-    if (!next || std::min(next->replicas, tick.counted_replicas) <= r.scheduled.value_or(Replicas{0})) return;
-    r.scheduled = std::min(next->replicas, tick.counted_replicas);
-    r.schedule = std::move(next);
-}
+constexpr double growth_tolerance_share = 0.3;  // of the headroom may be used up before a scale-up
+constexpr double same_demand_share = 0.95;    // a forecast this close to the last order's is the same demand
+constexpr double mild_breach_s = 20.0;        // queues and batches absorb anything shorter
+constexpr double min_backlog_drain_s = 30.0;  // a faster drain orders replicas that come too late for it
+constexpr double judge_after_s = 15.0;        // of measurements with the new replicas
+constexpr double no_gain_share = 0.95;        // a smaller change of throughput or latency is noise
+constexpr double retry_after_s = 1800.0;      // growth that did not help is held this long,
+constexpr double retry_load_factor = 1.5;     // unless the load rises this much,
+constexpr double retry_served_factor = 1.15;  // or the served part of it
 
 }  // namespace
 
@@ -49,8 +25,8 @@ void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
     // A new replica starts empty, so a breach is over only once the load has had time to spread.
     const bool settled = !tick.restraint.load_growth_blocked;
     const bool over = !tick.fleet.breach && settled && tick.ready >= tick.counted_replicas;
-    if (over || demand.load > tuning::far_factor * failed_load_ ||
-        demand.served > std::max(failed_served_ + tick.ranks / 2.0, tuning::clear_factor * failed_served_))
+    if (over || demand.load > retry_load_factor * failed_load_ ||
+        demand.served > std::max(failed_served_ + tick.ranks / 2.0, retry_served_factor * failed_served_))
         failures_ = 0.0;
     // The leader's growth is not for a standby to judge.
     if (over || tick.restraint.closed == Reason::standby) attempt_.reset();
@@ -59,13 +35,13 @@ void RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
         breach_since_ = tick.now;
         sudden_ = tick.fleet.severe;
     }
-    if (!settled || tick.now - steady_->second < Seconds{tuning::min_readings * tuning::step_s}) return;
+    if (!settled || tick.now - steady_->second < Seconds{judge_after_s}) return;
 
     const Attempt now{tick.ready, demand.served, tick.fleet.ttft.least + tick.fleet.pass.least};
     if (attempt_ && now.ready > attempt_->ready) {
-        const bool helped = now.served > std::min(attempt_->served + tick.ranks / 2.0,
-                                                  attempt_->served / tuning::near_share) ||
-                            now.latency < tuning::near_share * attempt_->latency;
+        const bool helped =
+            now.served > std::min(attempt_->served + tick.ranks / 2.0, attempt_->served / no_gain_share) ||
+            now.latency < no_gain_share * attempt_->latency;
         failures_ = helped ? 0.0 : failures_ + 1.0;
         failed_at_ = tick.now;
         failed_load_ = demand.load;
@@ -78,13 +54,13 @@ Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capaci
                                     bool joining) const {
     const double engines = capacity.engines_for(demand.forecast);
     const double tolerance =
-        capacity.utilization ? 0.0 : tuning::growth_tolerance_share * (engines - demand.forecast);
+        capacity.utilization ? 0.0 : growth_tolerance_share * (engines - demand.forecast);
     // The same demand is not ordered twice, and a fleet that copes with it gets no replica for headroom
     // alone.
     const bool within_capacity =
         tick.gain <= 1.0 && !capacity.utilization && demand.load < tick.ready_engines();
     const bool covered = (tick.ready < tick.counted_replicas || within_capacity) &&
-                         tuning::near_share * demand.forecast <= ordered_for_;
+                         same_demand_share * demand.forecast <= ordered_for_;
     const double order = capacity.engines_for(demand.load_until_next_order);
     if (covered || (joining ? order : engines) - tolerance <= tick.counted_engines())
         return std::min(tick.counted_replicas, tick.replicas_for(engines));
@@ -109,7 +85,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     if (demand.measured) result.replicas = for_demand(demand, capacity, tick, joining);
 
     // An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
-    const bool patient = tick.blocked.count() > 2.0 * tuning::step_s && !joining && !tick.fleet.held_back;
+    const bool patient = tick.blocked.count() > 2.0 * max_step_s && !joining && !tick.fleet.held_back;
     if (demand.jumping && patient) result.replicas = std::min(result.replicas, tick.counted_replicas);
     if (r.needed) {
         result.reason = result.replicas > tick.counted_replicas                          ? Reason::scale_up
@@ -122,7 +98,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
 
     const bool breach = breach_since_ && config.enable_load_scaling &&
                         (sudden_ || !demand.measured || (tick.fleet.severe && !patient) ||
-                         tick.now - *breach_since_ >= Seconds{tuning::persist_s});
+                         tick.now - *breach_since_ >= Seconds{mild_breach_s});
     if (breach) raise(tick.counted_replicas, Reason::scaling_in_progress);
     if (breach && !tick.restraint.load_growth_blocked) {
         const bool overdue = tick.ready < tick.counted_replicas && !tick.restraint.closed;
@@ -136,7 +112,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     if (backlog > 0.0 && std::max(result.replicas, tick.counted_replicas) > tick.ready &&
         config.enable_load_scaling) {
         const double base = std::max(tick.ready_engines(), capacity.engines_for(demand.load));
-        const double drain_s = std::max(tuning::far_factor * tuning::persist_s, tick.startup.count());
+        const double drain_s = std::max(min_backlog_drain_s, tick.startup.count());
         const Replicas count = tick.replicas_for(
             base +
             std::min(1.0, tick.caution) * std::min({backlog / drain_s, base / 2.0, tick.ready_engines()}) -
@@ -146,7 +122,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     }
     if (result.replicas > tick.counted_replicas && tick.fleet.held_back)
         result.reason = Reason::unserved_demand;
-    const TimePoint retry = failed_at_ + Seconds{tuning::error_window_s};
+    const TimePoint retry = failed_at_ + Seconds{retry_after_s};
     if (result.replicas > tick.counted_replicas && failures_ > 1.0 && tick.now < retry) {
         r.hold = Hold{tick.role, Reason::growth_ineffective, failed_at_, retry};
         result = {tick.counted_replicas, Reason::growth_ineffective};
@@ -154,8 +130,9 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
 
     if (const auto& floor = demand.traffic.floor)
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);
-    find_scheduled(capacity, tick, joining, r);
-    if (r.scheduled && raise(*r.scheduled, Reason::schedule_applied)) r.from_traffic = false;
+    r.scheduled = find_scheduled(capacity, tick, joining);
+    if (r.scheduled.replicas && raise(*r.scheduled.replicas, Reason::schedule_applied))
+        r.from_traffic = false;
     const bool unheard = tick.restraint.ready_unknown && config.minimum(tick.role) > Replicas{0};
     if (tick.counted_replicas == Replicas{0} && demand.traffic.arrivals && !unheard)
         result = {std::max(result.replicas, Replicas{1}), Reason::scale_from_zero};

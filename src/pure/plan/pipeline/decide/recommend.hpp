@@ -2,17 +2,17 @@
 #pragma once
 
 #include "plan/pipeline/decide/capacity.hpp"
+#include "plan/pipeline/decide/scheduled.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 struct Recommendation {
     StageResult result;
-    std::optional<Replicas> needed;          // for the demand alone; empty if it is unknown
-    bool ready_suffice = false;              // the ready replicas carry the present load within the targets
-    bool from_traffic = false;               // a traffic reading set the count
-    std::optional<Hold> hold;                // growth is held because it did not help
-    std::optional<Replicas> scheduled;       // the lower bound from the schedule
-    std::optional<ScheduleResult> schedule;  // the range behind it
+    std::optional<Replicas> needed;  // for the demand alone; empty if it is unknown
+    bool ready_suffice = false;      // the ready replicas carry the present load within the targets
+    bool from_traffic = false;       // a traffic reading set the count
+    std::optional<Hold> hold;        // growth is held because it did not help
+    Scheduled scheduled;
 };
 
 struct Attempt {  // the fleet during a breach, before it grew

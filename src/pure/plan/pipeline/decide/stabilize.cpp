@@ -6,6 +6,18 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double keep_deviations = 0.8;  // of the noise, between the scale-up and scale-down thresholds
+constexpr double window_startups = 1.2;  // releasing a replica for less time than it takes to start is a loss
+constexpr double min_window_s = 120.0;   // the level of the load needs this long to settle
+constexpr double max_window_s = 3600.0;
+constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
+constexpr double reversal_within_s = 600.0;  // a later change of direction follows the load
+constexpr double reversal_memory_s = 3600.0;
+constexpr double max_reversals = 6.0;        // within that time, per deployment, before the window grows
+constexpr double unsteady_window_s = 600.0;  // so that the next change is no reversal
+constexpr double failure_memory_s = 3600.0;  // of a scale-down that had to be undone
+constexpr double same_load_share = 0.95;     // a load this close to the one at that time would fail again
+
 constexpr Seconds minute{60.0};
 
 // The count that is safe to scale down to now. Without evidence it is the current count.
@@ -21,9 +33,8 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap =
-        std::min(tuning::keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
-        std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double gap = std::min(keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
+                       std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load = (demand.forecast + gap) * std::max(1.0, usual / sensitivity);
     double engines = capacity.engines_for(load);
     engines +=
@@ -34,7 +45,7 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
 }  // namespace
 
 void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, bool scheduled) {
-    std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{tuning::history_s}; });
+    std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{reversal_memory_s}; });
     const std::optional<Replicas> before = std::exchange(last_count_, tick.desired());
     if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.counted_replicas);
     const bool grew = tick.desired() > *before;
@@ -49,26 +60,25 @@ void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, b
         shrank_at_load_ = demand.mean;
     }
     (grew ? grew_at_ : shrank_at_) = tick.now;
-    if (std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt) < tick.now - Seconds{tuning::memory_s})
+    if (std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt) < tick.now - Seconds{reversal_within_s})
         return;
     reversals_.push_back(tick.now);
-    const double noise = tuning::deviations * demand.swing * std::sqrt(demand.load);
-    if (grew && demand.load < shrank_at_load_ / tuning::near_share + noise)
+    const double noise = LoadSeries::clear_deviations * demand.swing * std::sqrt(demand.load);
+    if (grew && demand.load < shrank_at_load_ / same_load_share + noise)
         failed_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
 }
 
 Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
                                const PlannerConfig& config) const {
     if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
-    double seconds = std::max(tuning::level_s, tuning::window_startups * tick.startup.count());
+    double seconds = std::max(min_window_s, window_startups * tick.startup.count());
     // Without FPMs, readings come minutes apart, and one is not enough.
     if (!demand.measured && demand.traffic.floor)
-        seconds =
-            std::max(seconds, (tuning::min_readings - 0.5) * config.throughput_adjustment_interval.count());
+        seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
     const std::size_t roles = config.mode == Mode::disagg ? 2 : 1;
-    if (static_cast<double>(roles * reversals_.size()) >= tuning::max_reversals)
-        seconds = std::max(seconds, tuning::memory_s);
-    return Seconds{std::min(tuning::history_s, seconds)};
+    if (static_cast<double>(roles * reversals_.size()) >= max_reversals)
+        seconds = std::max(seconds, unsteady_window_s);
+    return Seconds{std::min(max_window_s, seconds)};
 }
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
@@ -78,8 +88,8 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     Replicas enough = enough_now(demand, capacity, tick, config);
     const bool could_shrink =
         enough < tick.counted_replicas && !tick.fleet.breach && tick.fleet.backlogged == 0;
-    if (tick.now - failed_.at < Seconds{tuning::history_s} &&
-        demand.mean > tuning::near_share * failed_.load && config.scale_down_window == Seconds{0.0})
+    if (tick.now - failed_.at < Seconds{failure_memory_s} && demand.mean > same_load_share * failed_.load &&
+        config.scale_down_window == Seconds{0.0})
         enough = std::max(enough, failed_.count + Replicas{1});
     if (tick.fleet.breach) enough = std::max(enough, tick.ready + Replicas{1});
     enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
@@ -88,7 +98,7 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         enough_.add(
             tick.now,
             std::min(in.replicas, tick.replicas_for(capacity.engines_for(demand.load_until_next_order))));
-    enough_.forget_before(tick.now - std::max(Seconds{tuning::history_s}, window));
+    enough_.forget_before(tick.now - std::max(Seconds{max_window_s}, window));
     shrank_from_.forget_before(tick.now - minute);
     next_.reset();
     asked_ = in.replicas;
@@ -125,7 +135,7 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     }
     if (could_shrink && enough >= tick.counted_replicas &&
         !capacity.missing)  // only `failed_` keeps the replicas
-        next_ = failed_.at + Seconds{tuning::history_s} + window;
+        next_ = failed_.at + Seconds{failure_memory_s} + window;
     return out;
 }
 

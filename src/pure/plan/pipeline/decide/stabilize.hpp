@@ -50,7 +50,7 @@ private:
     RecentPeak shrank_from_;
     double shrank_at_load_ = 0.0;
     Failed failed_;
-    std::vector<TimePoint> reversals_;  // changes of direction within tuning::memory_s
+    std::vector<TimePoint> reversals_;  // changes of direction that followed each other closely
     Replicas asked_{};                  // by the last recommendation
     std::optional<TimePoint> next_;
 };

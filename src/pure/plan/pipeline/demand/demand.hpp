@@ -7,7 +7,10 @@
 #include <vector>
 
 #include "plan/pipeline/demand/load_series.hpp"
+#include "plan/pipeline/demand/loss_margin.hpp"
 #include "plan/pipeline/demand/recurrence.hpp"
+#include "plan/pipeline/demand/rise_margin.hpp"
+#include "plan/pipeline/demand/shortage.hpp"
 #include "plan/pipeline/demand/traffic.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -49,13 +52,16 @@ public:
     void archive(Archive& a) {
         Dropped<double> gone;
         Dropped<std::vector<double>> gone_list;
-        a(series_, bursts_, days_, forecasts_, errors_, gone, served_, random_swing_, hidden_for_s_,
-          requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
-          unheard_since_, silent_);
-        a.added(gone_list, gone, behind_s_, served_all_s_, rise_, loss_, peak_);
+        a(series_, cycles_, days_, rises_.forecasts, rises_.errors, gone, served_, random_swing_,
+          hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_,
+          ever_measured_, unheard_since_, silent_);
+        a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
+                rises_.peak);
     }
 
 private:
+    static constexpr double day_bucket_s = 300.0;  // finds periods from 1 to 30 hours
+
     [[nodiscard]] double horizon_s(const RoleTick& tick) const {
         return tick.startup.count() + 2.0 * step_s_;
     }
@@ -65,17 +71,16 @@ private:
     [[nodiscard]] double swing(const RoleTick&) const;
     [[nodiscard]] double plausible(double load) const;
     void skip(double seconds);
-    void score_forecast(const RoleTick&, const PlannerConfig&);
+    [[nodiscard]] bool end_at_last_report(Work&, const FleetSummary&, TimePoint now);
+    void forget_load_of_overdue_order(const RoleTick&, const PlannerConfig&);
 
     double step_s_;
     LoadSeries series_;
-    Recurrence bursts_{tuning::persist_s};
-    Recurrence days_{tuning::daily_bucket_s};
-    std::vector<double> forecasts_;                  // whose time has not come, oldest first
-    std::vector<std::pair<double, double>> errors_;  // each with the load at its time
-    double rise_ = 0.0;                              // their quantile, as a share of the forecast
-    double loss_ = 0.0;                              // lost replicas over the remaining ones; decays
-    double peak_ = 0.0;                              // the highest load among the errors
+    Recurrence cycles_{swing_window_s};
+    Recurrence days_{day_bucket_s};
+    RiseMargin rises_;
+    LossMargin losses_;
+    Shortage shortage_;
     double served_ = 0.0;
     double requests_ = 0.0;  // decayed sums for the request rate
     double requests_s_ = 0.0;
@@ -88,9 +93,7 @@ private:
     Work carried_;  // into the next interval
     bool ever_measured_ = false;
     std::optional<TimePoint> unheard_since_;
-    bool silent_ = false;        // no engine was heard in the last interval
-    double behind_s_ = 0.0;      // since the fleet fell behind; 0 once it has caught up
-    double served_all_s_ = 0.0;  // since that was last seen
+    bool silent_ = false;  // no engine was heard in the last interval
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -5,6 +5,14 @@
 
 namespace dynaplan::plan::pipeline {
 
+namespace {
+
+constexpr double headroom_deviations = 0.6;  // of the load's swing, per normal deviate of the attainment
+constexpr double kv_limit_headroom =
+    2.8;  // times the headroom: preemption adds work, so overload feeds itself
+
+}  // namespace
+
 double Capacity::engines_for(double load) const {
     if (!(load > 0.0)) return 0.0;
     if (utilization) return load / *utilization;
@@ -20,16 +28,15 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
     c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
     c.late_share = allowed_misses(config.ttft_percentile, config);
     // Paced clients swing far less than random arrivals would, and need less headroom.
-    if (swing) c.randomness = std::min(1.0, ratio(*swing, tuning::paced_share * cost.random_swing(), 1.0));
+    if (swing) c.randomness = std::min(1.0, ratio(*swing, paced_share * cost.random_swing(), 1.0));
 
     // The requests in flight vary by the square root of the batch size.
     const double by_batch =
         cost.kind == EngineKind::prefill ? 0.0 : c.randomness / std::sqrt(std::max(1.0, cost.batch));
     const double tail =
         cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-    c.deviations =
-        normal_deviate(tail) * tuning::headroom_deviations * std::max(by_batch, swing.value_or(0.0));
-    if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= tuning::kv_limit_headroom;
+    c.deviations = normal_deviate(tail) * headroom_deviations * std::max(by_batch, swing.value_or(0.0));
+    if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= kv_limit_headroom;
     if (cost.best.ttft > 0.0 && !cost.ttft_unreachable()) {
         const double service = cost.kind == EngineKind::prefill
                                    ? cost.per_request

@@ -3,25 +3,35 @@
 #include <algorithm>
 #include <cmath>
 
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double young_noise_s = 60.0;           // until then, no sample of the noise counts as an outlier
+constexpr double noise_window_s = 600.0;         // enough intervals for an error of 10%
+constexpr std::size_t trend_shortest_steps = 5;  // per block; a faster rise is treated as a jump
+constexpr double trend_unevenness = 3.0;         // a slope counts up to this many times its flattest part
+constexpr double trend_reach_blocks = 9.0;       // a trend seen over 4 blocks is not trusted much further
+
+}  // namespace
 
 std::size_t LoadSeries::steps_in(double seconds) const {
     return static_cast<std::size_t>(std::max(1.0, std::round(seconds / step_s_)));
 }
 
 void LoadSeries::add(double load) {
-    const double before = mean(steps_in(tuning::level_s));
-    jumps_ = size() > 0 && load > before + tuning::deviations * noise(load) ? jumps_ + 1 : 0;
+    const double before = mean(steps_in(level_window_s));
+    jumps_ = size() > 0 && load > before + clear_deviations * noise(load) ? jumps_ + 1 : 0;
     sums_.push_back(sums_.back() + load);
-    if (const std::size_t kept = steps_in(tuning::trend_s); size() > 2 * kept) {
+    if (const std::size_t kept = steps_in(kept_s); size() > 2 * kept) {
         sums_.erase(sums_.begin(), sums_.end() - static_cast<std::ptrdiff_t>(kept) - 1);
         const double base = sums_.front();
         for (double& sum : sums_) sum -= base;
     }
     measure_noise(dispersion_, 1, size() > 4 ? 2 : 1);
-    const std::size_t block = steps_in(tuning::persist_s);
+    const std::size_t block = steps_in(swing_window_s);
     measure_noise(swing_, block, block);
 }
 
@@ -29,18 +39,17 @@ void LoadSeries::add(double load) {
 void LoadSeries::measure_noise(Noise& noise, std::size_t block, std::size_t lag) const {
     constexpr double per_deviation = 1.95;
     const std::size_t span = 2 * lag + block;
-    if (size() < span || mean(span) < tuning::negligible_load) return;
+    if (size() < span || mean(span) < negligible_load) return;
     double sample = std::abs(mean(block) - 2.0 * mean(block, lag) + mean(block, 2 * lag)) / per_deviation /
                     std::sqrt(mean(span));
-    if (noise.seconds > tuning::level_s / 2.0)
-        sample = std::min(sample, tuning::deviations * noise.at_one + tuning::negligible_load);
-    noise.seconds = std::min(noise.seconds + step_s_, tuning::memory_s);
+    if (noise.seconds > young_noise_s)
+        sample = std::min(sample, clear_deviations * noise.at_one + negligible_load);
+    noise.seconds = std::min(noise.seconds + step_s_, noise_window_s);
     noise.at_one += (sample - noise.at_one) * step_s_ / noise.seconds;
 }
 
 double LoadSeries::swing(double load) const {
-    const double independent =
-        dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(tuning::persist_s)));
+    const double independent = dispersion_.at_one / std::sqrt(static_cast<double>(steps_in(swing_window_s)));
     return std::max(swing_.at_one, independent) * std::sqrt(std::max(load, 0.0));
 }
 
@@ -61,8 +70,8 @@ double LoadSeries::noise(double load) const { return dispersion_.at_one * std::s
 
 // Widens the window while its mean stays within the confidence interval of every shorter one.
 double LoadSeries::level() const {
-    const std::size_t longest = std::min(size(), steps_in(tuning::level_s));
-    const double deviation = tuning::deviations * noise(std::max(mean(1), mean(longest)));
+    const std::size_t longest = std::min(size(), steps_in(level_window_s));
+    const double deviation = clear_deviations * noise(std::max(mean(1), mean(longest)));
     std::size_t accepted = 1;
     double low = mean(1) - deviation;
     double high = mean(1) + deviation;
@@ -82,24 +91,23 @@ double LoadSeries::level() const {
 // flat.
 double LoadSeries::ahead(double seconds) const {
     double most = level();
-    const std::size_t longest = std::min(size(), steps_in(tuning::trend_s)) / 4;
-    for (std::size_t block = tuning::trend_shortest_steps; block <= longest; block += 1 + block / 3) {
+    const std::size_t longest = std::min(size(), steps_in(kept_s)) / 4;
+    for (std::size_t block = trend_shortest_steps; block <= longest; block += 1 + block / 3) {
         const auto width = static_cast<double>(block);
         const double newest = mean(block);
         const double second = mean(block, block);
         const double third = mean(block, 2 * block);
         const double oldest = mean(block, 3 * block);
-        const double error = swing(newest) * std::sqrt(2.0 * tuning::persist_s / step_s_ / width);
-        if (newest - oldest <= tuning::deviations * error) continue;
+        const double error = swing(newest) * std::sqrt(2.0 * swing_window_s / step_s_ / width);
+        if (newest - oldest <= clear_deviations * error) continue;
         const double weakest = std::min({newest - second, second - third, third - oldest});
         const double rise = std::min(
             std::clamp((newest - third) / 2.0, newest - second - error / 2.0, newest - second + error),
-            tuning::trend_unevenness * weakest);
-        if (3.0 * tuning::trend_unevenness * weakest < newest - oldest) continue;
+            trend_unevenness * weakest);
+        if (3.0 * trend_unevenness * weakest < newest - oldest) continue;
         const double now = std::min(newest + rise / 2.0, mean((block + 1) / 2) + rise / 4.0);
         // A rise that barely stands out from the noise is not followed far.
-        const double reach =
-            tuning::trend_reach_blocks * (1.0 - tuning::deviations * error / (newest - oldest));
+        const double reach = trend_reach_blocks * (1.0 - clear_deviations * error / (newest - oldest));
         most = std::max(most, now + rise * std::min(seconds / step_s_ / width, reach));
     }
     return most;

@@ -8,6 +8,9 @@ namespace dynaplan::plan::pipeline {
 
 class LoadSeries {
 public:
+    static constexpr double kept_s = 1200.0;         // slower changes are left to the predictor
+    static constexpr double clear_deviations = 3.5;  // from noise; many windows are tested at each tick
+
     explicit LoadSeries(double step_s) : step_s_{step_s} {}
 
     void add(double load);
@@ -20,7 +23,7 @@ public:
     [[nodiscard]] double mean(std::size_t steps, std::size_t back = 0) const;
     // The standard deviation of one value at this load.
     [[nodiscard]] double noise(double load) const;
-    // The same for a mean over tuning::persist_s. Bursty traffic swings more than independent values would.
+    // The same for a mean over swing_window_s. Bursty traffic swings more than independent values would.
     [[nodiscard]] double swing(double load) const;
     // The mean over the longest recent window in which the load did not change.
     [[nodiscard]] double level() const;

@@ -4,14 +4,23 @@
 #include <cmath>
 #include <span>
 
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
 
+namespace {
+
+constexpr std::size_t period_shortest = 12;      // buckets; fewer match by chance
+constexpr std::size_t period_longest = 360;      // buckets; bounds the cost of a search
+constexpr double period_mismatch_share = 0.2;    // of the variation may stay unexplained
+constexpr double period_variation_share = 0.02;  // of the squared load; headroom covers smaller swings
+
+}  // namespace
+
 void Recurrence::add(double load, double seconds) {
-    constexpr std::size_t kept = 2 * tuning::period_longest;
-    constexpr std::size_t search_every = tuning::period_shortest / 4;
+    constexpr std::size_t kept = 2 * period_longest;
+    constexpr std::size_t search_every = period_shortest / 4;
     const std::size_t searches = closed_ / search_every;
     seconds = std::min(seconds, static_cast<double>(kept) * bucket_s_);
     while (open_s_ + seconds >= bucket_s_) {
@@ -51,12 +60,12 @@ void Recurrence::search() {
         squares.push_back(squares.back() + buckets_[i] * buckets_[i]);
     }
     period_ = 0;
-    double best = tuning::period_mismatch_share;
-    for (std::size_t lag = tuning::period_shortest; lag <= tuning::period_longest && lag < n; ++lag) {
-        const std::size_t span = std::min(n - lag, std::max(lag + lag / 4, 4 * tuning::period_shortest));
-        if (span < std::max(lag / 4, tuning::period_shortest)) break;
+    double best = period_mismatch_share;
+    for (std::size_t lag = period_shortest; lag <= period_longest && lag < n; ++lag) {
+        const std::size_t span = std::min(n - lag, std::max(lag + lag / 4, 4 * period_shortest));
+        if (span < std::max(lag / 4, period_shortest)) break;
         const double variation = squares[span] - sums[span] * sums[span] / static_cast<double>(span);
-        if (variation <= tuning::period_variation_share * squares[span]) continue;
+        if (variation <= period_variation_share * squares[span]) continue;
         const double error = mismatch(lag, span, best * variation);
         if (error >= best * variation || mismatch(lag / 2, span, variation) <= variation) continue;
         best = error / variation;

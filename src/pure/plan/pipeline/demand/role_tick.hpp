@@ -8,7 +8,7 @@
 #include "core/tick.hpp"
 #include "plan/pipeline/measure/meter.hpp"
 #include "plan/pipeline/measure/risk.hpp"
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -46,7 +46,7 @@ struct RoleTick {
     [[nodiscard]] Replicas replicas_for(double engines) const {
         constexpr double rounding = 1e-6;
         const double count = std::ceil(engines / ranks - rounding);
-        return Replicas{count > 0.0 ? static_cast<std::int64_t>(std::min(count, tuning::most_replicas)) : 0};
+        return Replicas{count > 0.0 ? static_cast<std::int64_t>(std::min(count, most_replicas)) : 0};
     }
 };
 

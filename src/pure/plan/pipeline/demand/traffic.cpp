@@ -10,6 +10,14 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double disagreement_factor = 1.3;  // traffic readings and FPMs differ by less than this
+constexpr double max_probe_factor = 2.0;     // times the ready engines, for a reading that they contradict
+constexpr double min_itl_correction = 1.1;   // a smaller difference comes from how means are weighted
+constexpr double max_itl_correction = 1.5;   // no scheduler adds more to a pass
+constexpr double error_windows = 20.0;       // behind the mean error of a predictor
+constexpr double min_scored_windows = 10.0;  // before `auto` is used,
+constexpr double skill_share = 0.7;          // and only with this share of the last value's error
+
 // The traffic of a usable reading. Without requests, the lengths mean nothing.
 std::optional<Traffic> traffic_of(const Reading<Traffic>& reading, Seconds window) {
     if (reading.is_unknown()) return std::nullopt;
@@ -20,9 +28,7 @@ std::optional<Traffic> traffic_of(const Reading<Traffic>& reading, Seconds windo
     return std::nullopt;
 }
 
-bool agrees(double factor) {
-    return factor <= tuning::disagreement_factor && factor * tuning::disagreement_factor >= 1.0;
-}
+bool agrees(double factor) { return factor <= disagreement_factor && factor * disagreement_factor >= 1.0; }
 
 }  // namespace
 
@@ -38,8 +44,8 @@ double TrafficAdvisor::tokens_per_pass() const {
 void TrafficAdvisor::feed(double num_req, double isl, double osl) {
     const std::span<const double> history = forecast_.history(Series::num_req);
     if (const auto expected = std::exchange(expected_, std::nullopt); expected && !history.empty()) {
-        predictor_error_ += (std::abs(num_req - *expected) - predictor_error_) / tuning::min_samples;
-        naive_error_ += (std::abs(num_req - history.back()) - naive_error_) / tuning::min_samples;
+        predictor_error_ += (std::abs(num_req - *expected) - predictor_error_) / error_windows;
+        naive_error_ += (std::abs(num_req - history.back()) - naive_error_) / error_windows;
     }
     if (num_req > 0.0) {
         forecast_.add(num_req, isl, osl);
@@ -108,7 +114,7 @@ Traffic TrafficAdvisor::from_engines(const PerRole<RoleInput>& roles, const Plan
 bool TrafficAdvisor::predictor_counts(const PlannerConfig& c) const {
     if (c.load_predictor != LoadPredictor::choose || c.forecast_quantile) return true;
     const auto windows = static_cast<double>(forecast_.history(Series::num_req).size());
-    return 2.0 * windows >= tuning::min_samples && predictor_error_ <= tuning::skill_share * naive_error_;
+    return windows >= min_scored_windows && predictor_error_ <= skill_share * naive_error_;
 }
 
 void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleInput>& roles,
@@ -206,7 +212,7 @@ void TrafficAdvisor::size_by_lengths(const RoleInput& in, const DemandForecast::
     advice.rps = next.num_req / duration.count();
     advice.replica_rps = replica_rps;
     // A floor covers the mean load, unless the configuration asks for more.
-    const double load = std::min(*advice.rps / replica_rps * in.tick->ranks, tuning::most_replicas);
+    const double load = std::min(*advice.rps / replica_rps * in.tick->ranks, most_replicas);
     const bool headroom = c.target_utilization || (c.ttft_percentile && cost.kind != EngineKind::decode) ||
                           (c.itl_percentile && cost.kind != EngineKind::prefill);
     advice.floor =
@@ -238,7 +244,7 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     // Either requests wait in front of the engines, or the count is wrong. One scale-up tells which: if the
     // engines then do no more work than before, the readings are set aside until they agree again.
     const bool helped =
-        !state.probed_at_load || advice.window_load > tuning::disagreement_factor * *state.probed_at_load;
+        !state.probed_at_load || advice.window_load > disagreement_factor * *state.probed_at_load;
     if (helped) {
         state.probed_at_load = advice.window_load;
         state.windows_since_probe = 0.0;
@@ -252,7 +258,7 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
     if (advice.floor && tick.role == entry_role(c.mode) && t.ttft > c.ttft)
         advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
     if (!helped) cap_floor(tick.role, tick.counted_replicas);
-    cap_floor(tick.role, tick.replicas_for(tuning::max_guess_factor * tick.ready_engines() + 1.0));
+    cap_floor(tick.role, tick.replicas_for(max_probe_factor * tick.ready_engines() + 1.0));
 }
 
 void TrafficAdvisor::correct_itl(const Traffic& t) {
@@ -261,7 +267,7 @@ void TrafficAdvisor::correct_itl(const Traffic& t) {
     const double now =
         ratio(Seconds{*t.itl}.count() * tokens_per_pass(), work.decode_time / work.decodes, 1.0);
     const double lasting = std::min(now, std::exchange(itl_ratio_, now));
-    itl_correction_ = lasting < tuning::correction_least ? 1.0 : std::min(lasting, tuning::far_factor);
+    itl_correction_ = lasting < min_itl_correction ? 1.0 : std::min(lasting, max_itl_correction);
 }
 
 void TrafficAdvisor::cap_floor(Role role, Replicas most) {

@@ -69,7 +69,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.stabilize = c.stabilized;
     s.hold = c.held.result;
     s.limit = c.limited.result;
-    s.schedule = c.recommended.schedule;
+    s.schedule = c.recommended.scheduled.range;
     return s;
 }
 

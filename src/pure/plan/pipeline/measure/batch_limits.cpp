@@ -4,6 +4,25 @@
 
 namespace dynaplan::plan::pipeline {
 
+namespace {
+
+constexpr double in_transit_share = 0.15;      // of a batch may be queued only because it has just arrived
+constexpr double at_limit_share = 0.95;        // block granularity keeps a full engine below its limit
+constexpr double full_cache_tolerance = 0.15;  // of the card's KV tokens; room that no request fits into
+constexpr double roomy_cache_factor = 2.0;     // a cache this much larger than its use is not the limit
+constexpr double min_blocked_s = 3.0;     // a queue that lasts this long is no chance cluster of arrivals
+constexpr double max_report_s = 1.0;      // of that time may come from one report
+constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
+constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
+constexpr double max_evidence_s = 600.0;
+constexpr double max_card_error_factor = 1.5;  // a card that is exceeded by more describes another engine
+constexpr double mean_limit_window_s = 20.0;   // covers several changes of the batch
+constexpr double max_peak_over_mean = 2.0;     // smaller batches are no evidence of a limit
+constexpr double refuting_factor = 2.0;  // a batch this far above the mean limit, without a queue, ends it
+constexpr double clearly_lower_factor = 1.15;  // a mean limit closer to the slot limit is that limit
+
+}  // namespace
+
 // An engine is at its limit when requests keep waiting although its passes have room for their tokens. Slots
 // are the limit if the number of requests stands still meanwhile, and KV cache if that is as full as it gets.
 // Any other limit, such as adapters per batch, shows as a batch size that varies.
@@ -16,39 +35,35 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
         peak->kv_tokens = std::max(peak->kv_tokens, shape.kv);
     }
     if (shape.batch <= 0.0) return;
-    const bool queued = queue.prompts + queue.requests >= 1.0 + (1.0 - tuning::most_share) * shape.batch;
-    if (learned_.sequences > 0.0 && tuning::near_share * facts.running > learned_.sequences) valid_s_ /= 2.0;
-    if (!queued && facts.running > tuning::max_guess_factor * mean_limit_) mean_limit_ = 0.0;
+    const bool queued = queue.prompts + queue.requests >= 1.0 + in_transit_share * shape.batch;
+    if (learned_.sequences > 0.0 && at_limit_share * facts.running > learned_.sequences) valid_s_ /= 2.0;
+    if (!queued && facts.running > refuting_factor * mean_limit_) mean_limit_ = 0.0;
     if (growing || !queued) {
         blocked_s_ = at_peak_s_ = 0.0;
         return;
     }
     if (facts.full) return;
     const double seconds = facts.weight * facts.seconds;
-    const double counted =
-        std::min(seconds, tuning::long_wait_s / tuning::min_readings);  // one report is no proof
+    const double counted = std::min(seconds, max_report_s);
     blocked_s_ += counted;
     if (facts.running >= peak_.sequences) at_peak_s_ += counted;
-    if (blocked_s_ < tuning::long_wait_s) return;
-    const bool cache_full =
-        std::abs(shape.kv - card.kv_tokens) <= (1.0 - tuning::most_share) * card.kv_tokens;
-    if (!cache_full && at_peak_s_ >= tuning::near_share * blocked_s_) {
+    if (blocked_s_ < min_blocked_s) return;
+    const bool cache_full = std::abs(shape.kv - card.kv_tokens) <= full_cache_tolerance * card.kv_tokens;
+    if (!cache_full && at_peak_s_ >= still_share * blocked_s_) {
         learn(&EngineLimits::sequences, peak_.sequences, seconds);
-    } else if (shape.kv >= tuning::near_share * peak_.kv_tokens) {
+    } else if (shape.kv >= at_limit_share * peak_.kv_tokens) {
         learn(&EngineLimits::kv_tokens, peak_.kv_tokens, seconds);
-    } else if (tuning::max_guess_factor * peak_.kv_tokens < card.kv_tokens) {
-        const double batch = std::max(facts.running, peak_.sequences / tuning::max_guess_factor);
-        mean_limit_ += (batch - mean_limit_) * (mean_limit_ > 0.0 ? counted / tuning::persist_s : 1.0);
-        mean_valid_s_ = std::min(mean_valid_s_ + tuning::limit_memory_factor * seconds,
-                                 tuning::limit_memory_factor * tuning::memory_s);
+    } else if (roomy_cache_factor * peak_.kv_tokens < card.kv_tokens) {
+        const double batch = std::max(facts.running, peak_.sequences / max_peak_over_mean);
+        mean_limit_ += (batch - mean_limit_) * (mean_limit_ > 0.0 ? counted / mean_limit_window_s : 1.0);
+        mean_valid_s_ = std::min(mean_valid_s_ + validity_factor * seconds, validity_factor * max_evidence_s);
     }
 }
 
 // A short incident may have had another cause, so a limit lasts in proportion to its evidence.
 void BatchLimits::learn(double EngineLimits::*which, double limit, double seconds) {
     learned_.*which = limit;
-    valid_s_ = tuning::limit_memory_factor *
-               std::min(valid_s_ / tuning::limit_memory_factor + seconds, tuning::memory_s);
+    valid_s_ = validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
 }
 
 void BatchLimits::close(double elapsed, bool expire) {
@@ -63,12 +78,12 @@ void BatchLimits::close(double elapsed, bool expire) {
 // engine was full, so the largest pass replaces it.
 EngineLimits BatchLimits::limits(const EngineLimits& card) const {
     const auto limit = [&](double EngineLimits::*which) {
-        const double least = tuning::near_share * peak_.*which;
+        const double least = at_limit_share * peak_.*which;
         if (learned_.*which > 0.0 && learned_.*which >= least) return std::max(learned_.*which, peak_.*which);
-        return tuning::far_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
+        return max_card_error_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
     };
     const double slots = limit(&EngineLimits::sequences);
-    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || tuning::clear_factor * mean_limit_ < slots);
+    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clearly_lower_factor * mean_limit_ < slots);
     return {card.pass_tokens, by_mean ? mean_limit_ : slots, limit(&EngineLimits::kv_tokens),
             peak_.pass_prompts};
 }

@@ -4,16 +4,24 @@
 #include <cmath>
 #include <vector>
 
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double reachable_again_share = 0.95;  // of a target; keeps noise from switching it back and forth
+constexpr double guessed_fixed_share = 0.4;     // of the ITL target, until smaller batches have been measured
+constexpr double min_seen_starts = 20.0;        // requests behind a cost that sampled FPMs give
+constexpr double max_imbalance = 2.0;    // beyond this, the router is at fault and not the size of the fleet
+constexpr double passes_per_ttft = 3.0;  // a prompt waits for the running pass, the next one and its own
+constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not promise unlimited capacity
+constexpr double assumed_batch = 256.0;    // the usual default of max_num_seqs
+
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
 // idle latency.
 double reachable(double target, double best, bool was_unreachable) {
-    const bool unreachable = best > target * (was_unreachable ? tuning::near_share : 1.0);
+    const bool unreachable = best > target * (was_unreachable ? reachable_again_share : 1.0);
     return unreachable ? best + std::max(target, best / 2.0) : target;
 }
 
@@ -30,7 +38,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     if (!known) return;
     const double requests = std::max(1.0, mix.requests);
     // Requests that are still running have not caused all of their work yet.
-    const double served = std::max(requests - tuning::running_work_share * mix.running, requests / 2.0);
+    const double served = std::max(requests - running_work_share * mix.running, requests / 2.0);
     prompt_tokens = mix.tokens / requests;
     decode_passes = mix.decodes / served;
     computed_share = std::min(1.0 - hit_rate,
@@ -42,7 +50,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         // Engines that have only been seen full must not make the target look unreachable.
         double most = mix.busy / mix.passes;
         if (!model.without_prefill().fixed_measured() && most > targets.pass)
-            most = targets.pass * tuning::guessed_fixed_share;
+            most = targets.pass * guessed_fixed_share;
         fixed = std::min(fit.fixed(), most);
         bends = fit.bends();
         best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
@@ -54,7 +62,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     const Limited all = limited(mix, limits, slowdown, true);
     per_request = overhead * share * all.seconds / served;
     const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
-    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / tuning::min_samples) : 1.0);
+    per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / min_seen_starts) : 1.0);
     bottleneck = all.by;
     batch = all.batch;
 }
@@ -88,7 +96,7 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
     limits.sequences = first->engine->limits.sequences;
     limits.kv_tokens = first->engine->limits.kv_tokens;
     const double even = ratio(size, rate);
-    imbalance = std::clamp(ratio(first->load, even), 1.0, tuning::max_guess_factor);
+    imbalance = std::clamp(ratio(first->load, even), 1.0, max_imbalance);
     share = ratio(imbalance * even, first->own, 1.0);
 }
 
@@ -109,7 +117,7 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     constexpr int halvings = 10;
     for (int i = 0; i < halvings; ++i) {
         const double middle = (low + high) / 2.0;
-        (time_of(middle) * tuning::passes_per_ttft <= ttft ? low : high) = middle;
+        (time_of(middle) * passes_per_ttft <= ttft ? low : high) = middle;
     }
     const double at_limit = time_of(low) / low * mix.tokens * ratio(mix.modelled, mix.predicted, 1.0);
     batching = std::min(ratio(at_limit, mix.busy, 1.0), 1.0);
@@ -120,9 +128,9 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
     // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
     const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
     const bool by_ttft =
-        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > tuning::first_token_passes * best.pass);
+        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > first_token_passes * best.pass);
     const auto along = [&](double constant, double rest) {
-        const double work = slower * std::max(rest, tuning::least_work_share * w.busy);
+        const double work = slower * std::max(rest, least_work_share * w.busy);
         constant *= slower;
         Limited most{work + constant * ratio(w.tokens, own.pass_tokens), Bottleneck::compute, 0.0};
         most.batch = ratio(w.decodes * planned.pass, most.seconds);  // Little's law
@@ -131,13 +139,13 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
                 most = {work + constant * passes, by, ratio(w.decodes, passes)};
         };
         const auto within = [&](double pass, Bottleneck by) {
-            const double seconds = work / std::max(1.0 - constant / pass, 2.0 * tuning::least_work_share);
+            const double seconds = work / std::max(1.0 - constant / pass, 2.0 * least_work_share);
             if (by_latency && seconds > most.seconds) most = {seconds, by, w.decodes * pass / seconds};
         };
         fill(ratio(w.decodes, own.sequences), Bottleneck::sequences);
         fill(ratio(w.kv, own.kv_tokens), Bottleneck::kv_cache);
         within(planned.pass, Bottleneck::itl);
-        if (by_ttft) within(std::max(left / tuning::passes_per_ttft, 2.0 * best.pass), Bottleneck::ttft);
+        if (by_ttft) within(std::max(left / passes_per_ttft, 2.0 * best.pass), Bottleneck::ttft);
         return most;
     };
     double constant = fixed;
@@ -164,7 +172,7 @@ Work predicted_work(EngineKind kind, const model::PassModel& model, const Engine
     }
     if (kind != EngineKind::prefill) {
         // Full batches, so that the fixed cost of a pass does not drown the work.
-        const double batch = limits.sequences > 0.0 ? limits.sequences : tuning::assumed_size;
+        const double batch = limits.sequences > 0.0 ? limits.sequences : assumed_batch;
         w.decodes = decode_passes;
         w.kv = decode_passes * context;
         w.passes += decode_passes / batch;

@@ -17,6 +17,11 @@
 
 namespace dynaplan::plan::pipeline {
 
+inline constexpr double running_work_share = 0.3;  // of a request is charged when it starts; more adds noise
+inline constexpr double first_token_passes =
+    1.5;                                    // a decode engine ends half a pass, then runs the first one
+inline constexpr double paced_share = 0.4;  // of the swing of random arrivals; a lower one is not chance
+
 // Per engine; 0 means unknown.
 struct EngineLimits {
     double pass_tokens = 0.0;
@@ -91,7 +96,7 @@ struct Cost {
         return ratio(tokens * computed_share, prompt_tokens) + requests;
     }
     // The swing that Poisson arrivals cause at a load of 1.
-    [[nodiscard]] double random_swing() const { return std::sqrt(per_request / tuning::persist_s); }
+    [[nodiscard]] double random_swing() const { return std::sqrt(per_request / swing_window_s); }
     [[nodiscard]] bool ttft_unreachable() const { return planned.ttft > configured.ttft; }
     [[nodiscard]] bool itl_unreachable() const { return planned.pass > configured.pass; }
 

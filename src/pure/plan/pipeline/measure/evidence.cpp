@@ -6,13 +6,17 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double missed_reports = 3.0;       // show that a source is gone
+constexpr double samples_per_target = 20.0;  // bounds the list of arrivals
+constexpr double queue_gone_s = 20.0;        // without a waiting request; the earlier ones have given up
+constexpr double max_itl_excess = 1.1;  // measured over estimated; less comes from how means are weighted
+
 constexpr double max_count = 1e12;  // keeps sums finite
 
 double bounded_count(double count) { return count > 0.0 ? std::min(count, max_count) : 0.0; }
 
 TimePoint expiry(TimePoint now, Seconds window) {
-    return now + Seconds{tuning::min_readings *
-                         std::clamp(window.count(), tuning::step_s, tuning::outcome_window_s)};
+    return now + Seconds{missed_reports * std::clamp(window.count(), max_step_s, outcome_window_s)};
 }
 
 }  // namespace
@@ -20,7 +24,7 @@ TimePoint expiry(TimePoint now, Seconds window) {
 // Requests that were pending one target ago, and that the first tokens since then cannot account for.
 double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
     while (arrived_.size() > 1 && arrived_[1].first <= now - target) arrived_.erase(arrived_.begin());
-    if (arrived_.empty() || now - arrived_.back().first >= target / tuning::min_samples)
+    if (arrived_.empty() || now - arrived_.back().first >= target / samples_per_target)
         arrived_.emplace_back(now, first_tokens_ + pending);
     const auto& [at, arrived] = arrived_.front();
     return at <= now - target ? std::clamp(arrived - first_tokens_, 0.0, pending) : 0.0;
@@ -74,7 +78,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
         if (count && waiting_[role]) growth_[role] += *count - *waiting_[role];
         waiting_[role] = count;
         seen += count.value_or(0.0);
-        waited_s_ += count.value_or(0.0) * std::min(e.window.count(), tuning::outcome_window_s);
+        waited_s_ += count.value_or(0.0) * std::min(e.window.count(), outcome_window_s);
     }
     if (seen > 0.0) unserved_at_ = now;
     open_.rejected += bounded_count(e.rejected.value_or(0.0));
@@ -93,7 +97,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
         for (const Role role : all_roles) growth_per_s_[role] = ratio(growth_[role], unserved_s_);
         if (rejected_rps_) rejected_rps_ = ratio(open_.rejected, unserved_s_);
     }
-    if (unserved_at_ < now - Seconds{tuning::persist_s}) waited_s_ = 0.0;  // those requests have given up
+    if (unserved_at_ < now - Seconds{queue_gone_s}) waited_s_ = 0.0;
     // A gateway may count the engines' rejections too, so the two are not added.
     if (engine_s_ > 0.0) engine_rejected_rps_ = engine_rejected_ / std::exchange(engine_s_, 0.0);
     if (engines_until_ < now) engine_rejected_rps_.reset();
@@ -114,7 +118,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     const Work& decode = work.decode;
     open_.decodes = decode.decodes > 0.0 ? decode.decodes : open_.tokens;
     if (open_.slow_tokens > 0.0 || open_.tokens <= 0.0) {
-        const Seconds explained{tuning::correction_least * ratio(decode.decode_time, decode.decodes)};
+        const Seconds explained{max_itl_excess * ratio(decode.decode_time, decode.decodes)};
         open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
                                ? 1.0
                                : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
@@ -126,7 +130,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     open_ = {};
     // By their middle, so that jitter of the ticks does not decide.
     std::erase_if(closed_, [&](const Interval& i) {
-        return (now - i.end).count() + i.seconds / 2.0 >= tuning::outcome_window_s;
+        return (now - i.end).count() + i.seconds / 2.0 >= outcome_window_s;
     });
 }
 
@@ -148,7 +152,7 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
             sum.*member += i.*member;
     }
     // A request counts at its first token, and gets the ITL of the time after that.
-    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{tuning::step_s};
+    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{max_step_s};
     for (auto first = closed_.begin(); first != closed_.end(); ++first) {
         double tokens = 0.0;
         double slow = 0.0;
@@ -164,7 +168,7 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
                 good.max + in_time(i.late.min)};
     }
     MeasuredOutcomes m;
-    m.window = Seconds{std::min(tuning::outcome_window_s, std::round(sum.seconds))};
+    m.window = Seconds{std::min(outcome_window_s, std::round(sum.seconds))};
     m.requests = sum.requests + sum.rejected;
     m.rejected_rps = rejected_rps();
     if (waiting_.prefill || waiting_.decode)

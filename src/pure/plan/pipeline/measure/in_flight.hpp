@@ -8,6 +8,8 @@ namespace dynaplan::plan::pipeline {
 
 class InFlight {
 public:
+    static constexpr double min_pinned_s = 20.0;  // random arrivals do not keep a batch still for this long
+
     // `held` counts the running and the queued requests of the engine.
     void observe(const PassFacts& facts, double held) {
         if (held == held_before_) passes_at_held_ += facts.weight;
@@ -19,10 +21,10 @@ public:
     void close(const Work&, const Cost&, double clients, double known_cap);
 
     // Requests come and go, but every engine keeps holding the same number: more wait out of sight.
-    [[nodiscard]] bool pinned() const { return pinned_s_ > tuning::persist_s; }
+    [[nodiscard]] bool pinned() const { return pinned_s_ > min_pinned_s; }
     [[nodiscard]] double held() const { return held_before_; }
     // The KV tokens hardly vary. A router may admit requests by KV usage, but paced clients look the same.
-    [[nodiscard]] bool level() const { return kv_variance_ < tuning::paced_share / 2.0; }
+    [[nodiscard]] bool level() const { return kv_variance_ < level_variance_share; }
     // The requests in flight stayed the same while the pass time changed.
     [[nodiscard]] bool fixed_concurrency() const { return fixed_for_s_ > 0.0; }
 
@@ -33,6 +35,8 @@ public:
     }
 
 private:
+    static constexpr double level_variance_share = 0.2;  // of that of random arrivals; less is not chance
+
     double held_ = 0.0;         // the most of one engine in this interval
     double held_before_ = 0.0;  // and in the one before
     double passes_at_held_ = 0.0;

@@ -47,6 +47,8 @@ struct FleetSummary {
 
 class Meter {
 public:
+    static constexpr double stuck_queue_s = 600.0;  // the clients of a stuck engine have given up by then
+
     Meter(const PlannerConfig&, Role);
 
     // O(1) amortised. Returns false for a warm-up outlier.

@@ -5,7 +5,7 @@
 #include <array>
 #include <cmath>
 
-#include "plan/pipeline/measure/tuning.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -68,7 +68,8 @@ struct Work {
 // The share of an average that is left after `elapsed` seconds. An average of `age` seconds forgets faster
 // while it is young, because the first passes of an engine are warm-up and benchmarks.
 inline double retained(double elapsed, double window, double age) {
-    return std::exp(-elapsed / std::min(window, std::max(elapsed, tuning::young_window_share * age)));
+    constexpr double young_window_share = 0.25;  // of the age
+    return std::exp(-elapsed / std::min(window, std::max(elapsed, young_window_share * age)));
 }
 
 // part / whole, or `otherwise` when there is no whole.

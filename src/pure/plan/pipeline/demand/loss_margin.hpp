@@ -1,0 +1,24 @@
+// After replicas were lost, keeps room for the next loss.
+#pragma once
+
+#include "plan/pipeline/demand/role_tick.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct LossMargin {
+    // Losses are covered for about as long as one more of them would exhaust the error budget.
+    void measure(double elapsed, double horizon_s, const RoleTick& tick, const PlannerConfig& config) {
+        constexpr double next_loss_factor = 1.5;  // the next loss may be larger
+        constexpr double max_lost_share = 0.5;    // of the remaining replicas; more is an outage
+        constexpr double max_fade_s = 21600.0;    // a reserve for rarer losses costs more than it saves
+        const double lost =
+            ratio(static_cast<double>(tick.restraint.lost.count()) * tick.ranks, tick.ready_engines());
+        const double fade_s = std::min(horizon_s / allowed_misses(tick.role, config) / 2.0, max_fade_s);
+        share =
+            std::max(share * std::exp(-elapsed / fade_s), next_loss_factor * std::min(lost, max_lost_share));
+    }
+
+    double share = 0.0;  // of the load
+};
+
+}  // namespace dynaplan::plan::pipeline

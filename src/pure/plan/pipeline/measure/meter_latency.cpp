@@ -1,0 +1,208 @@
+// The latency that each engine has now, and the summary of a role's engines at a tick.
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "plan/pipeline/measure/meter.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double full_batch_share = 0.85;  // of a limit; the rest is room that no request fits into
+constexpr double itl_span_share = 0.4;     // of the output length; a request's ITL is a mean over its passes
+constexpr double min_span_passes = 20.0;   // fewer follow single prompts
+constexpr double max_span_passes = 256.0;  // more hide a breach for too long
+constexpr double back_to_back_share = 0.15;  // of a pass; a shorter pause is delivery jitter
+constexpr double severe_pass_factor = 1.15;  // more than one request, or an error of the model, explains
+constexpr double severe_wait_s = 3.0;        // a queue this long is no chance cluster of arrivals
+constexpr double least_overflow = 20.0;      // waiting requests; a shorter queue may exceed a small batch
+constexpr double slow_engine_factor = 1.5;   // worth naming in the explanation
+constexpr double min_hot_s = 20.0;           // a router corrects a shorter imbalance by itself
+
+}  // namespace
+
+void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seconds, double lasting) {
+    Engine& e = engines_[number_of(index)];
+    const model::PassShape& shape = facts.shape;
+    if (shape.batch <= 0.0 && cost_.kind == EngineKind::aggregated) {
+        e.paused_s += facts.weight * seconds;
+        e.joining += facts.weight * facts.started;
+    }
+    if (shape.batch > 0.0) {
+        // An engine that runs prefill in passes of its own pauses the requests that were decoding.
+        const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
+                              std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
+        e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
+        if (cost_.kind == EngineKind::decode) e.pass_now = std::max(e.pass_now, lasting);
+        const EngineLimits own = e.batch.limits(e.card);
+        e.at_limit =
+            std::max(ratio(shape.batch, own.sequences), ratio(shape.kv, own.kv_tokens)) >= full_batch_share;
+        const double span =
+            std::clamp(cost_.decode_passes * itl_span_share, min_span_passes, max_span_passes);
+        if (e.decodes <= 0.0) e.pass_recent = e.pass_now;
+        e.pass_recent += std::min(1.0, facts.weight / span) * (seconds + paused - e.pass_recent);
+        e.decode_time += facts.weight * shape.batch * (std::max(seconds, facts.seconds) + paused);
+        e.decodes += facts.weight * shape.batch;
+    }
+    if (!cost_.known || e.pass_recent <= cost_.configured.pass) return;
+    const bool avoidable = !e.hot && e.pass_recent > cost_.planned.pass;
+    (avoidable ? open_.late_decodes : open_.unavoidable_decodes) += facts.weight * shape.batch;
+}
+
+// A request waits for the rest of the running pass, then for the queue, and then for its own pass.
+void Meter::track_first_tokens(Engine& e, const PassFacts& facts, double seconds, const Backlog& queue,
+                               TimePoint now) {
+    const double pause = (now - std::exchange(e.last_at, now)).count() - seconds * cost_.overhead;
+    const bool decoding = facts.shape.batch > (cost_.kind == EngineKind::decode ? facts.started : 0.0);
+    const double before = decoding || pause < back_to_back_share * seconds ? e.last_s : 0.0;
+    e.last_s = seconds;
+    const double allowed = cost_.known ? cost_.planned.ttft - cost_.elsewhere : HUGE_VAL;
+    // `alone` is the time that the request needs on an idle engine.
+    const auto count_late = [&](double requests, double running, double after, double alone) {
+        const double share =
+            std::clamp(ratio(running + after - allowed, running, after > allowed ? 1.0 : 0.0), 0.0, 1.0);
+        (e.hot || alone > allowed ? open_.unavoidable_requests : open_.late_requests) += requests * share;
+    };
+    if (facts.continued) {
+        if (e.prompt_s <= allowed && e.prompt_s + seconds > allowed)
+            open_.unavoidable_requests += facts.weight;
+        e.prompt_s += seconds;
+    }
+
+    const double started = facts.weight * facts.started;
+    const double growth = facts.queue_growth.prompts + facts.queue_growth.requests;
+    const double arrived = std::max(0.0, started + growth);
+    const double unqueued = std::clamp(arrived - queue.prompts - queue.requests, 0.0, started);
+    if (started > 0.0) {
+        e.prompt_s = seconds;
+        // A prompt may go on after a full pass, and a mean pass is shorter than one with a prompt.
+        const double own = facts.full || facts.averaged ? std::max(seconds, cost_.prompt_s) : seconds;
+        open_.unqueued += unqueued;
+        open_.first_token_s += unqueued * (before / 2.0 + own);
+        if (cost_.kind != EngineKind::decode)
+            count_late(unqueued, before, own, own / std::max(1.0, facts.prompts));
+    }
+    if (queue.empty()) return;
+    count_late(arrived - unqueued, seconds, wait(queue, e),
+               ratio(queue.tokens, queue.prompts) * cost_.computed_share * cost_.per_token);
+}
+
+double Meter::wait(const Backlog& queue, const Engine& e) const {
+    const double for_slots =
+        (queue.requests > 0.0 && e.at_limit) || e.batch.blocked_s() > cost_.planned.ttft / 2.0
+            ? queue.prompts + queue.requests - 1.0
+            : 0.0;
+    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown,
+                    for_slots * cost_.per_waiting);
+}
+
+Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, double share_waiting) const {
+    Latency l;
+    l.ttft = cost_.best.ttft;
+    l.pass = cost_.best.pass;
+    double pass = 0.0;
+    if (facts.last.batch > 0.0 && cost_.kind != EngineKind::prefill) {
+        const bool mixed = cost_.kind == EngineKind::aggregated || e.pass_now <= 0.0;
+        pass = mixed ? std::max(e.pass_now, e.pass_recent) : e.pass_now;
+        l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
+    }
+    if (e.paused_s > 0.0 && !facts.last.empty()) l.pass = std::max(l.pass, ratio(e.decode_time, e.decodes));
+    l.severe = pass > severe_pass_factor * cost_.planned.pass;
+    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty() || share_waiting > 0.0) {
+        const double waiting = wait(queue, e) + share_waiting * cost_.per_waiting;
+        const double max_queue = std::max(facts.last.batch, least_overflow);
+        const bool overflowing = queue.requests > max_queue;
+        l.ttft += waiting;
+        l.backlog = cost_.requests_in(queue.tokens, queue.requests + share_waiting) * cost_.per_waiting;
+        if (overflowing) l.breach = EngineBreach{BreachKind::queue, queue.requests, max_queue};
+        if (l.ttft > cost_.planned.ttft)
+            l.breach = EngineBreach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
+        l.severe = l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, severe_wait_s);
+    }
+    if (pass > cost_.planned.pass)
+        l.breach = EngineBreach{BreachKind::itl, 1e3 * pass, 1e3 * cost_.planned.pass};
+    return l;
+}
+
+bool Meter::in_breach(EngineIndex index) const {
+    const Dialect::Engine* facts = dialect_.find(index);
+    return cost_.known && facts != nullptr && number_of(index) < engines_.size() &&
+           latency(*facts, engines_[number_of(index)]).breach.has_value();
+}
+
+FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePoint now, double waiting,
+                              bool shedding) {
+    FleetSummary s;
+    const double share_waiting = ratio(waiting, static_cast<double>(reports.size()));
+    s.held_back = shedding || share_waiting * cost_.per_waiting > cost_.planned.ttft;
+    s.in_flight = in_flight_;
+    if ((s.held_back && cost_.known) || in_flight_.pinned()) cap_engines();
+    // What the running pass and a shared pass add to the TTFT of an idle engine.
+    const double busy = mix_.unqueued > 0.0 ? ratio(mix_.first_token_s, mix_.unqueued) - cost_.prompt_s : 0.0;
+    std::int64_t breaching = 0;
+    std::int64_t severe = 0;
+    bool outliers = false;
+    for (const EngineObservation& report : reports) {
+        const Dialect::Engine* facts = dialect_.find(report.engine);
+        if (facts == nullptr || number_of(report.engine) >= engines_.size()) continue;
+        Engine& e = engines_[number_of(report.engine)];
+        e.breach = false;
+        if (now - report.heard_at >= policy_.engine_silent) {
+            if (!facts->queue.empty() && now - report.heard_at >= policy_.engine_stuck)
+                dialect_.drop_queue(report.engine);
+            ++s.silent;
+            continue;
+        }
+        s.heard_at = std::max(s.heard_at.value_or(report.heard_at), report.heard_at);
+        if (const Seconds still = now - facts->passed_at;
+            still >= policy_.engine_silent && !facts->queue.empty()) {
+            if (still < policy_.engine_stuck + Seconds{stuck_queue_s}) {
+                s.stalled_since = std::max(s.stalled_since.value_or(facts->passed_at), facts->passed_at);
+            } else if (is_idle_heartbeat(report.pass)) {
+                dialect_.drop_queue(report.engine);
+            }
+            if (still >= policy_.engine_stuck) {
+                ++s.stuck;
+                continue;
+            }
+        }
+        ++s.engines;
+        if (!cost_.known) continue;
+        const Latency l = latency(*facts, e, share_waiting);
+        if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy) * cost_.overhead);
+        if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
+        s.backlog.add(l.backlog);
+        e.breach = l.breach.has_value();
+        s.cause = l.breach;
+        breaching += l.breach ? 1 : 0;
+        severe += l.severe ? 1 : 0;
+        outliers = outliers || l.breach || e.alone_since || slowdown_of(report.engine) > slow_engine_factor;
+    }
+    s.backlogged = severe;
+    if (breaching < s.engines) s.cause.reset();
+    s.breach = s.engines > 0 && (breaching == s.engines || shedding);
+    s.severe = s.breach && (severe == s.engines || shedding);
+    if (outliers) find_outliers(reports, breaching, now, s);
+    return s;
+}
+
+void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64_t breaching, TimePoint now,
+                          FleetSummary& s) {
+    double slowest = slow_engine_factor;
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        if (number_of(reports[i].engine) >= engines_.size()) continue;
+        Engine& e = engines_[number_of(reports[i].engine)];
+        const bool alone = e.breach && 2 * breaching <= s.engines;
+        e.alone_since = alone ? std::optional{e.alone_since.value_or(now)} : std::nullopt;
+        e.hot = e.alone_since && now - *e.alone_since >= Seconds{min_hot_s};
+        if (e.hot && !s.hot) s.hot = i;
+        const double slowdown = slowdown_of(reports[i].engine);
+        if (slowdown > slowest && s.engines > 1 && now - reports[i].heard_at < policy_.engine_silent) {
+            slowest = slowdown;
+            s.slow = i;
+        }
+    }
+}
+
+}  // namespace dynaplan::plan::pipeline
