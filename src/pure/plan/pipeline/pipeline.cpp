@@ -10,9 +10,9 @@ constexpr double min_step_share = 0.85;  // of a measuring interval; a tick this
 constexpr int max_replaced = 8;  // or as many as are ready; more unavailable replicas point to a full cluster
 constexpr double max_startup_s = 3600.0;  // no forecast reaches further
 
-// A role takes GPUs from the other one for its present load or a schedule, not for a margin or a guess.
+// A role takes GPUs from the other one for its present load or a schedule, not for a margin or a trial.
 std::optional<Replicas> claim_of(const RoleStages& c) {
-    if (!c.demand.measured || c.demand.traffic.floor || c.demand.basis == DemandBasis::saturation)
+    if (!c.demand.measured || c.demand.traffic.floor)
         return std::max(c.recommended.needed, c.recommended.scheduled.replicas);
     return std::max(std::optional{c.tick.replicas_for(c.capacity.engines_for(c.demand.load))},
                     c.recommended.scheduled.replicas);
@@ -22,18 +22,23 @@ std::optional<Replicas> claim_of(const RoleStages& c) {
 
 TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in, PerRole<RolePlan>& plans) {
     TickResult result;
-    PerRole<RoleStages> stages = measure(in);
+    PerRole<RoleStages> stages;
+    const std::optional<PerRole<Work>> interval = measure(in, stages);
     read_traffic(scheduled, in, stages, result);
     const bool requested = in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
-    std::optional<double> rise;  // that a role expects, if it orders
     for (const Role role : roles_) {
         RoleState& s = state(role);
         RoleStages& c = stages[role];
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
         if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
-        s.recommend.observe(c.demand, c.tick);
-        c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, false);
+        c.tick.breach = s.recommend.observe(c.demand, c.tick);
+    }
+    check_growth(stages, interval);
+    std::optional<double> rise;  // that a role expects, if it orders
+    for (const Role role : roles_) {
+        RoleStages& c = stages[role];
+        c.recommended = state(role).recommend.run(c.demand, c.capacity, c.growth, c.tick, config_, false);
         if (std::min(c.recommended.result.replicas, config_.maximum(role).value_or(Replicas{INT64_MAX})) >
             c.tick.counted_replicas)
             rise = std::max(rise.value_or(1.0), ratio(c.demand.load_until_next_order, c.demand.load));
@@ -45,8 +50,9 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         // An order blocks the other role too, which sees the same requests.
         if (rise && c.tick.blocked > c.tick.startup / 2.0)
             c.demand.load_until_next_order = std::max(c.demand.load_until_next_order, *rise * c.demand.load);
-        if (rise) c.recommended = s.recommend.run(c.demand, c.capacity, c.tick, config_, true);
-        c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
+        if (rise) c.recommended = s.recommend.run(c.demand, c.capacity, c.growth, c.tick, config_, true);
+        c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_,
+                                       c.growth.symptom.has_value());
         c.scale_down_at = s.stabilize.next_scale_down();
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
         wanted[role] = {&c.tick,
@@ -64,7 +70,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
 }
 
 // Sums up the engines, and ends the measuring interval unless a breach triggered this tick early.
-PerRole<RoleStages> Pipeline::measure(const TickInput& in) {
+std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<RoleStages>& stages) {
     const bool open = std::ranges::any_of(
         roles_, [&](Role role) { return in.restraint[role].closed == Reason::decision_pending; });
     if (ordered_at_ && !open) acknowledged_after_ = in.now - *std::exchange(ordered_at_, std::nullopt);
@@ -79,13 +85,12 @@ PerRole<RoleStages> Pipeline::measure(const TickInput& in) {
             RoleState& s = state(role);
             const double imbalance = s.meter.cost().imbalance;
             work[role] = s.meter.close(elapsed);
-            s.demand.scale(s.meter.cost().imbalance / imbalance);  // a higher price is not a trend
+            scale_load(role, s.meter.repriced() * s.meter.cost().imbalance /
+                                 imbalance);  // a higher price is not a trend
         }
         apply_targets();
         evidence_.close(work, in.now, config_);
-        rejecting_ = busiest_role(work, in);
     }
-    PerRole<RoleStages> stages;
     double upstream_requests = 0.0;
     for (const Role role : roles_) {
         RoleState& s = state(role);
@@ -96,15 +101,14 @@ PerRole<RoleStages> Pipeline::measure(const TickInput& in) {
                 s.demand.measure(work[role], upstream_requests, s.meter.cost(), tick, config_)) {
             traffic_.add(role, *arrivals);
             stages[role].work = work[role];
-            upstream_requests = s.meter.cost().requests_in(
-                work[role].queued_tokens, work[role].queued_requests + arrivals->work.rejected);
+            upstream_requests =
+                s.meter.cost().requests_in(work[role].queued_tokens, work[role].queued_requests);
         }
     }
-    if (closes) {
-        measured_at_ = in.now;
-        resumed_ = false;
-    }
-    return stages;
+    if (!closes) return std::nullopt;
+    measured_at_ = in.now;
+    resumed_ = false;
+    return whole ? std::optional{work} : std::nullopt;
 }
 
 RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
@@ -121,18 +125,20 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.counted_replicas = tick.expected.value_or(tick.ready) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
-    tick.gain = config_.target_utilization ? 1.0 : s.capacity.gain();
+    tick.gain = config_.target_utilization ? 1.0 : s.capacity.budget().gain();
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
     if (s.meter.cost().known)
-        tick.request_load = s.meter.cost().per_request / traffic_.advice(role).request_scale;
+        tick.request_load = tick.request_load_now =
+            s.meter.cost().per_request / traffic_.advice(role).request_scale;
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead = tick.startup + 2.0 * config_.load_adjustment_interval;
     tick.restraint = in.restraint[role];
-    tick.fleet =
-        s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now, evidence_.waiting(role).value_or(0.0),
-                          role == rejecting_ && evidence_.shedding(config_));
+    tick.fleet = s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now,
+                                   evidence_.waiting(role).value_or(0.0));
+    tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
+    tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
     tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);

@@ -15,7 +15,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 6; }
+    [[nodiscard]] std::uint32_t revision() const override { return 7; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
@@ -70,9 +70,11 @@ private:
         RecommendStage recommend;
         StabilizeStage stabilize;
         double ranks = 1.0;
+        bool refused = false;  // a budget or the maximum stopped the last order
         template <class Archive>
         void archive(Archive& a) {
             a(meter, demand, capacity, recommend, stabilize, ranks);
+            a.added(refused);
         }
     };
     [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
@@ -80,9 +82,11 @@ private:
         return role == Role::prefill ? prefill_ : decode_;
     }
 
-    [[nodiscard]] PerRole<RoleStages> measure(const TickInput&);
+    [[nodiscard]] std::optional<PerRole<Work>> measure(const TickInput&, PerRole<RoleStages>&);
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
-    [[nodiscard]] Role busiest_role(const PerRole<Work>&, const TickInput&) const;
+    void find_misses(PerRole<RoleStages>&) const;
+    void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);
+    void scale_load(Role, double factor);
     [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
     void feed_back(const PerRole<RoleStages>&);
     void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
@@ -107,7 +111,7 @@ private:
     LatencyAudit ttft_audit_;
     LatencyAudit itl_audit_;
     Evidence evidence_;
-    Role rejecting_ = Role::decode;      // the role that rejections are held against
+    GrowthCheck growth_;
     std::optional<TimePoint> empty_at_;  // the last tick at which a role had no ready replica
     double calm_s_ = 0.0;                // without a breach
     double unseen_ttft_s_ = 0.0;         // measured TTFT less the estimate from FPMs

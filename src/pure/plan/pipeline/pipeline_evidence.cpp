@@ -9,20 +9,27 @@ constexpr double wake_grace_s = 60.0;      // a source or the planner restarts w
 constexpr double unseen_window_s = 120.0;  // of the mean TTFT that no FPM shows
 constexpr double max_unseen_share = 0.5;   // of the target; routing and KV transfer do not take longer
 
+// The symptoms that the engines and the traffic reading show for one role.
+Levels symptoms_of(const RoleStages& c) {
+    Levels level;
+    level[Symptom::late_requests] = std::min(1.0, c.misses.ttft + c.misses.itl);
+    if (c.tick.fleet.hot && !c.capacity.unreachable) {
+        level[Symptom::late_requests] =
+            std::min(1.0, level[Symptom::late_requests] + unavoidable_share(c.work));
+    }
+    level[Symptom::saturation] = c.demand.saturated ? 1.0 : 0.0;
+    const TrafficAdvice& traffic = c.demand.traffic;
+    level[Symptom::traffic_count] =
+        1.0 - std::min(1.0, ratio(std::max(traffic.window_load, c.demand.load), traffic.counted_load, 1.0));
+    return level;
+}
+
 }  // namespace
 
 bool Pipeline::observe_unserved(const UnservedObserved& e, TimePoint now) {
     evidence_.take(e, now, config_.mode);
     // A role at zero has no FPM that could trigger a tick.
     return evidence_.unserved_at() == now && empty_at_ >= measured_at_;
-}
-
-// A rejection does not name a role. If this choice is wrong, the scale-up makes the other role the busiest.
-Role Pipeline::busiest_role(const PerRole<Work>& work, const TickInput& in) const {
-    const FpmSnapshot engines = in.fpm.value_or(FpmSnapshot{});
-    return std::ranges::max(roles_, {}, [&](Role role) {
-        return ratio(state(role).meter.cost().load(work[role]), static_cast<double>(engines[role].size()));
-    });
 }
 
 std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
@@ -34,25 +41,70 @@ std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
     return traffic_.counts_requests() ? std::optional{true} : std::nullopt;
 }
 
-void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
+// With two roles, either may have caused a late first token. It is held against the one whose FPMs show more.
+void Pipeline::find_misses(PerRole<RoleStages>& stages) const {
     PerRole<Misses> estimated;
-    for (const Role role : roles_)
-        estimated[role] = estimated_misses(stages[role].work, stages[role].tick.fleet);
+    for (const Role role : roles_) estimated[role] = estimated_misses(stages[role].work);
     const Role entry = roles_.front();
-    const double rejected =
-        ratio(stages[entry].work.rejected, stages[entry].work.requests + stages[entry].work.rejected);
-    estimated[entry].ttft = std::max(0.0, estimated[entry].ttft - rejected);
-    estimated[rejecting_].ttft = std::min(1.0, estimated[rejecting_].ttft + rejected);
     const Role slowest = estimated.decode.ttft > estimated[entry].ttft ? Role::decode : entry;
     for (const Role role : roles_) {
-        const RoleStages& c = stages[role];
-        Misses misses = evidence_.corrected(estimated[role], c.work);
-        // With one role of two, the other one may have caused a late first token.
+        Misses& misses = stages[role].misses = evidence_.corrected(estimated[role], stages[role].work);
         if (role != slowest || config_.mode == Mode::decode) misses.ttft = estimated[role].ttft;
         if (role == Role::prefill) misses.itl = 0.0;
-        const bool may_grow = !c.recommended.hold && c.limited.result.reason != Reason::budget_capped &&
-                              c.limited.result.reason != Reason::maximum_applied;
-        state(role).capacity.measure(c.work, misses, c.demand, c.capacity, c.tick, may_grow, config_);
+        if (stages[role].capacity.unreachable) misses = {};
+    }
+}
+
+void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<PerRole<Work>>& work) {
+    find_misses(stages);
+    std::array<GrowthInput, all_roles.size()> inputs;
+    Observation seen;
+    bool known = work.has_value();
+    for (std::size_t i = 0; i < roles_.size(); ++i) {
+        const Role role = roles_[i];
+        RoleStages& c = stages[role];
+        c.capacity.usable_share = growth_.usable_share(role);
+        inputs[i] = {&c.tick, &c.demand, &c.capacity, symptoms_of(c), state(role).refused};
+        inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
+        for (const Symptom s : all_symptoms) seen.level[s] = std::max(seen.level[s], inputs[i].level[s]);
+        const bool empty = c.tick.ready == Replicas{0};
+        seen.tokens_per_s[role] = empty ? 0.0 : c.demand.tokens_per_s;
+        seen.utilization[role] = ratio(c.demand.served, c.tick.ready_engines(), 1.0);
+        known = known && (c.demand.measured || empty);
+    }
+    if (known) {
+        const Work& entry = (*work)[roles_.front()];
+        seen.seconds = entry.elapsed;
+        seen.served = entry.requests;
+        seen.rejected = entry.rejected;
+        seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
+    }
+    const bool failed =
+        growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
+    for (std::size_t i = 0; i < roles_.size(); ++i) {
+        RoleStages& c = stages[roles_[i]];
+        if (failed) state(roles_[i]).capacity.budget().refund_incident();
+        c.capacity.usable_share = growth_.usable_share(roles_[i]);
+        c.growth = growth_.of(inputs[i]);
+        if (c.growth.breach_is_baseline) c.tick.breach = c.tick.fleet.breach = false;
+    }
+}
+
+// Requests that are turned away or held back spend the budget of the fullest role.
+void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
+    const Work& entry = stages[roles_.front()].work;
+    const Role fullest = std::ranges::max(roles_, {}, [&](Role role) {
+        return ratio(stages[role].demand.served, stages[role].tick.ready_engines());
+    });
+    for (const Role role : roles_) {
+        const RoleStages& c = stages[role];
+        Misses misses = c.misses;
+        if (role == fullest) misses.ttft += ratio(entry.rejected, entry.requests + entry.rejected);
+        if (c.tick.fleet.held_back) misses.ttft = 1.0;
+        state(role).capacity.measure(c.work, growth_.misses_are_baseline() ? Misses{} : misses, c.demand,
+                                     c.tick, config_);
+        const Reason reason = c.limited.result.reason;
+        state(role).refused = reason == Reason::budget_capped || reason == Reason::maximum_applied;
     }
 }
 
@@ -64,7 +116,7 @@ void Pipeline::estimate_elsewhere(const PerRole<RoleStages>& stages,
     const double elapsed = entry.work.elapsed;
     const bool breach =
         std::ranges::any_of(roles_, [&](Role role) { return stages[role].tick.fleet.breach; });
-    calm_s_ = breach ? 0.0 : calm_s_ + elapsed;
+    calm_s_ = breach || growth_.seen(Symptom::late_requests) ? 0.0 : calm_s_ + elapsed;
     const double decode = config_.mode != Mode::disagg
                               ? 0.0
                               : std::min(decode_.meter.first_token_s(),

@@ -35,9 +35,14 @@ void Pipeline::apply_targets() {
     const Targets targets{Seconds{config_.ttft}.count(),
                           Seconds{config_.itl}.count() * traffic_.tokens_per_pass() / correction};
     for (const Role role : roles_) {
-        state(role).demand.scale(state(role).meter.set_targets(
-            targets, allowed_misses(role, config_), traffic_.hit_rate(), traffic_.tokens_per_pass()));
+        scale_load(role, state(role).meter.set_targets(targets, allowed_misses(role, config_),
+                                                       traffic_.hit_rate(), traffic_.tokens_per_pass()));
     }
+}
+
+void Pipeline::scale_load(Role role, double factor) {
+    state(role).demand.scale(factor);
+    growth_.scale(role, factor);
 }
 
 void Pipeline::reconfigure(const PlannerConfig& config) {
@@ -70,9 +75,10 @@ void Pipeline::resume() {
     resumed_ = true;
     ordered_at_.reset();
     evidence_.resume();
+    growth_.resume();
     for (const Role role : roles_) {
         state(role).meter.resume();
-        state(role).recommend.resume();
+
         state(role).stabilize.resume();
     }
 }
@@ -123,13 +129,14 @@ std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> e
 
 template <class Archive>
 void Pipeline::archive(PolicySection section, Archive& a) {
+    Dropped<Role> gone;
     switch (section) {
         case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
         case PolicySection::forecasts: return a(traffic_.forecast());
         case PolicySection::policy:
             a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
               acknowledged_after_, ttft_audit_, itl_audit_);
-            return a.added(evidence_, rejecting_, empty_at_, calm_s_, unseen_ttft_s_);
+            return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_);
     }
 }
 

@@ -44,17 +44,18 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
 
 }  // namespace
 
-void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, bool scheduled) {
+void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, bool planned) {
     std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{reversal_memory_s}; });
     const std::optional<Replicas> before = std::exchange(last_count_, tick.desired());
     if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.counted_replicas);
     const bool grew = tick.desired() > *before;
-    // A scale-down that failed, a schedule, or a replacement for a lost replica says nothing about the load.
+    // A scale-down that failed, a schedule, a trial or a replacement for a lost replica says nothing about
+    // the load.
     const bool ordered = tick.ready < tick.counted_replicas || tick.restraint.load_growth_blocked;
     if (tick.desired() == *before || (grew && !ordered)) return;
     if (grew && tick.counted_replicas > asked_)
         enough_.add(tick.now, tick.counted_replicas);  // somebody else added them
-    if (grew && (scheduled || tick.unavailable > Replicas{0})) return;
+    if (grew && (planned || tick.unavailable > Replicas{0})) return;
     if (!grew) {
         shrank_from_.add(tick.now, *before);
         shrank_at_load_ = demand.mean;
@@ -82,8 +83,8 @@ Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
 }
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
-                                const RoleTick& tick, const PlannerConfig& config) {
-    track_changes(demand, tick, in.reason == Reason::schedule_applied);
+                                const RoleTick& tick, const PlannerConfig& config, bool on_trial) {
+    track_changes(demand, tick, in.reason == Reason::schedule_applied || on_trial);
     const Seconds window = this->window(demand, tick, config);
     Replicas enough = enough_now(demand, capacity, tick, config);
     const bool could_shrink =
@@ -116,10 +117,6 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     // Engines that still work off a backlog cannot take over the load of others.
     keep(enough + tick.replicas_for(static_cast<double>(tick.fleet.backlogged)),
          Reason::scale_down_refused_consolidation);
-    // A source of outcomes may be wrong, so it keeps only about twice what the engines need.
-    if (capacity.missing)
-        keep(std::min(tick.ready, enough + enough + Replicas{1}),
-             capacity.futile ? Reason::growth_ineffective : Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;
     keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
     const Replicas from = std::max(tick.counted_replicas,
@@ -133,8 +130,7 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         if (by_rate >= tick.counted_replicas)
             next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
     }
-    if (could_shrink && enough >= tick.counted_replicas &&
-        !capacity.missing)  // only `failed_` keeps the replicas
+    if (could_shrink && enough >= tick.counted_replicas)  // only `failed_` keeps the replicas
         next_ = failed_.at + Seconds{failure_memory_s} + window;
     return out;
 }

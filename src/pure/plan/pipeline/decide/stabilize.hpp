@@ -1,9 +1,8 @@
 // Stage 4: may the role scale down? It does only if
 //
 // 1. the remaining replicas carry the forecast, and recompute the prefix cache of the others,
-// 2. that has been true for the whole window,
-// 3. requests do not miss their targets while the error budget is overspent, and
-// 4. the scale-down rate allows it.
+// 2. that has been true for the whole window, and
+// 3. the scale-down rate allows it.
 #pragma once
 
 #include <vector>
@@ -16,7 +15,7 @@ namespace dynaplan::plan::pipeline {
 class StabilizeStage {
 public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
-                                  const PlannerConfig&);
+                                  const PlannerConfig&, bool on_trial);
     [[nodiscard]] Seconds window(const Demand&, const RoleTick&, const PlannerConfig&) const;
     // When the next scale-down is allowed, if the load stays as it is.
     [[nodiscard]] std::optional<TimePoint> next_scale_down() const { return next_; }
@@ -41,7 +40,7 @@ private:
             a(count, load, at);
         }
     };
-    void track_changes(const Demand&, const RoleTick&, bool scheduled);
+    void track_changes(const Demand&, const RoleTick&, bool planned);
 
     RecentPeak enough_;  // the counts that recent ticks found sufficient
     std::optional<Replicas> last_count_;

@@ -8,15 +8,13 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double heard_share = 0.7;          // of the engines must report before the role scales down
-constexpr double max_unheard_factor = 2.0;   // bounds the load that is inferred for silent engines
-constexpr std::size_t min_steps = 3;         // the fewest that show noise
-constexpr double mean_window_s = 600.0;      // enough intervals to compare two loads within 10%
-constexpr double gone_load_factor = 1.5;     // a load this far below the earlier one is another situation
-constexpr double max_rejected_factor = 4.0;  // times the ready engines; retries and floods inflate more
-constexpr double flat_out_share = 0.95;      // of the engines' time; the rest is jitter
-constexpr double min_saturated_s = 20.0;     // batches absorb a shorter peak
-constexpr double saturation_factor = 1.5;    // the step that probes for hidden demand
+constexpr double heard_share = 0.7;         // of the engines must report before the role scales down
+constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred for silent engines
+constexpr std::size_t min_steps = 3;        // the fewest that show noise
+constexpr double mean_window_s = 600.0;     // enough intervals to compare two loads within 10%
+constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
+constexpr double flat_out_share = 0.95;     // of the engines' time; the rest is jitter
+constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
@@ -75,11 +73,13 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
 
     Arrivals arrivals{work};
     if (cost.known) {
-        work.rejected = arrivals.work.rejected =
-            std::min(work.rejected,
-                     ratio(max_rejected_factor * tick.ready_engines() * work.elapsed, cost.per_waiting));
+        // Requests that waited in front of the engines are no new demand when a trial lets them in.
+        const double let_in = tick.uncovering ? std::clamp(-work.held_back, 0.0, work.requests / 2.0) : 0.0;
         const double queued =
-            cost.requests_in(work.queued_tokens, work.queued_requests) + work.rejected + upstream_requests;
+            cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests - let_in;
+        tokens_per_s_ = (cost.kind == EngineKind::prefill ? work.tokens : work.decodes) / work.elapsed;
+        busy_share_ = cost.overhead * work.busy / work.elapsed / engines;
+        request_s_ = cost.decode_passes * ratio(work.decode_time, work.decodes);
         served_ = cost.load(work) / work.elapsed;
         double load = served_ * work.elapsed + running_work_share * work.running * cost.per_waiting;
         // Clients with a fixed concurrency send faster as the fleet grows, so their rate says nothing.
@@ -99,16 +99,16 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     const double load = std::clamp(arrivals.load / work.elapsed, -tick.ready_engines(), most_replicas);
     const double kept = retained(work.elapsed, config.policy.averages_window.count(),
                                  step_s_ * static_cast<double>(series_.size()));
-    requests_ = kept * requests_ + arrivals.requests;
+    requests_ = kept * requests_ + arrivals.requests + work.rejected + work.held_back;
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
-    shortage_.measure(fleet.held_back || fleet.breach, work.elapsed);
+    shortage_.measure(fleet.breach || tick.uncovering, work.elapsed);
     cycles_.add(load, work.elapsed);
     days_.add(load, work.elapsed);
     for (std::size_t i = series_.steps_in(std::min(work.elapsed, LoadSeries::kept_s)); i > 0; --i) {
         series_.add(load);
-        rises_.score(series_, expected(horizon_s(tick)), horizon_s(tick), shortage_.clients_retry(), tick,
-                     config);
+        rises_.score(series_, expected(horizon_s(tick), tick), horizon_s(tick), shortage_.clients_retry(),
+                     tick, config);
     }
     forget_load_of_overdue_order(tick, config);
     losses_.measure(work.elapsed, horizon_s(tick), tick, config);
@@ -143,10 +143,10 @@ std::optional<double> DemandStage::recurring(double seconds) const {
     return std::max(cycles_.peak_ahead(seconds), days_.peak_ahead(seconds));
 }
 
-// A known period says more than a trend. After saturation, the load rises only because the fleet has grown.
-double DemandStage::expected(double seconds) const {
+// A known period says more than a trend. After a trial, the load rises only because the fleet has grown.
+double DemandStage::expected(double seconds, const RoleTick& tick) const {
     const double level = series_.level();
-    const double trend = cycles_.peak_ahead(0.0) || hidden_for_s_ > 0.0 ? level : series_.ahead(seconds);
+    const double trend = cycles_.peak_ahead(0.0) || tick.uncovering ? level : series_.ahead(seconds);
     return std::max(std::min(trend, plausible(level)), recurring(seconds).value_or(0.0));
 }
 
@@ -163,6 +163,10 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.horizon = Seconds{horizon_s(tick)};
     d.unheard_since = unheard_since_;
     d.served = served_;
+    d.tokens_per_s = tokens_per_s_;
+    d.busy_share = busy_share_;
+    d.request_s = request_s_;
+    d.saturated = saturated_s_ >= min_saturated_s;
     d.capped = hidden_for_s_ > 0.0 || (tick.fleet.in_flight.level() && !tick.fleet.breach &&
                                        !tick.fleet.hot && 2.0 * served_ >= tick.ready_engines());
     d.measured = tick.fleet.engines > 0 && blind_s_ <= 2.0 * step_s_ && series_.size() >= min_steps;
@@ -184,9 +188,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.load = series_.level();
     // A shortage proves a change of level that noise would hide for a while.
     if (shortage_.seconds > 0.0 && shortage_.seconds < level_window_s) {
-        const double span = tick.fleet.held_back
-                                ? shortage_.seconds
-                                : std::max(shortage_.seconds, static_cast<double>(min_steps) * step_s_);
+        const double span = std::max(shortage_.seconds, static_cast<double>(min_steps) * step_s_);
         d.load = std::max(d.load, series_.mean(series_.steps_in(span)));
     }
     d.mean = series_.mean(series_.steps_in(mean_window_s));
@@ -195,7 +197,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    const double likely = std::max(d.load, expected(horizon));
+    const double likely = std::max(d.load, expected(horizon, tick));
     const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
     d.forecast =
         std::min(with_margin(likely, tick),
@@ -203,8 +205,8 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.margin = std::max(0.0, d.forecast - likely);
     if (recurring(horizon) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
     // An order that cannot be topped up for a while assumes that a rise goes on at its relative pace.
-    const double risen =
-        recurring(0.0) ? expected(later) : d.load * std::pow(ratio(likely, d.load, 1.0), later / horizon);
+    const double risen = recurring(0.0) ? expected(later, tick)
+                                        : d.load * std::pow(ratio(likely, d.load, 1.0), later / horizon);
     d.load_until_next_order = std::min(risen, most);
     const auto raise = [&](double load, DemandBasis basis) {
         if (load <= d.forecast) return;
@@ -213,11 +215,6 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         d.basis = basis;
     };
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
-    if (tick.fleet.held_back) {
-        d.basis = DemandBasis::unserved;
-    } else if (saturated_s_ >= min_saturated_s) {
-        raise(saturation_factor * d.load, DemandBasis::saturation);
-    }
     d.load_until_next_order = std::max(d.load_until_next_order, d.forecast);
     return d;
 }

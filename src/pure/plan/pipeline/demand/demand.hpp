@@ -22,8 +22,12 @@ struct Demand {
     bool jumping = false;  // the next interval will show the size of a jump
     bool capped = false;   // the engines have recently looked capped by a router
     double load = 0.0;
-    double mean = 0.0;  // of the load over several minutes
-    double served = 0.0;
+    double mean = 0.0;    // of the load over several minutes
+    double served = 0.0;  // in the last interval, like the next two
+    double tokens_per_s = 0.0;
+    double busy_share = 0.0;             // of the engines' time
+    double request_s = 0.0;              // that a request spends decoding
+    bool saturated = false;              // the engines run at a limit and report no queue
     double swing = 0.0;                  // standard deviation at a load of 1
     double forecast = 0.0;               // within the horizon
     double margin = 0.0;                 // the part of `forecast` for rises and losses that nothing predicts
@@ -38,7 +42,7 @@ class DemandStage {
 public:
     explicit DemandStage(double step_s) : step_s_{step_s}, series_{step_s} {}
 
-    // Takes one measuring interval. `upstream_requests` is what prefill queued or lost in front of a decode
+    // Takes one measuring interval. `upstream_requests` is what prefill queued in front of a decode
     // role. Returns nothing if the engines were not heard.
     std::optional<Arrivals> measure(Work, double upstream_requests, const Cost&, const RoleTick&,
                                     const PlannerConfig&);
@@ -56,7 +60,7 @@ public:
           hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_,
           ever_measured_, unheard_since_, silent_);
         a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
-                rises_.peak);
+                rises_.peak, tokens_per_s_, busy_share_, request_s_);
     }
 
 private:
@@ -66,7 +70,7 @@ private:
         return tick.startup.count() + 2.0 * step_s_;
     }
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
-    [[nodiscard]] double expected(double seconds) const;
+    [[nodiscard]] double expected(double seconds, const RoleTick&) const;
     [[nodiscard]] double with_margin(double load, const RoleTick&) const;
     [[nodiscard]] double swing(const RoleTick&) const;
     [[nodiscard]] double plausible(double load) const;
@@ -82,11 +86,14 @@ private:
     LossMargin losses_;
     Shortage shortage_;
     double served_ = 0.0;
+    double tokens_per_s_ = 0.0;
+    double busy_share_ = 0.0;
+    double request_s_ = 0.0;
     double requests_ = 0.0;  // decayed sums for the request rate
     double requests_s_ = 0.0;
     double unheard_ = 1.0;  // ready engines per reporting engine in the last interval
     double saturated_s_ = 0.0;
-    double hidden_for_s_ = 0.0;  // until trends are believed again after saturation
+    double hidden_for_s_ = 0.0;  // until the attainment is believed again after saturation
     double random_swing_ = 0.0;
     double idle_s_ = 0.0;
     double blind_s_ = 0.0;

@@ -15,7 +15,8 @@ constexpr double kv_limit_headroom =
 
 double Capacity::engines_for(double load) const {
     if (!(load > 0.0)) return 0.0;
-    if (utilization) return load / *utilization;
+    if (utilization) return load / std::min(*utilization, usable_share);
+    load /= usable_share;
     const double queueing =
         prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share, 1.0) : 0.0;
     return load + gain * std::max(randomness * queueing, deviations * std::sqrt(load));

@@ -16,9 +16,8 @@ struct Capacity {
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
     double gain = 1.0;                  // from the error budget
-    double recompute = 0.0;  // load that the lost prefix cache of each removed engine adds for a while
-    bool missing = false;    // the budget is overspent, and requests still miss for lack of replicas
-    bool futile = false;     // the largest margins did not end the misses
+    double recompute = 0.0;     // load that the lost prefix cache of each removed engine adds for a while
+    double usable_share = 1.0;  // of an engine; less where a trial has shown a limit
     bool unreachable = false;
     std::optional<double> attainment;  // estimated
 

@@ -8,6 +8,7 @@
 #include "core/tick.hpp"
 #include "plan/pipeline/measure/meter.hpp"
 #include "plan/pipeline/measure/risk.hpp"
+#include "plan/pipeline/measure/rules.hpp"
 #include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -32,11 +33,14 @@ struct RoleTick {
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     FleetSummary fleet;
+    bool breach = false;                // of the fleet: sudden and severe, or lasting
+    bool uncovering = false;            // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
     const ScheduleSet* schedule = nullptr;
-    double request_load = 0.0;  // of 1 request per second, in engines; 0 while it is unknown
-    Seconds lead{0.0};          // how long before a range its replicas are ordered
+    double request_load = 0.0;  // of 1 request per second at a high load, in engines; 0 while it is unknown
+    double request_load_now = 0.0;  // the same for the recent requests
+    Seconds lead{0.0};              // how long before a range its replicas are ordered
 
     [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }

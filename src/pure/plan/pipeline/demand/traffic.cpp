@@ -11,7 +11,6 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double disagreement_factor = 1.3;  // traffic readings and FPMs differ by less than this
-constexpr double max_probe_factor = 2.0;     // times the ready engines, for a reading that they contradict
 constexpr double min_itl_correction = 1.1;   // a smaller difference comes from how means are weighted
 constexpr double max_itl_correction = 1.5;   // no scheduler adds more to a pass
 constexpr double error_windows = 20.0;       // behind the mean error of a predictor
@@ -83,6 +82,8 @@ void TrafficAdvisor::add(Role role, const Arrivals& arrivals) {
     window.work.add(arrivals.work);
     window.load += arrivals.load;
     window.requests += arrivals.requests;
+    double& counted = roles_[role].advice.counted_load;
+    if (disagreement_factor * arrivals.load >= counted * arrivals.work.elapsed) counted = 0.0;
 }
 
 void TrafficAdvisor::observe(const Reading<Traffic>& reading, Seconds window, const PlannerConfig& c) {
@@ -156,7 +157,7 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
         advice.unreadable_since =
             ever_read_ && !read ? std::optional{advice.unreadable_since.value_or(tick.now)} : std::nullopt;
         advice.window_load = std::max(0.0, ratio(state.window.load, work.elapsed));
-        advice.predicted_load = 0.0;
+        advice.predicted_load = advice.counted_load = 0.0;
         advice.read = read.has_value();
         // Readings that contradicted the engines stay suspect while the engines are not heard.
         if (2.0 * work.elapsed >= interval.count()) advice.disagrees = false;
@@ -166,7 +167,7 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
                 !measured || !c.enable_load_scaling || c.throughput_method == ThroughputMethod::interpolation;
             if (by_lengths && !advice.idle && !advice.disagrees)
                 size_by_lengths(roles[role], *next, read->duration, c);
-            if (!by_lengths) compare(roles[role], *read, c);
+            if (!by_lengths) compare(roles[role], *read);
         }
         if (next && predictor_counts(c) && !advice.disagrees && !advice.idle) {
             const double more_rps = (next->num_req - seen->num_req) / seen->duration.count();
@@ -221,7 +222,7 @@ void TrafficAdvisor::size_by_lengths(const RoleInput& in, const DemandForecast::
 
 // Requests and tokens are compared separately: chunks distort the one, cache hits and unfinished requests the
 // other.
-void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const PlannerConfig& c) {
+void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t) {
     const RoleTick& tick = *in.tick;
     RoleState& state = roles_[tick.role];
     TrafficAdvice& advice = state.advice;
@@ -236,29 +237,9 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t, const Planne
                     by_requests);
     if (agrees(by_tokens) && !agrees(by_requests / by_tokens)) advice.request_scale = by_requests / by_tokens;
     if (agrees(by_requests)) advice.request_scale = 1.0;
-    if (agrees(by_tokens) || agrees(by_requests) || by_tokens < 1.0) {
-        advice.disagrees = !agrees(by_tokens) && !agrees(by_requests);
-        state.probed_at_load.reset();
-        return;
-    }
-    // Either requests wait in front of the engines, or the count is wrong. One scale-up tells which: if the
-    // engines then do no more work than before, the readings are set aside until they agree again.
-    const bool helped =
-        !state.probed_at_load || advice.window_load > disagreement_factor * *state.probed_at_load;
-    if (helped) {
-        state.probed_at_load = advice.window_load;
-        state.windows_since_probe = 0.0;
-    } else if (tick.ready >= tick.counted_replicas) {
-        state.windows_since_probe += 1.0;
-    }
-    advice.disagrees = state.windows_since_probe > 1.0;
-    if (advice.disagrees) return;
-    size_by_lengths(in, {t.num_req, t.isl, t.osl}, t.duration, c);
-    // If decode delays first tokens, its own queue shows that.
-    if (advice.floor && tick.role == entry_role(c.mode) && t.ttft > c.ttft)
-        advice.floor = std::max(*advice.floor, tick.ready + Replicas{1});
-    if (!helped) cap_floor(tick.role, tick.counted_replicas);
-    cap_floor(tick.role, tick.replicas_for(max_probe_factor * tick.ready_engines() + 1.0));
+    advice.disagrees = !agrees(by_tokens) && !agrees(by_requests);
+    // Either requests wait in front of the engines, or the count is wrong. A trial tells which.
+    if (advice.disagrees && by_tokens > 1.0) advice.counted_load = by_tokens * advice.window_load;
 }
 
 void TrafficAdvisor::correct_itl(const Traffic& t) {

@@ -1,7 +1,7 @@
 // What traffic readings, the profile and the predictor add to the engines' own measurements.
 //
-// Readings size a role only where FPMs cannot: its engines did no work in the window, or the frontends
-// counted far more than reached the engines. A reading never lowers what the engines measure.
+// Readings size a role only if its engines did no work in the window. A count far above what reached the
+// engines is a symptom. A reading never lowers what the engines measure.
 #pragma once
 
 #include <optional>
@@ -20,6 +20,7 @@ struct TrafficAdvice {
     std::optional<double> replica_rps;  // behind the floor
     double window_load = 0.0;           // measured
     double predicted_load = 0.0;        // 0: the predictor has nothing to add
+    double counted_load = 0.0;          // by the reading, until the engines do about as much; otherwise 0
     double request_scale = 1.0;         // true requests per request counted in FPMs
     bool read = false;                  // the window had a usable reading
     bool disagrees = false;
@@ -30,6 +31,7 @@ struct TrafficAdvice {
     void archive(Archive& a) {
         a(floor, rps, replica_rps, window_load, predicted_load, request_scale, read, disagrees, idle,
           arrivals, unreadable_since);
+        a.added(counted_load);
     }
 };
 
@@ -92,11 +94,9 @@ private:
     struct RoleState {
         TrafficAdvice advice;
         Arrivals window;
-        std::optional<double> probed_at_load;  // the load when a higher reading was last followed
-        double windows_since_probe = 0.0;
         template <class Archive>
         void archive(Archive& a) {
-            a(advice, window, probed_at_load, windows_since_probe);
+            a(advice, window, Dropped<std::optional<double>>{}, Dropped<double>{});
         }
     };
     void feed(double num_req, double isl, double osl);
@@ -105,7 +105,7 @@ private:
     [[nodiscard]] bool uses_profile(Role, const PlannerConfig&) const;
     void size_by_lengths(const RoleInput&, const DemandForecast::Window&, Seconds duration,
                          const PlannerConfig&);
-    void compare(const RoleInput&, const Traffic&, const PlannerConfig&);
+    void compare(const RoleInput&, const Traffic&);
     void correct_itl(const Traffic&);
 
     DemandForecast forecast_;

@@ -37,16 +37,23 @@ Reason load_reason_of(const RoleStages& c, const PlannerConfig& config) {
 int urgency_of(const RoleStages& c) {
     const Replicas count = c.limited.result.replicas;
     if (count != c.tick.desired()) return count > c.tick.desired() ? 4 : 3;
-    if (c.recommended.result.replicas > c.tick.counted_replicas || c.recommended.hold) return 2;
+    if (c.recommended.result.replicas > c.tick.counted_replicas || c.growth.hold) return 2;
     return summary_of(c) == Reason::no_change ? 0 : 1;
+}
+
+DemandBasis basis_of(const RoleStages& c) {
+    if (c.recommended.from_traffic) return DemandBasis::traffic;
+    if (c.growth.symptom == Symptom::saturation) return DemandBasis::saturation;
+    const bool unserved = c.growth.symptom == Symptom::rejections || c.growth.symptom == Symptom::queue;
+    return unserved && c.demand.measured ? DemandBasis::unserved : c.demand.basis;
 }
 
 Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence,
                  const std::optional<MeasuredOutcomes>& measured) {
     Stages s;
-    s.demand.basis = c.recommended.from_traffic ? DemandBasis::traffic : c.demand.basis;
+    s.demand.basis = basis_of(c);
     s.demand.horizon = c.demand.horizon;
-    s.demand.traffic_disagrees = c.demand.traffic.disagrees;
+    s.demand.traffic_disagrees = c.demand.traffic.disagrees && c.growth.symptom != Symptom::traffic_count;
     if (c.demand.measured) {
         s.demand.load = c.demand.load / c.tick.ranks;
         s.demand.forecast = c.demand.forecast / c.tick.ranks;
@@ -55,6 +62,10 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
             s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
     }
     s.capacity.bottleneck = cost.bottleneck;
+    if (c.capacity.usable_share < 1.0) s.capacity.learned_limit = c.capacity.usable_share;
+    if (!c.capacity.utilization) s.capacity.gain = c.tick.gain;
+    if (c.growth.symptom) s.trial = {*c.growth.symptom, c.growth.level, c.recommended.on_trial};
+    s.baselines = c.growth.baselines;
     s.demand.waiting = evidence.waiting(c.tick.role);
     s.demand.rejected_rps = evidence.rejected_rps();
     const bool hidden = c.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
@@ -128,7 +139,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
         why.clamps.insert(why.clamps.begin(), ClampStage::guard);
     if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
     const bool wanted_change =
-        c.recommended.result.replicas != tick.counted_replicas || c.recommended.hold || tick.restraint.closed;
+        c.recommended.result.replicas != tick.counted_replicas || c.growth.hold || tick.restraint.closed;
     if (c.limited.result.replicas == tick.desired() && wanted_change) why.held = c.limited.result.reason;
 
     out.diagnostics.engine_rps[role] = why.engine_rps;
@@ -140,7 +151,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     out.engines_stuck += tick.fleet.stuck;
     out.hot_engine[role] = tick.fleet.hot;
     out.slow_engine[role] = tick.fleet.slow;
-    if (c.recommended.hold) out.holds.push_back(*c.recommended.hold);
+    if (c.growth.hold) out.holds.push_back(*c.growth.hold);
 }
 
 void write_decision(const PerRole<RoleStages>& stages, const ScheduledTick& tick, const PlannerConfig& config,

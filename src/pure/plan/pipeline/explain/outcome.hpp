@@ -12,6 +12,8 @@ struct RoleStages {
     Work work;  // of the measuring interval that this tick ended, if any
     Demand demand;
     Capacity capacity;
+    Misses misses;  // of `work`, that more replicas might prevent
+    Growth growth;
     Recommendation recommended;
     StageResult stabilized;
     std::optional<TimePoint> scale_down_at;

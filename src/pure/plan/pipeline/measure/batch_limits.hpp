@@ -9,7 +9,7 @@ namespace dynaplan::plan::pipeline {
 class BatchLimits {
 public:
     void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
-    // Requests have waited in front of the engine for `seconds`, while it was given at most `sequences`.
+    // The batch has stood still at `sequences`, which is worth `seconds` of evidence.
     void cap(double sequences, double seconds) { learn(&EngineLimits::sequences, sequences, seconds); }
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {

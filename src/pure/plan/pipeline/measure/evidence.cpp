@@ -109,7 +109,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
         arrived_.clear();
         overdue_ = 0.0;
     }
-    for (const Role role : all_roles) work[role].queued_requests += growth_per_s_[role] * work[role].elapsed;
+    for (const Role role : all_roles) work[role].held_back = growth_per_s_[role] * work[role].elapsed;
     Work& entry = work[entry_role(config.mode)];
     entry.rejected = rejected_rps().value_or(0.0) * entry.elapsed;
 
@@ -123,7 +123,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
                                ? 1.0
                                : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
     }
-    open_.admitted = entry.requests;
+
     open_.end = now;
     open_.seconds = entry.elapsed;
     if (latency_until_ || rejected_rps()) closed_.push_back(open_);
@@ -185,26 +185,13 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     return m;
 }
 
-bool Evidence::shedding(const PlannerConfig& config) const {
-    double rejected = 0.0;
-    double admitted = 0.0;
-    for (const Interval& i : closed_) {
-        rejected += i.rejected;
-        admitted += i.admitted;
-    }
-    return rejected_rps() > 0.0 &&
-           rejected > 1.0 + allowed_misses(config.ttft_percentile, config) * (admitted + rejected);
-}
-
 // Within a bucket, the estimate decides: a guess that is slightly too high would add replicas for ever.
 Misses Evidence::corrected(Misses m, const Work& work) const {
     if (!latency_until_) return m;
     const auto latest =
         std::find_if(closed_.rbegin(), closed_.rend(), [](const Interval& i) { return i.requests > 0.0; });
     if (latest == closed_.rend()) return m;
-    const auto share = [&](double late) {
-        return (late + latest->rejected) / (latest->requests + latest->rejected);
-    };
+    const auto share = [&](double late) { return std::min(1.0, late / latest->requests); };
     const double unavoidable = ratio(work.unavoidable_requests, work.requests);
     m.ttft = std::min(std::max(m.ttft, share(latest->late.min) - unavoidable), share(latest->late.max));
     if (latest->tokens > 0.0)

@@ -36,8 +36,6 @@ public:
     [[nodiscard]] bool sees_entry(TimePoint now) const {
         return frontend_until_ >= now || waiting_.prefill || waiting_.decode || rejected_rps_;
     }
-    // Requests are being rejected, and recently more of them than slo_attainment allows.
-    [[nodiscard]] bool shedding(const PlannerConfig&) const;
     // The estimated misses of an interval, corrected by the latest outcomes. `work` says which misses more
     // replicas would not prevent; those are left out.
     [[nodiscard]] Misses corrected(Misses estimated, const Work& work) const;
@@ -69,11 +67,10 @@ private:
         double slow_share = 0.0;  // of the requests, those with a mean ITL above the target
         double decodes = 0.0;     // the weight of that share
         double rejected = 0.0;
-        double admitted = 0.0;  // by the FPMs
         template <class Archive>
         void archive(Archive& a) {
             a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
-              rejected, admitted, decodes);
+              rejected, Dropped<double>{}, decodes);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);

@@ -138,7 +138,11 @@ Work Meter::close(Seconds elapsed) {
         mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), worked_s_));
         mix_.add(work);
     }
+    const double slots = cost_.limits.sequences;
     update_cost();
+    Cost before = cost_;
+    before.limits.sequences = slots;
+    repriced_ = slots == cost_.limits.sequences ? 1.0 : ratio(cost_.load(mix_), before.load(mix_), 1.0);
     return work;
 }
 
@@ -147,21 +151,7 @@ double Meter::slowdown_of(EngineIndex index) const {
     return modelled != nullptr ? modelled->slowdown : 1.0;
 }
 
-// Requests are held back in front of the engines, so these run the largest batch that they are given.
-void Meter::cap_engines() {
-    double peak = 0.0;
-    for (const Engine& e : engines_)
-        peak = std::max({peak, e.batch.peak_sequences(), e.batch.learned_sequences()});
-    // To be pinned is stronger evidence, and takes longer to see again.
-    const bool pinned = in_flight_.pinned();
-    const double evidence_s = std::exchange(uncredited_s_, 0.0) * (pinned ? pinned_evidence_factor : 1.0);
-    for (Engine& e : engines_) {
-        if (e.working) e.batch.cap(pinned ? in_flight_.held() : peak, evidence_s);
-    }
-}
-
 void Meter::close_engines(const Work& work) {
-    uncredited_s_ = work.elapsed;
     const bool expire = (expiry_s_ += work.elapsed) >= peak_expiry_s;
     if (expire) {
         expiry_s_ = 0.0;
@@ -195,6 +185,8 @@ void Meter::close_engines(const Work& work) {
         e.decodes *= kept;
         e.busy_s = e.held_s = 0.0;
         e.batch.close(work.elapsed, expire);
+        if (e.working && in_flight_.pinned())
+            e.batch.cap(in_flight_.held(), pinned_evidence_factor * work.elapsed);
 
         e.pace += gain * (ratio(slowdown_of(EngineIndex{i}), typical) - e.pace);
         e.slowdown = e.working && std::max(e.pace, 1.0 / e.pace) > distinct_pace_factor

@@ -36,7 +36,7 @@ struct FleetSummary {
     Spread ttft;
     Spread pass;
     Spread backlog;          // engine-seconds of queued load
-    bool held_back = false;  // the breach is in front of the engines
+    bool held_back = false;  // a queue in front of the engines makes requests late
     InFlight in_flight;
     bool breach = false;                // every engine misses a target
     bool severe = false;                // by more than chance explains
@@ -64,9 +64,10 @@ public:
 
     // Ends a measuring interval and returns its work.
     Work close(Seconds elapsed);
-    // `waiting` requests queue in front of the engines. `shedding`: others are rejected for this role.
-    [[nodiscard]] FleetSummary summarize(std::span<const EngineObservation>, TimePoint now, double waiting,
-                                         bool shedding);
+    // The factor by which that changed the load of the same work, through the limits of the engines.
+    [[nodiscard]] double repriced() const { return repriced_; }
+    // `waiting` requests queue in front of the engines, which adds only to the estimated TTFT.
+    [[nodiscard]] FleetSummary summarize(std::span<const EngineObservation>, TimePoint now, double waiting);
     [[nodiscard]] bool in_breach(EngineIndex) const;
 
     // The recent mean time from a request's arrival at an engine without a queue to the end of its first
@@ -88,7 +89,8 @@ public:
     void archive(Archive& a) {
         a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, Dropped<std::array<double, 18>>{},
           targets_, hit_rate_, tokens_per_pass_);
-        a.added(in_flight_, expiry_s_, uncredited_s_);
+        Dropped<double> gone;
+        a.added(in_flight_, expiry_s_, gone);
     }
 
 private:
@@ -141,7 +143,7 @@ private:
         std::optional<EngineBreach> breach;
         bool severe = false;
     };
-    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&, double share_waiting = 0.0) const;
+    [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
     void add_work(Engine&, const PassFacts&, double seconds, double predicted);
     void close_engines(const Work&);
@@ -150,7 +152,7 @@ private:
     void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
                        FleetSummary&);
     [[nodiscard]] double slowdown_of(EngineIndex) const;
-    void cap_engines();
+
     void update_cost();
 
     Policy policy_;
@@ -164,11 +166,11 @@ private:
     double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
     EngineLimits card_;      // of engines without their own
     InFlight in_flight_;
-    double uncredited_s_ = 0.0;  // the last interval, until it has counted as evidence of a limit
-    double expiry_s_ = 0.0;      // since the largest batches last expired
+    double expiry_s_ = 0.0;  // since the largest batches last expired
     Targets targets_;
     double hit_rate_ = 0.0;
     double tokens_per_pass_ = 1.0;
+    double repriced_ = 1.0;
 };
 
 }  // namespace dynaplan::plan::pipeline

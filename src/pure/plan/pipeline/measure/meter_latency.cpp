@@ -97,7 +97,7 @@ double Meter::wait(const Backlog& queue, const Engine& e) const {
                     for_slots * cost_.per_waiting);
 }
 
-Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, double share_waiting) const {
+Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) const {
     Latency l;
     l.ttft = cost_.best.ttft;
     l.pass = cost_.best.pass;
@@ -109,12 +109,12 @@ Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e, dou
     }
     if (e.paused_s > 0.0 && !facts.last.empty()) l.pass = std::max(l.pass, ratio(e.decode_time, e.decodes));
     l.severe = pass > severe_pass_factor * cost_.planned.pass;
-    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty() || share_waiting > 0.0) {
-        const double waiting = wait(queue, e) + share_waiting * cost_.per_waiting;
+    if (const Backlog queue = dialect_.queue_of(facts); !queue.empty()) {
+        const double waiting = wait(queue, e);
         const double max_queue = std::max(facts.last.batch, least_overflow);
         const bool overflowing = queue.requests > max_queue;
         l.ttft += waiting;
-        l.backlog = cost_.requests_in(queue.tokens, queue.requests + share_waiting) * cost_.per_waiting;
+        l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_waiting;
         if (overflowing) l.breach = EngineBreach{BreachKind::queue, queue.requests, max_queue};
         if (l.ttft > cost_.planned.ttft)
             l.breach = EngineBreach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
@@ -131,13 +131,10 @@ bool Meter::in_breach(EngineIndex index) const {
            latency(*facts, engines_[number_of(index)]).breach.has_value();
 }
 
-FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePoint now, double waiting,
-                              bool shedding) {
+FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePoint now, double waiting) {
     FleetSummary s;
-    const double share_waiting = ratio(waiting, static_cast<double>(reports.size()));
-    s.held_back = shedding || share_waiting * cost_.per_waiting > cost_.planned.ttft;
+    const double in_front = ratio(waiting, static_cast<double>(reports.size())) * cost_.per_waiting;
     s.in_flight = in_flight_;
-    if ((s.held_back && cost_.known) || in_flight_.pinned()) cap_engines();
     // What the running pass and a shared pass add to the TTFT of an idle engine.
     const double busy = mix_.unqueued > 0.0 ? ratio(mix_.first_token_s, mix_.unqueued) - cost_.prompt_s : 0.0;
     std::int64_t breaching = 0;
@@ -169,8 +166,8 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         }
         ++s.engines;
         if (!cost_.known) continue;
-        const Latency l = latency(*facts, e, share_waiting);
-        if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy) * cost_.overhead);
+        const Latency l = latency(*facts, e);
+        if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy + in_front) * cost_.overhead);
         if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
         s.backlog.add(l.backlog);
         e.breach = l.breach.has_value();
@@ -181,8 +178,8 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     }
     s.backlogged = severe;
     if (breaching < s.engines) s.cause.reset();
-    s.breach = s.engines > 0 && (breaching == s.engines || shedding);
-    s.severe = s.breach && (severe == s.engines || shedding);
+    s.breach = s.engines > 0 && breaching == s.engines;
+    s.severe = s.breach && severe == s.engines;
     if (outliers) find_outliers(reports, breaching, now, s);
     return s;
 }

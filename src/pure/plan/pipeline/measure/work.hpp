@@ -37,6 +37,7 @@ struct Work {
     double unqueued = 0.0;       // requests that started without showing in a queue,
     double first_token_s = 0.0;  // and their time from arrival to the end of their first pass
     double rejected = 0.0;       // in front of the engines
+    double held_back = 0.0;      // growth of the queue there
     double first_bend = 0.0;     // batch sizes up to each bend of the pass time
     double second_bend = 0.0;
 
@@ -48,7 +49,7 @@ struct Work {
             &W::seen_starts, &W::untimed, &W::tokens, &W::attention, &W::decodes, &W::kv, &W::decode_time, &W::cached,
             &W::cached_among, &W::queued_tokens, &W::queued_requests, &W::running, &W::late_requests,
             &W::late_decodes, &W::unavoidable_requests, &W::unavoidable_decodes, &W::unqueued, &W::first_token_s,
-            &W::rejected, &W::first_bend, &W::second_bend};
+            &W::rejected, &W::first_bend, &W::second_bend, &W::held_back};
         // clang-format on
     }
     void add(const Work& other) {

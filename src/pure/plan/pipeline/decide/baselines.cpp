@@ -1,0 +1,35 @@
+#include "plan/pipeline/decide/baselines.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr Seconds peak_span{1200.0};  // a symptom that comes and goes keeps its baseline through such a pause
+constexpr Seconds first_wait{600.0};  // a wrong verdict costs this much of a shortage
+constexpr Seconds longest_wait{14400.0};  // by then the trials cost next to nothing
+
+}  // namespace
+
+void Baselines::follow(const Levels& now, const Levels& tolerated, TimePoint at) {
+    for (const Symptom s : all_symptoms) peak_[s] = std::max(peak_[s], now[s]);
+    if (at - peak_since_ < peak_span) return;
+    for (const Symptom s : all_symptoms)
+        level_[s] = peak_[s] > tolerated[s] ? std::min(level_[s], peak_[s]) : 0.0;
+    if (std::ranges::max(level_.values) <= 0.0) wait_ = Seconds{0.0};
+    peak_ = {};
+    peak_since_ = at;
+}
+
+void Baselines::set(Symptom symptom, double level) {
+    level_[symptom] = level;
+    peak_[symptom] = std::max(peak_[symptom], level);
+}
+
+void Baselines::wait(TimePoint now, bool short_wait) {
+    wait_ = short_wait ? first_wait : std::clamp(2.0 * wait_, first_wait, longest_wait);
+    retry_at_ = now + wait_;
+}
+
+}  // namespace dynaplan::plan::pipeline

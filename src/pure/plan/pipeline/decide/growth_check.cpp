@@ -1,0 +1,264 @@
+// When a trial begins, and what it orders.
+#include "plan/pipeline/decide/growth_check.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double above_baseline_factor = 1.25;  // a quota's share varies this much with the load
+constexpr double noise_deviations = 3.0;        // a level is tested at every tick
+constexpr double late_patience_s = 90.0;        // longer than one incident stays in the window
+constexpr double onset_window_s = 20.0;         // of the rates that size a trial
+constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
+constexpr double nearly_full_share = 0.85;      // a role this full is the likely cause
+constexpr double full_share = 0.95;             // such engines confirm the growth of a queue at once
+constexpr double least_growth_share = 0.15;     // a smaller trial drowns in the noise
+constexpr double blind_growth_share = 0.5;      // where nothing shows how much is missing
+constexpr double max_reading_share = 1.0;       // a count that the engines contradict at most doubles them
+constexpr double max_growth_factor = 4.0;       // retries and floods inflate a count more,
+constexpr Replicas small_trial{8};              // but so few replicas are cheap to order in vain
+constexpr double min_queue_drain_s = 30.0;      // a faster drain orders replicas that come too late for it
+constexpr double cured_again_share = 0.95;      // of the limit; below it, the earlier cure is enough
+
+bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
+
+bool settled(const GrowthInput& r) {
+    return r.tick->ready >= r.tick->counted_replicas && !r.tick->restraint.load_growth_blocked;
+}
+
+bool in_unexplained_breach(const GrowthInput& r) {
+    return r.tick->breach && settled(r) && !r.need_explains();
+}
+
+double fullness(const GrowthInput& r) { return ratio(r.demand->served, r.usable_engines(), 1.0); }
+
+Levels tolerated_levels(GrowthCheck::Roles roles, const PlannerConfig& config) {
+    constexpr double disagreeing_share = 0.01;  // the reading has its own tolerance
+    const RoleTick& entry = *roles.front().tick;
+    Levels t;
+    t[Symptom::rejections] = allowed_misses(config.ttft_percentile, config);
+    t[Symptom::late_requests] =
+        std::max(t[Symptom::rejections], allowed_misses(config.itl_percentile, config));
+    t[Symptom::queue] =
+        ratio(Seconds{config.ttft}.count() * roles.front().usable_engines(), entry.request_load_now);
+    t[Symptom::saturation] = 0.5;  // it is 0 or 1
+    t[Symptom::traffic_count] = disagreeing_share;
+    return t;
+}
+
+}  // namespace
+
+double GrowthCheck::level_now(Symptom s) const {
+    return window_.mean(counts_requests(s) ? outcome_window_s : 0.0).level[s];
+}
+
+bool GrowthCheck::present(Symptom s) const {
+    const double level = level_now(s);
+    if (level <= tolerated_[s]) return false;
+    const double requests =
+        counts_requests(s) ? std::max(1.0, window_.mean(outcome_window_s).requests()) : 1.0;
+    const double noise = counts_requests(s) || s == Symptom::queue
+                             ? noise_deviations * std::sqrt(baselines_[s] / requests)
+                             : 0.0;
+    const double one_request = counts_requests(s) ? 1.0 / requests : 0.0;
+    return level > tolerated_[s] + above_baseline_factor * baselines_[s] + noise + one_request;
+}
+
+bool GrowthCheck::misses_are_baseline() const {
+    const auto any = [](const auto& test) {
+        return std::ranges::any_of(std::array{Symptom::rejections, Symptom::queue, Symptom::late_requests},
+                                   test);
+    };
+    return any([&](Symptom s) { return baselines_[s] > 0.0; }) && !any([&](Symptom s) { return present(s); });
+}
+
+bool GrowthCheck::uncovers_demand(TimePoint now, Seconds startup) const {
+    if (trial_) return trial_->symptom != Symptom::late_requests;
+    return ended_ && ended_->symptom != Symptom::late_requests &&
+           now - ended_->at < startup + Seconds{level_window_s};
+}
+
+bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, const PlannerConfig& config) {
+    const TimePoint now = roles.front().tick->now;
+    if (interval) {
+        window_.add(*interval);
+        tolerated_ = tolerated_levels(roles, config);
+        Levels levels;
+        for (const Symptom s : all_symptoms) levels[s] = level_now(s);
+        baselines_.follow(levels, tolerated_, now);
+        const bool unexplained = seen(Symptom::late_requests) && std::ranges::all_of(roles, settled) &&
+                                 std::ranges::none_of(roles, &GrowthInput::need_explains);
+        late_s_ = unexplained ? late_s_ + interval->seconds : 0.0;
+        for (const GrowthInput& r : roles) {
+            if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
+        }
+    }
+    if (!config.enable_load_scaling || !uses(config, Rule::trials) || roles.front().demand->traffic.idle) {
+        trial_.reset();
+        return false;
+    }
+    bool failed = false;
+    if (trial_ && interval) {
+        trial_->seconds += interval->seconds;
+        double growth = 0.0;
+        bool arrived = true;
+        for (const GrowthInput& r : roles) {
+            const Role role = r.tick->role;
+            const auto before = static_cast<double>(trial_->ready[role].count());
+            const auto ready = static_cast<double>(r.tick->ready.count());
+            if (trial_->suspect[role]) growth = std::max(growth, (ready - before) / std::max(1.0, before));
+            arrived = arrived && r.tick->ready >= std::min(trial_->target[role], r.tick->counted_replicas);
+        }
+        trial_->settled_s = growth > 0.0 && arrived ? trial_->settled_s + interval->seconds : 0.0;
+        failed = growth > 0.0 ? judge(roles, growth) : before_growth(roles);
+    }
+    if (!trial_) {
+        if (const std::optional<Symptom> symptom = next_symptom(roles)) begin(*symptom, roles);
+    }
+    return failed;
+}
+
+std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
+    const Observation last = window_.mean(0.0);
+    const bool retry = roles.front().tick->now >= baselines_.retry_at();
+    const bool could_hold_back = std::ranges::any_of(roles, [](const GrowthInput& r) {
+        return r.demand->busy_share >= busy_enough_share || r.tick->ready == Replicas{0};
+    });
+    for (const Symptom s : all_symptoms) {
+        if (!present(s) && !(retry && baselines_[s] > 0.0 && seen(s))) continue;
+        if (s == Symptom::late_requests ? late_s_ < late_patience_s : !could_hold_back) continue;
+        if (last.level[s] <= tolerated_[s]) continue;
+        // A queue that will be gone before a replica can start needs none.
+        const double ahead = window_.queue_growth(onset_window_s, true) * roles.front().tick->startup.count();
+        if (s != Symptom::queue || last.level[s] + ahead > tolerated_[s]) return s;
+    }
+    if (baselines_[Symptom::late_requests] <= 0.0 && std::ranges::any_of(roles, in_unexplained_breach))
+        return Symptom::late_requests;
+    return std::nullopt;
+}
+
+// A symptom is held against the role that it names. Otherwise a full role is the likely cause, and without
+// one, any role may have a limit that no report shows.
+void GrowthCheck::begin(Symptom symptom, Roles roles) {
+    Trial& trial = trial_.emplace();
+    trial.symptom = symptom;
+    trial.since = roles.front().tick->now;
+    const bool late = symptom == Symptom::late_requests;
+    const auto busy = [&](const GrowthInput& r) {
+        return late || r.demand->busy_share >= busy_enough_share || r.tick->ready == Replicas{0};
+    };
+    const auto choose = [&](const auto& test) {
+        for (const GrowthInput& r : roles) trial.suspect[r.tick->role] = busy(r) && test(r);
+        return trial.suspect.prefill || trial.suspect.decode;
+    };
+    const auto named = [&](const GrowthInput& r) {
+        return r.level[symptom] > 0.0 || (late && r.tick->breach);
+    };
+    const auto full = [](const GrowthInput& r) { return fullness(r) >= nearly_full_share; };
+    const bool first_try = baselines_[symptom] <= 0.0 || late;
+    if (!first_try || !(choose(named) || choose(full))) choose([](const GrowthInput&) { return true; });
+    trial.seconds = late ? late_s_ : 0.0;
+    order(roles);
+}
+
+// Requests per second that do not reach the engines, beyond the baselines.
+double GrowthCheck::unserved_rps(Roles roles) const {
+    const Observation last = window_.mean(0.0);
+    const double span = std::min(onset_window_s, trial_->seconds + last.seconds);
+    const Observation recent = window_.mean(span);
+    const double rejected =
+        std::max(0.0, recent.rejected - baselines_[Symptom::rejections] * recent.requests());
+    if (!present(Symptom::queue)) return ratio(rejected, recent.seconds);
+    const bool full = std::ranges::any_of(
+        roles, [](const GrowthInput& r) { return r.tick->ready > Replicas{0} && fullness(r) >= full_share; });
+    return ratio(rejected, recent.seconds) + std::max(0.0, window_.queue_growth(span, full));
+}
+
+// The work that is missing, over the work that is served.
+double GrowthCheck::shortfall(Roles roles) const {
+    const Observation recent = window_.mean(onset_window_s);
+    const Observation last = window_.mean(0.0);
+    const double served_rps =
+        std::max(ratio(recent.served, recent.seconds), ratio(last.served, last.seconds));
+    const auto excess = [&](Symptom s) { return present(s) ? level_now(s) - baselines_[s] : 0.0; };
+    const double drain_s = std::max(min_queue_drain_s, roles.front().tick->startup.count());
+    const double counted = ratio(unserved_rps(roles), served_rps) +
+                           std::min(ratio(excess(Symptom::queue) / drain_s, served_rps), blind_growth_share);
+    const double unread = excess(Symptom::traffic_count);
+    const double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
+    const double guessed = trial_->symptom == Symptom::late_requests ? late : excess(Symptom::saturation);
+    return std::max({counted, std::min(guessed, blind_growth_share),
+                     std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
+}
+
+// Until the first new replica is ready, the order grows with the symptom.
+void GrowthCheck::order(Roles roles) {
+    Trial& trial = *trial_;
+    const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
+    trial.before = window_.mean(span);
+    const double missing = shortfall(roles);
+    const bool empty =
+        std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->ready == Replicas{0}; });
+    for (const GrowthInput& r : roles) {
+        const RoleTick& tick = *r.tick;
+        const Role role = tick.role;
+        trial.ready[role] = tick.ready;
+        trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
+        // The other role gets the same requests, unless they are only late.
+        if (!trial.suspect[role] && trial.symptom == Symptom::late_requests) continue;
+        double load = (trial.suspect[role] ? r.usable_engines() : r.demand->served) * (1.0 + missing);
+        if (empty) load = unserved_rps(roles) * tick.request_load;
+        double engines = r.capacity->engines_for(load);
+        if (trial.suspect[role]) {
+            const double used = trial.before.utilization[role];
+            if (missing <= 0.0) engines = 0.0;
+            // A symptom that returns below the learned limit needs only the replicas that cured it before.
+            if (ended_ && ended_->symptom == trial.symptom && r.capacity->usable_share < 1.0 &&
+                used < cured_again_share * r.capacity->usable_share)
+                engines =
+                    std::min(engines, ratio(used * tick.ready_engines(), ended_->utilization[role], engines));
+            engines = std::max({engines, tick.ranks, tick.ready_engines() * (1.0 + least_growth_share)});
+        }
+        const Replicas most =
+            std::max(tick.replicas_for(max_growth_factor * tick.ready_engines()), tick.ready + small_trial);
+        trial.target[role] = std::max(trial.target[role], std::min(tick.replicas_for(engines), most));
+    }
+}
+
+Growth GrowthCheck::of(const GrowthInput& r) const {
+    const RoleTick& tick = *r.tick;
+    Growth g;
+    // Late requests may be about to start a trial.
+    if (present(Symptom::late_requests) && late_s_ > 0.0 && r.level[Symptom::late_requests] > 0.0)
+        g.at_least = tick.ready;
+    if (trial_ && trial_->target[tick.role] > Replicas{0}) {
+        g.symptom = trial_->symptom;
+        g.level = trial_->before.level[trial_->symptom];
+        g.at_least = trial_->target[tick.role];
+    }
+    for (const Symptom s : all_symptoms) {
+        if (baselines_[s] > 0.0 && seen(s) && !present(s))
+            g.baselines.push_back({s, baselines_[s], std::max(tick.now, baselines_.retry_at())});
+    }
+    g.breach_is_baseline =
+        baselines_[Symptom::late_requests] > 0.0 && !present(Symptom::late_requests) && !r.need_explains();
+    if (!g.baselines.empty() && !trial_ && tick.now < baselines_.retry_at())
+        g.hold = Hold{tick.role, Reason::growth_ineffective, baselines_.since(), baselines_.retry_at()};
+    return g;
+}
+
+void GrowthCheck::resume() {
+    window_ = {};
+    late_s_ = 0.0;
+    if (trial_) trial_->settled_s = 0.0;
+}
+
+void GrowthCheck::scale(Role role, double factor) {
+    if (factor == 1.0) return;
+    window_.scale_utilization(role, factor);
+    limit_[role].scale(factor);
+    if (trial_) trial_->before.utilization[role] *= factor;
+    if (ended_) ended_->utilization[role] *= factor;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,122 @@
+// Finds out whether more replicas cure a symptom: a sign of shortage that the need does not explain.
+//
+// A trial orders enough to cure it, and is judged when the replicas are ready and the load has spread. If it
+// helped, the role learns a limit, which makes the replicas part of the need. If not, they are given back,
+// and the symptom's level becomes its baseline. Only a clearly higher level, or the end of a wait, starts a
+// new trial.
+#pragma once
+
+#include <span>
+
+#include "plan/pipeline/decide/baselines.hpp"
+#include "plan/pipeline/decide/learned_limit.hpp"
+#include "plan/pipeline/demand/demand.hpp"
+#include "plan/pipeline/demand/headroom.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// What the check knows of one role at a tick.
+struct GrowthInput {
+    const RoleTick* tick = nullptr;
+    const Demand* demand = nullptr;
+    const Capacity* capacity = nullptr;
+    Levels level;          // of the symptoms that name this role, in the last interval
+    bool refused = false;  // a budget or the maximum stopped the last order
+
+    [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
+    [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
+};
+
+// What the check asks of one role.
+struct Growth {
+    std::optional<Symptom> symptom;  // of the open trial
+    double level = 0.0;
+    Replicas at_least{};
+    bool breach_is_baseline = false;  // the engines miss their targets, and replicas did not help
+    std::vector<BaselineResult> baselines;
+    std::optional<Hold> hold;
+};
+
+class GrowthCheck {
+public:
+    using Roles = std::span<const GrowthInput>;
+
+    // Call once per tick, with the measuring interval that it ended. Returns true if a trial has just failed.
+    bool run(Roles, const std::optional<Observation>&, const PlannerConfig&);
+    [[nodiscard]] Growth of(const GrowthInput&) const;
+    // A restart interrupts the measurements, but not the trial.
+    void resume();
+    // The unit of load has changed.
+    void scale(Role, double factor);
+
+    [[nodiscard]] double usable_share(Role role) const { return limit_[role].share(); }
+    // The symptom is above what the targets allow.
+    [[nodiscard]] bool seen(Symptom s) const { return level_now(s) > tolerated_[s]; }
+    // The symptom is clearly above its baseline.
+    [[nodiscard]] bool present(Symptom) const;
+    // Requests miss, and no more of them than a trial has failed to prevent.
+    [[nodiscard]] bool misses_are_baseline() const;
+    // The engines' load may rise only because a trial lets more requests reach them.
+    [[nodiscard]] bool uncovers_demand(TimePoint now, Seconds startup) const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(window_, tolerated_, baselines_, limit_, trial_, ended_, late_s_);
+        if constexpr (Archive::reading) {
+            if ((trial_ && trial_->symptom > Symptom::traffic_count) ||
+                (ended_ && ended_->symptom > Symptom::traffic_count))
+                a.fail();
+        }
+    }
+
+private:
+    struct Trial {
+        Symptom symptom{};
+        TimePoint since{};
+        double seconds = 0.0;     // of observations since then
+        PerRole<bool> suspect;    // the role's engines could be the cause
+        PerRole<Replicas> ready;  // before the fleet grew
+        PerRole<Replicas> target;
+        Observation before;
+        double settled_s = 0.0;  // since all ordered replicas were ready
+        template <class Archive>
+        void archive(Archive& a) {
+            a(symptom, since, seconds, suspect, ready, target, before, settled_s);
+        }
+    };
+    // The last trial whose symptom went away.
+    struct Ended {
+        Symptom symptom{};
+        TimePoint at{};
+        PerRole<double> utilization;  // without the symptom
+        template <class Archive>
+        void archive(Archive& a) {
+            a(symptom, at, utilization);
+        }
+    };
+
+    [[nodiscard]] double level_now(Symptom) const;
+
+    [[nodiscard]] std::optional<Symptom> next_symptom(Roles) const;
+    void begin(Symptom, Roles);
+    void order(Roles);
+    [[nodiscard]] double unserved_rps(Roles) const;
+    [[nodiscard]] double shortfall(Roles) const;
+    [[nodiscard]] bool before_growth(Roles);
+    [[nodiscard]] bool returned_at_cured_load(Roles) const;
+    [[nodiscard]] bool judge(Roles, double growth);
+    [[nodiscard]] bool fell(Symptom, const Observation& after, double growth) const;
+    [[nodiscard]] bool serves_more(Roles, const Observation& after, double growth) const;
+    void end(Roles, const Observation& after);
+    void fail(Roles, const Observation& after);
+
+    SymptomWindow window_;
+    Levels tolerated_;
+    Baselines baselines_;
+    PerRole<LearnedLimit> limit_;
+    std::optional<Trial> trial_;
+    std::optional<Ended> ended_;
+    double late_s_ = 0.0;  // for how long requests have been late without an explanation
+};
+
+}  // namespace dynaplan::plan::pipeline

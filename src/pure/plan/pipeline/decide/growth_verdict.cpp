@@ -1,0 +1,147 @@
+// How a trial ends.
+#include "plan/pipeline/decide/growth_check.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double quiet_s = 45.0;            // without the symptom; a shorter pause is a swing of the load
+constexpr double spread_s = 10.0;           // a router needs this long to use new replicas
+constexpr double least_evidence_s = 15.0;   // 3 intervals
+constexpr double max_request_s = 180.0;     // old engines stay full until their requests end
+constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
+constexpr double verdict_deviations = 2.0;  // from the noise of the two windows
+constexpr double same_load_factor = 1.05;   // a smaller difference of utilization is noise
+constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have changed
+constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
+
+// The relative noise of a difference between two counts of random arrivals.
+double noise_between(const Observation& before, const Observation& after) {
+    return verdict_deviations *
+           std::sqrt(1.0 / std::max(1.0, before.requests()) + 1.0 / std::max(1.0, after.requests()));
+}
+
+}  // namespace
+
+// Returns true if the trial fails before a new replica is ready.
+bool GrowthCheck::before_growth(Roles roles) {
+    const Trial& trial = *trial_;
+    const Symptom symptom = trial.symptom;
+    const auto suspects = [&](const auto& test) {
+        return std::ranges::any_of(
+            roles, [&](const GrowthInput& r) { return trial.suspect[r.tick->role] && test(r); });
+    };
+    const bool breach = suspects([](const GrowthInput& r) { return r.tick->fleet.breach; });
+    if (symptom == Symptom::late_requests &&
+        suspects([](const GrowthInput& r) { return r.need_explains(); })) {
+        trial_.reset();
+        return false;
+    }
+    const Observation recent = window_.mean(quiet_s);
+    if (trial.seconds >= quiet_s && recent.level[symptom] <= tolerated_[symptom] && !breach &&
+        window_.mean(0.0).level[symptom] <= tolerated_[symptom]) {
+        end(roles, recent);
+        return false;
+    }
+    order(roles);
+    const bool untestable =
+        roles.front().tick->now - trial.since >= refused_after && !suspects([](const GrowthInput& r) {
+            return !r.refused || r.capacity->engines_for(r.demand->forecast) >= r.tick->ready_engines();
+        });
+    if (!untestable && !returned_at_cured_load(roles)) return false;
+    fail(roles, trial.before);
+    return true;
+}
+
+// A symptom that comes and goes by itself can end just when replicas are ready. It gives itself away by
+// returning at a utilization at which it was absent.
+bool GrowthCheck::returned_at_cured_load(Roles roles) const {
+    const Trial& trial = *trial_;
+    if (!ended_ || ended_->symptom != trial.symptom || trial.since - ended_->at > cure_memory ||
+        trial.seconds < least_evidence_s)
+        return false;
+    return std::ranges::all_of(roles, [&](const GrowthInput& r) {
+        const Role role = r.tick->role;
+        return !trial.suspect[role] ||
+               (r.tick->ready > Replicas{0} && trial.before.utilization[role] < r.capacity->usable_share &&
+                trial.before.utilization[role] <= same_load_factor * ended_->utilization[role]);
+    });
+}
+
+// `growth` is the share by which the ready replicas have grown. Returns true if they did not help.
+bool GrowthCheck::judge(Roles roles, double growth) {
+    const Trial& trial = *trial_;
+    const double evidence_s = trial.settled_s - spread_s;
+    if (evidence_s < least_evidence_s) return false;
+    const Observation after = window_.mean(evidence_s);
+    const bool more = serves_more(roles, after, growth);
+    const bool complete =
+        evidence_s >= outcome_window_s + std::min(roles.back().demand->request_s, max_request_s);
+    if (!more && !complete) return false;
+    window_.keep_last(evidence_s);
+    late_s_ = 0.0;
+    bool helped = more;
+    for (const Symptom s : all_symptoms) {
+        if (!more && !fell(s, after, growth)) continue;
+        helped = helped || s == trial.symptom;
+        if (!more || s == trial.symptom) baselines_.set(s, 0.0);
+    }
+    if (!helped) {
+        fail(roles, after);
+        return true;
+    }
+    for (const GrowthInput& r : roles) {
+        const Role role = r.tick->role;
+        if (trial.suspect[role] && trial.ready[role] > Replicas{0} && r.tick->ready > trial.ready[role])
+            limit_[role].learn(trial.before.utilization[role]);
+    }
+    end(roles, after);
+    return false;
+}
+
+// A shorter queue per engine, or faster passes, is no proof. Levels are shares of all requests, or totals.
+bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const {
+    const double before = trial_->before.level[s];
+    if (before <= tolerated_[s]) return s == trial_->symptom && after.level[s] <= tolerated_[s];
+    if (after.level[s] <= tolerated_[s] * expected_share) return true;
+    const double drop = before - after.level[s];
+    if (s == Symptom::queue || s == Symptom::saturation) return drop > expected_share * before;
+    const double expected = std::min(before, growth * std::max(1.0 - before, before));
+    return drop >
+           std::max(expected_share * expected, std::sqrt(before) * noise_between(trial_->before, after));
+}
+
+bool GrowthCheck::serves_more(Roles roles, const Observation& after, double growth) const {
+    const double factor = 1.0 + std::max(expected_share * growth, noise_between(trial_->before, after));
+    return std::ranges::any_of(roles, [&](const GrowthInput& r) {
+        const Role role = r.tick->role;
+        return trial_->suspect[role] && after.tokens_per_s[role] > factor * trial_->before.tokens_per_s[role];
+    });
+}
+
+void GrowthCheck::end(Roles roles, const Observation& after) {
+    const TimePoint now = roles.front().tick->now;
+    Ended ended{trial_->symptom, now, after.utilization};
+    const bool repeated = ended_ && ended_->symptom == ended.symptom && now - ended_->at <= cure_memory;
+    const bool gone = after.level[ended.symptom] <= tolerated_[ended.symptom];
+    for (const Role role : all_roles) {
+        if (!gone) ended.utilization[role] = 0.0;
+        if (repeated) ended.utilization[role] = std::max(ended.utilization[role], ended_->utilization[role]);
+    }
+    ended_ = ended;
+    trial_.reset();
+}
+
+void GrowthCheck::fail(Roles roles, const Observation& after) {
+    for (const Symptom s : all_symptoms) {
+        const double level = std::max({after.level[s], trial_->before.level[s], level_now(s)});
+        if (s == trial_->symptom || std::min(after.level[s], trial_->before.level[s]) > tolerated_[s])
+            baselines_.set(s, level);
+    }
+    baselines_.wait(roles.front().tick->now, std::ranges::any_of(roles, &GrowthInput::refused));
+    trial_.reset();
+    ended_.reset();
+    late_s_ = 0.0;
+}
+
+}  // namespace dynaplan::plan::pipeline

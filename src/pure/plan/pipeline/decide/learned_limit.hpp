@@ -1,0 +1,48 @@
+// The cause of a symptom that replicas cured: an engine serves only a share of its modelled capacity. Nothing
+// shows when such a limit is lifted, so it relaxes until the symptom returns, and more slowly each time.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynaplan::plan::pipeline {
+
+class LearnedLimit {
+public:
+    // The symptom was present at this utilization.
+    void learn(double utilization) {
+        constexpr double least_share = 0.02;  // a limit far below one request per engine is no limit
+        constexpr double first_relax_s =
+            1200.0;  // a limit of one half that was a coincidence goes in 17 minutes
+        constexpr double longest_relax_s =
+            4800.0;  // each return costs a few percent of one start-up's requests
+        relax_s_ = share() < 1.0 ? std::min(2.0 * relax_s_, longest_relax_s) : first_relax_s;
+        share_ = std::clamp(utilization, least_share, 1.0);
+        age_s_ = 0.0;
+    }
+    // Time counts only while the load could reach the limit of one engine.
+    void age(double seconds, double load) {
+        age_s_ += seconds * std::min(1.0, load / share());
+        if (share() >= 1.0) *this = {};
+    }
+    // The unit of load has changed.
+    void scale(double factor) {
+        if (share_ < 1.0 && factor > 0.0) share_ *= factor;
+    }
+    [[nodiscard]] double share() const {
+        if (!(share_ > 0.0 && relax_s_ > 0.0)) return 1.0;
+        return std::min(1.0, share_ * std::exp(std::pow(age_s_ / relax_s_, 2.0)));
+    }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(share_, age_s_, relax_s_);
+    }
+
+private:
+    double share_ = 1.0;
+    double age_s_ = 0.0;
+    double relax_s_ = 0.0;
+};
+
+}  // namespace dynaplan::plan::pipeline
