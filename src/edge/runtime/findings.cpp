@@ -25,7 +25,8 @@ std::vector<std::string> findings_of(const Service& service, Role role) {
     const auto& report = service.diagnostics();
     if (!report || !report->why.role[role]) return {};
     const auto& stages = report->why.role[role]->stages;
-    std::vector<std::string> findings = stages ? wire::engine_findings(*stages) : std::vector<std::string>{};
+    std::vector<std::string> findings =
+        stages ? wire::stage_findings(*stages, service.now()) : std::vector<std::string>{};
     for (const Role phase : all_roles) {
         if (phase != role && service.planner().config().mode != Mode::agg) continue;
         if (const auto sentence = unreachable_target(service, phase)) findings.push_back(*sentence);

@@ -6,26 +6,15 @@
 #include "core/plural.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
+#include "wire/step/figures.hpp"
 #include "wire/step/json_effect.hpp"
+#include "wire/step/margin_text.hpp"
 #include "wire/step/reason_text.hpp"
+#include "wire/step/trial_text.hpp"
 
 namespace dynaplan::wire {
 
 namespace {
-
-// Three digits are enough to compare with a target.
-std::string brief(double value, double digits = 3.0) {
-    std::string out;
-    if (!std::isfinite(value) || value == 0.0) {
-        append_json_number(out, value);
-        return out;
-    }
-    const double scale =
-        std::pow(10.0, std::max(0.0, digits - 1.0 - std::floor(std::log10(std::abs(value)))));
-    append_json_number(out, std::round(value * scale) / scale);
-    return out;
-}
-std::string brief(const Millis& ms) { return brief(ms.count()) + " ms"; }
 
 std::string replicas(Replicas n) { return std::to_string(n.count()); }
 
@@ -92,8 +81,6 @@ std::string bounds_part(const RoleWhy& y) {
     return out;
 }
 
-std::string percent(double share) { return brief(100.0 * share) + "%"; }
-
 std::string source_of(DemandBasis basis) {
     switch (basis) {
         case DemandBasis::saturation: return "saturated engines";
@@ -120,20 +107,21 @@ std::string resource_of(Bottleneck bottleneck) {
     return "compute";
 }
 
-std::string in_about(TimePoint end, TimePoint now) {
-    return "in about " + brief(std::max(1.0, std::ceil((end - now).count()))) + " s";
-}
-
-std::string end_of(Reason reason, std::optional<TimePoint> deadline = {}, std::optional<TimePoint> now = {}) {
-    const ReasonText text = reason_text(reason);
+std::string end_of(const ReasonText& text, std::optional<TimePoint> deadline = {},
+                   std::optional<TimePoint> now = {}) {
     if (text.end.empty()) return "";
     return " This ends when " + std::string{text.end} +
            (text.expires && deadline && now ? ", or " + in_about(*deadline, *now) : "") + ".";
 }
 
+ReasonText text_of_reason(Reason reason, const RoleWhy& y) {
+    return y.stages ? reason_text(reason, *y.stages) : reason_text(reason);
+}
+
 // The end of a wait for a scale-down if its time is known, or else the end of `reason`.
 std::string end_of_wait(const RoleWhy& y, std::optional<Reason> reason, std::optional<TimePoint> now) {
-    if (!y.stages || !y.stages->scale_down_at || !now) return reason ? end_of(*reason) : "";
+    if (!y.stages || !y.stages->scale_down_at || !now)
+        return reason ? end_of(text_of_reason(*reason, y)) : "";
     const std::string when = in_about(*y.stages->scale_down_at, *now);
     if (y.stages->stabilize.reason != Reason::scale_down_refused_consolidation)
         return " If the load stays low, the earliest scale-down is " + when + ".";
@@ -160,10 +148,7 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
         out += ", and traffic metrics forecast " + brief(*y.demand_rps) + " requests/s";
     } else if (demand.forecast) {
         out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
-               brief(*demand.forecast) + ", based on " + source_of(demand.basis);
-        constexpr double visible = 0.005;
-        if (demand.margin > visible)
-            out += ", with a margin of " + brief(*demand.margin) + " for rises and lost replicas";
+               brief(*demand.forecast) + ", based on " + source_of(demand.basis) + margin_clauses(demand);
     }
     if (demand.waiting > 0.0)
         out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
@@ -187,6 +172,10 @@ std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
     if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
     if (const auto need = need_of(s)) out += ", so the forecast needs " + brief(*need) + " replicas";
+    if (capacity.learned_limit)
+        out += "; a trial showed that " + learned_limit_clause(*capacity.learned_limit) +
+               ", which the utilization includes";
+    if (capacity.gain) out += "; the error budget's gain on drift and headroom is " + brief(*capacity.gain);
     if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
         out += "; estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
     if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
@@ -226,18 +215,19 @@ std::string schedule_sentence(const std::optional<ScheduleResult>& range) {
 }
 
 // ", because CAUSE (reason)."
-std::string because(Reason reason, std::string_view other_cause = {}) {
+std::string because(Reason reason, std::string_view cause, std::string_view other_cause = {}) {
     std::string out;
-    if (const std::string_view cause = reason_text(reason).cause; !cause.empty())
-        out.append(", because ").append(cause).append(other_cause);
+    if (!cause.empty()) out.append(", because ").append(cause).append(other_cause);
     return out + " (" + std::string{to_string(reason)} + ").";
 }
 
-std::string stage_sentence(const std::string& name, const StageResult& stage, const StageResult* input) {
+std::string stage_sentence(const std::string& name, const Stages& s, const StageResult& stage,
+                           const StageResult* input) {
     const std::string out = " " + name + ": " + pluralized(stage.replicas.count(), "replica");
     const bool passed_on =
         input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
-    return out + (passed_on || stage.reason == Reason::no_change ? "." : because(stage.reason));
+    if (passed_on || stage.reason == Reason::no_change) return out + ".";
+    return out + because(stage.reason, reason_text(stage.reason, s).cause);
 }
 
 std::string breach_text(const EngineBreach& breach) {
@@ -251,13 +241,14 @@ std::string breach_text(const EngineBreach& breach) {
 
 // Says why the count is not the need of the forecast, rounded up.
 std::string recommend_sentence(const Stages& s) {
-    const std::string out = stage_sentence("Recommend", s.recommend, nullptr);
+    const std::string out = stage_sentence("Recommend", s, s.recommend, nullptr);
     const Reason reason = s.recommend.reason;
     if (s.breach) return out + " One engine has " + breach_text(*s.breach) + ".";
     const std::optional<double> need = need_of(s);
     if (!need || (reason != Reason::no_change && reason != Reason::scale_up)) return out;
     constexpr double rounding = 1e-6;
-    const double surplus = static_cast<double>(s.recommend.replicas.count()) - std::ceil(*need - rounding);
+    const Replicas for_need = s.recommend.replicas - (s.trial ? s.trial->replicas : Replicas{0});
+    const double surplus = static_cast<double>(for_need.count()) - std::ceil(*need - rounding);
     if (surplus < 0.0) return out + " A small shortfall, or the first interval of a jump, orders no more.";
     return surplus > 0.0 ? out + " This also covers the rise until another order could be ready." : out;
 }
@@ -278,18 +269,28 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
         lines.back() += " " + latency_name(role) + " is estimated at " + brief(*y.estimate_max) +
                         " now; the target is " + brief(*y.target) + ".";
     }
-    add(demand_sentence(y, s.demand));
+    add(demand_sentence(y, s.demand) + margin_advice(s));
     add(capacity_sentence(y, s));
     add(outcomes_sentence(s.capacity, report.measured));
     add(schedule_sentence(s.schedule));
+    if (s.trial) lines.push_back(trial_sentence(*s.trial));
     // The later stages do not show a hold if the stabilize stage has already kept the count.
     add(recommend_sentence(s) + (s.recommend.replicas != s.hold.replicas ? held : ""));
-    add(stage_sentence("Stabilize", s.stabilize, &s.recommend));
+    add(stage_sentence("Stabilize", s, s.stabilize, &s.recommend));
     if (report.shrink_after)
         lines.back() += " The scale-down window is " + brief(report.shrink_after->count()) + " s.";
-    add(stage_sentence("Hold", s.hold, &s.stabilize));
-    add(stage_sentence("Limit", s.limit, &s.hold));
+    add(stage_sentence("Hold", s, s.hold, &s.stabilize));
+    add(stage_sentence("Limit", s, s.limit, &s.hold));
     return lines;
+}
+
+// The wait for the next trial blocks no other change, and has its own sentences.
+bool waits_for_trial(Reason reason, const RoleWhy& y) {
+    return reason == Reason::growth_ineffective && y.stages && !y.stages->baselines.empty();
+}
+
+bool blocks(const Hold& hold, Role role, const RoleWhy& y) {
+    return hold.role == role && !waits_for_trial(hold.reason, y);
 }
 
 std::string held_sentence(const Hold& hold) { return " Held: " + std::string{to_string(hold.reason)} + "."; }
@@ -302,8 +303,9 @@ std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bo
     // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
     const Replicas asked = s.recommend.replicas + y.unavailable;
     const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
+    if (grows && asked > from && s.trial && s.trial->replicas > Replicas{0}) return trial_clause(*s.trial);
     if (reason == Reason::latency_breach && s.breach) return breach_text(*s.breach);
-    const std::string_view cause = reason_text(reason).cause;
+    const std::string_view cause = reason_text(reason, s).cause;
     if (!cause.empty() && (grows || asked >= from)) return std::string{cause};
     if (s.demand.basis == DemandBasis::traffic && y.demand_rps && y.engine_rps)
         return "traffic forecast " + rates_text(*y.demand_rps, *y.engine_rps);
@@ -343,8 +345,9 @@ std::string hold_sentence(const Hold& hold, bool scaling, std::optional<TimePoin
     // The wait after a start or reconnect has the same reason, but always a deadline.
     const bool may_be_new = hold.reason == Reason::engines_missing && hold.deadline;
     return effect_of(hold.reason, scaling) +
-           because(hold.reason, may_be_new ? " or have only just connected" : "") +
-           end_of(hold.reason, hold.deadline, now);
+           because(hold.reason, reason_text(hold.reason).cause,
+                   may_be_new ? " or have only just connected" : "") +
+           end_of(reason_text(hold.reason), hold.deadline, now);
 }
 
 std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count, std::optional<TimePoint> now) {
@@ -357,9 +360,10 @@ std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count, std:
     if (reason == Reason::no_change && y.stages && y.load_desired == Replicas{0} && count > Replicas{0})
         return out + ": a scale to zero needs policy.idle_windows without requests.";
     if (reason == Reason::no_change) return out + ": no change is needed.";
+    if (waits_for_trial(reason, y)) return out + "." + end_of_wait(y, {}, now);
     if (reason == Reason::insufficient_data && !y.missing_capability.empty())
         return out + ", because " + missing_capability_text(role, y) + " (insufficient_data).";
-    return out + because(reason) + end_of_wait(y, reason, now);
+    return out + because(reason, text_of_reason(reason, y).cause) + end_of_wait(y, reason, now);
 }
 
 }  // namespace
@@ -370,7 +374,7 @@ std::string missing_capability_text(Role role, const RoleWhy& y) {
            name;
 }
 
-std::vector<std::string> engine_findings(const Stages& s) {
+std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint> now) {
     std::vector<std::string> findings;
     const auto add = [&](const std::optional<EngineKey>& engine, const char* finding) {
         if (engine)
@@ -379,6 +383,7 @@ std::vector<std::string> engine_findings(const Stages& s) {
     };
     add(s.hot_engine, "is overloaded while most others are not.");
     add(s.slow_engine, "is much slower than the others.");
+    for (const BaselineResult& baseline : s.baselines) findings.push_back(baseline_finding(baseline, now));
     return findings;
 }
 
@@ -387,11 +392,12 @@ std::string explanation_of(Role role, const DiagnosticsReport& report, std::opti
     if (!y) return "";
     std::string out;
     for (const std::string& line : lines_of(role, *y, report, "")) out += (out.empty() ? "" : " ") + line;
-    for (const std::string& finding : engine_findings(y->stages.value_or(Stages{}))) out += " " + finding;
+    for (const std::string& finding : stage_findings(y->stages.value_or(Stages{}), now)) out += " " + finding;
     std::optional<Reason> wait = y->held;
+    if (wait && waits_for_trial(*wait, *y)) wait.reset();
     for (const Hold& hold : report.holds) {
-        if (hold.role != role) continue;
-        out += held_sentence(hold) + end_of(hold.reason, hold.deadline, now);
+        if (!blocks(hold, role, *y)) continue;
+        out += held_sentence(hold) + end_of(reason_text(hold.reason), hold.deadline, now);
         wait.reset();
     }
     return out + end_of_wait(*y, wait, now);
@@ -408,17 +414,18 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     }
     const bool scaling = !out.empty();
     for (const Hold& hold : report.holds) {
-        if (hold.role == role) out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
+        if (blocks(hold, role, *y))
+            out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
     }
-    return out.empty() ? unchanged_sentence(role, *y, count, context.now)
-                       : out + end_of_wait(*y, {}, context.now);
+    out += out.empty() ? unchanged_sentence(role, *y, count, context.now) : end_of_wait(*y, {}, context.now);
+    return y->stages ? out + baselines_conclusion(y->stages->baselines, context.now) : out;
 }
 
 std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report) {
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return {};
     std::string held;
-    for (const Hold& hold : report.holds) held += hold.role == role ? held_sentence(hold) : "";
+    for (const Hold& hold : report.holds) held += blocks(hold, role, *y) ? held_sentence(hold) : "";
     return lines_of(role, *y, report, held);
 }
 

@@ -32,8 +32,8 @@ struct ExplanationContext {
 [[nodiscard]] std::string change_detail(Role, const RoleWhy&, Replicas target);
 // A clause that names RoleWhy::missing_capability and the setting that supplies it.
 [[nodiscard]] std::string missing_capability_text(Role, const RoleWhy&);
-// A sentence for a hot and for a slow engine, if there is one.
-[[nodiscard]] std::vector<std::string> engine_findings(const Stages&);
+// One text for a hot engine, for a slow engine, and for each symptom that scaling does not cure.
+[[nodiscard]] std::vector<std::string> stage_findings(const Stages&, std::optional<TimePoint> now);
 
 // Writes further members of a role, or of the whole explanation if no role is given.
 using ExtraMembers = std::function<void(JsonWriter&, std::optional<Role>)>;

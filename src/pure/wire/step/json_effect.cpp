@@ -6,11 +6,31 @@
 
 namespace dynaplan::wire {
 
+void json_fields(auto& field, Is<MarginParts> auto& m) {
+    field("drift", m.drift);
+    field("rises", m.rises);
+    field("losses", m.losses);
+}
+
+void json_fields(auto& field, Is<TrialResult> auto& t) {
+    field("symptom", t.symptom, FieldRule::required);
+    field("level", t.level);
+    field("replicas", t.replicas);
+}
+
+void json_fields(auto& field, Is<BaselineResult> auto& b) {
+    field("symptom", b.symptom, FieldRule::required);
+    field("level", b.level);
+    field("retry_at", b.retry_at);
+}
+
 void json_fields(FieldWriter& field, const DemandResult& d) {
     field("basis", d.basis);
     field("load", d.load, FieldRule::if_set);
     field("forecast", d.forecast, FieldRule::if_set);
     field("margin", d.margin, FieldRule::if_set);
+    field("margin_parts", d.margin_parts, FieldRule::if_set);
+    field("burst_floor", d.burst_floor, FieldRule::if_set);
     field("horizon_s", d.horizon);
     field("traffic_disagrees", d.traffic_disagrees);
     field("waiting", d.waiting, FieldRule::if_set);
@@ -23,6 +43,8 @@ void json_fields(FieldWriter& field, const CapacityResult& c) {
     field("attainment", c.attainment, FieldRule::if_set);
     field("attainment_source", c.attainment_source);
     field("estimated_attainment", c.estimated_attainment, FieldRule::if_set);
+    field("gain", c.gain, FieldRule::if_set);
+    field("learned_limit", c.learned_limit, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const StageResult& s) {
@@ -57,6 +79,8 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("scale_down_at", s.scale_down_at, FieldRule::if_set);
     field("breach", s.breach, FieldRule::if_set);
     field("schedule", s.schedule, FieldRule::if_set);
+    field("trial", s.trial, FieldRule::if_set);
+    field("baselines", s.baselines, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const RoleWhy& y) {
@@ -87,18 +111,28 @@ void json_fields(FieldWriter& field, const RoleWhy& y) {
     field("stages", y.stages, FieldRule::if_set);
 }
 
-// Of a tick's explanation, only the request rate, the attainment, their origins and `held` are read.
-void json_fields(FieldReader& field, DemandResult& d) { field("basis", d.basis); }
+// Of a tick's explanation, only the request rate, the attainment, their origins, what is added to the load,
+// the baselines and `held` are read.
+void json_fields(FieldReader& field, DemandResult& d) {
+    field("basis", d.basis);
+    field("margin", d.margin);
+    field("margin_parts", d.margin_parts);
+    field("burst_floor", d.burst_floor);
+}
 
 void json_fields(FieldReader& field, CapacityResult& c) {
     field("attainment", c.attainment);
     field("attainment_source", c.attainment_source);
     field("estimated_attainment", c.estimated_attainment);
+    field("gain", c.gain);
+    field("learned_limit", c.learned_limit);
 }
 
 void json_fields(FieldReader& field, Stages& s) {
     field("demand", s.demand, FieldRule::required);
     field("capacity", s.capacity, FieldRule::required);
+    field("trial", s.trial);
+    field("baselines", s.baselines);
 }
 
 void json_fields(FieldReader& field, RoleWhy& y) {
@@ -236,6 +270,7 @@ void append_error(std::string& out, std::optional<TimePoint> t, std::string_view
 
 void append_why_json(std::string& out, const Why& why) { FieldWriter{out}.write(why); }
 void append_role_why_json(std::string& out, const RoleWhy& why) { FieldWriter{out}.write(why); }
+void append_stages_json(std::string& out, const Stages& stages) { FieldWriter{out}.write(stages); }
 void append_measured_json(std::string& out, const MeasuredOutcomes& m) { FieldWriter{out}.write(m); }
 void append_holds_json(std::string& out, const std::vector<Hold>& holds) { FieldWriter{out}.write(holds); }
 

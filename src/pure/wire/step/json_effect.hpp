@@ -35,6 +35,7 @@ void append_error(std::string& out, std::optional<TimePoint>, std::string_view m
 // The `why` object alone, for whoever else shows a decision; one role's part of it; and the list of holds.
 void append_why_json(std::string& out, const Why&);
 void append_role_why_json(std::string& out, const RoleWhy&);
+void append_stages_json(std::string& out, const Stages&);
 void append_measured_json(std::string& out, const MeasuredOutcomes&);
 void append_holds_json(std::string& out, const std::vector<Hold>&);
 

@@ -2,6 +2,22 @@
 
 namespace dynaplan::wire {
 
+namespace {
+
+// The reason of the recommend stage while a trial orders replicas.
+Reason order_reason(Symptom symptom) {
+    switch (symptom) {
+        case Symptom::late_requests: return Reason::latency_breach;
+        case Symptom::saturation: return Reason::scale_up;
+        case Symptom::traffic_count: return Reason::floor_applied;
+        case Symptom::rejections:
+        case Symptom::queue: break;
+    }
+    return Reason::unserved_demand;
+}
+
+}  // namespace
+
 ReasonText reason_text(Reason reason) {
     using enum Reason;
     constexpr std::string_view retry = "a retry is accepted";
@@ -55,6 +71,15 @@ ReasonText reason_text(Reason reason) {
         case scale_down_capped_by_throughput: return {"the traffic forecast requires this count", "it falls"};
         default: return {};
     }
+}
+
+ReasonText reason_text(Reason reason, const Stages& stages) {
+    if (!stages.trial || reason != stages.recommend.reason) return reason_text(reason);
+    if (reason == Reason::scaling_in_progress)
+        return {"a trial has no verdict yet", "its replicas are ready and the load has spread"};
+    if (stages.trial->replicas > Replicas{0} && reason == order_reason(stages.trial->symptom))
+        return {"a trial tests whether more replicas help"};
+    return reason_text(reason);
 }
 
 }  // namespace dynaplan::wire

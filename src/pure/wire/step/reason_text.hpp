@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "core/reasons.hpp"
+#include "core/stages.hpp"
 
 namespace dynaplan::wire {
 
@@ -14,5 +15,7 @@ struct ReasonText {
 };
 
 [[nodiscard]] ReasonText reason_text(Reason);
+// A trial uses the reasons of other rules for its order and its wait. This gives its own words for them.
+[[nodiscard]] ReasonText reason_text(Reason, const Stages&);
 
 }  // namespace dynaplan::wire

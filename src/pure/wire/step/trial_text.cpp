@@ -1,0 +1,92 @@
+#include "wire/step/trial_text.hpp"
+
+#include <algorithm>
+
+#include "core/plural.hpp"
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+// Completes "The likely limit is".
+std::string likely_limit(Symptom symptom) {
+    switch (symptom) {
+        case Symptom::rejections:
+            return "a quota, or a limit of the whole router or gateway. Limits must be per replica, which in "
+                   "Envoy is per_host_thresholds";
+        case Symptom::queue: return "a limit of the whole router, a stuck gauge, or the other role's maximum";
+        case Symptom::late_requests:
+            return "a wait outside the engines such as fetching media, slow clients, or a router that "
+                   "overloads one engine";
+        case Symptom::saturation: return "a fixed concurrency of the clients or the router";
+        case Symptom::traffic_count: break;
+    }
+    return "in the traffic query, which may count requests of other models or deployments. Check namespace "
+           "and model_name";
+}
+
+std::string next_trial_sentence(TimePoint retry_at, std::optional<TimePoint> now) {
+    return " The wait for the next trial ends when the symptom gets clearly worse" +
+           (now ? ", or " + in_about(retry_at, *now) : "") + ".";
+}
+
+}  // namespace
+
+std::string_view symptom_noun(Symptom symptom) {
+    switch (symptom) {
+        case Symptom::rejections: return "rejections";
+        case Symptom::queue: return "the queue";
+        case Symptom::late_requests: return "late requests";
+        case Symptom::saturation: return "saturation";
+        case Symptom::traffic_count: break;
+    }
+    return "the excess traffic count";
+}
+
+std::string symptom_clause(Symptom symptom, double level) {
+    switch (symptom) {
+        case Symptom::rejections: return percent(level) + " of the requests are rejected";
+        case Symptom::queue:
+            return brief(level) + (brief(level) == "1" ? " request waits" : " requests wait") +
+                   " in front of the engines";
+        case Symptom::late_requests: return percent(level) + " of the served requests are late";
+        case Symptom::saturation: return "the engines run at a limit and report no queue";
+        case Symptom::traffic_count: break;
+    }
+    return percent(level) + " of the counted traffic does not reach the engines";
+}
+
+std::string trial_clause(const TrialResult& trial) {
+    const std::string symptom = symptom_clause(trial.symptom, trial.level);
+    const auto count = trial.replicas.count();
+    if (count == 0) return symptom + ", and the trial has no replicas above the need";
+    return symptom + ", so " + pluralized(count, "replica") + " above the need " +
+           (count == 1 ? "is" : "are") + " on trial";
+}
+
+std::string trial_sentence(const TrialResult& trial) { return "Trial: " + trial_clause(trial) + "."; }
+
+std::string learned_limit_clause(double share) {
+    return "a replica serves only " + percent(share) + " of its modelled capacity";
+}
+
+std::string baseline_finding(const BaselineResult& baseline, std::optional<TimePoint> now) {
+    return "Scaling does not help (growth_ineffective): " + symptom_clause(baseline.symptom, baseline.level) +
+           ", and more replicas did not cure this. The likely limit is " + likely_limit(baseline.symptom) +
+           "." + next_trial_sentence(baseline.retry_at, now);
+}
+
+std::string baselines_conclusion(std::span<const BaselineResult> baselines, std::optional<TimePoint> now) {
+    if (baselines.empty()) return "";
+    std::string symptoms;
+    TimePoint retry_at = baselines.front().retry_at;
+    for (const BaselineResult& baseline : baselines) {
+        symptoms.append(symptoms.empty() ? "" : " and ").append(symptom_noun(baseline.symptom));
+        retry_at = std::min(retry_at, baseline.retry_at);
+    }
+    return " Scaling does not help against " + symptoms + " (growth_ineffective)." +
+           next_trial_sentence(retry_at, now);
+}
+
+}  // namespace dynaplan::wire

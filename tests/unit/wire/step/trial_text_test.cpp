@@ -1,0 +1,189 @@
+// Margins, trials and baselines in the explanation and in JSON.
+#include "wire/step/trial_text.hpp"
+
+#include <array>
+#include <string>
+#include <utility>
+
+#include <doctest/doctest.h>
+
+#include "wire/step/explanation.hpp"
+#include "wire/step/json_effect.hpp"
+#include "wire/step/json_effect_reader.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+using doctest::Contains;
+
+// A role with 5 replicas, which is what it needs.
+struct SteadyRole {
+    DiagnosticsReport report;
+    RoleWhy& why = report.why.role.decode.emplace();
+    Stages& stages = why.stages.emplace();
+    TimePoint now = at_seconds(100.0);
+
+    SteadyRole() {
+        why.ready = Replicas{5};
+        stages.demand = {DemandBasis::measured, 2.0, 3.5, Seconds{120.0}};
+        stages.capacity.utilization = 0.75;
+        recommend(5, Reason::no_change);
+    }
+    void recommend(std::int64_t count, Reason reason) {
+        stages.recommend = stages.stabilize = stages.hold = stages.limit = {Replicas{count}, reason};
+        why.load_reason = reason;
+        report.recommended.decode = Replicas{count};
+    }
+    void fail_trial() {
+        stages.baselines = {{Symptom::rejections, 0.02, at_seconds(700.0)}};
+        report.holds = {{Role::decode, Reason::growth_ineffective, at_seconds(90.0), at_seconds(700.0)}};
+        recommend(5, Reason::growth_ineffective);
+    }
+    [[nodiscard]] doctest::String text() const { return explanation_of(Role::decode, report, now).c_str(); }
+    [[nodiscard]] doctest::String conclusion() const {
+        return conclusion_of(Role::decode, report, {false, now}).c_str();
+    }
+    [[nodiscard]] std::string json() const {
+        std::string line;
+        append_effect_json(line, Effect{now, report});
+        return line;
+    }
+};
+
+Stages stages_read_from(const std::string& line) {
+    const auto effect = EffectLineReader{}.read(line);
+    REQUIRE(effect.has_value());
+    return std::get<DiagnosticsReport>(effect->body).why.role.decode.value().stages.value();
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(SteadyRole, "margins: each part appears with its size") {
+    stages.demand.margin = 1.5;
+    CHECK(text() == Contains("with a margin of 1.5 for rises and lost replicas. Capacity"));
+    stages.demand.margin_parts = MarginParts{0.25, 1.0, 0.25};
+    CHECK(text() ==
+          Contains("margin of 1.5 (0.25 for drift, 1 after missed rises, 0.25 after lost replicas)."));
+    stages.demand.margin_parts = MarginParts{0.0, 0.0, 1.5};
+    CHECK(text() == Contains("margin of 1.5 (1.5 after lost replicas). Capacity"));
+    stages.capacity.gain = 1.25;
+    stages.capacity.learned_limit = 0.8;
+    CHECK(text() ==
+          Contains("; a trial showed that a replica serves only 80% of its modelled capacity, which "
+                   "the utilization includes; the error budget's gain on drift and headroom is 1.25."));
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "margins: a setting is named only while rises or bursts keep replicas") {
+    stages.demand.margin = 1.5;
+    stages.demand.margin_parts = MarginParts{0.0, 1.5, 0.0};
+    CHECK(text() == Contains("Missed rises keep 2 replicas for at most 30 minutes after the rise; a lower "
+                             "slo_attainment or forecast_quantile shortens this."));
+    stages.demand.burst_floor = 2.75;
+    CHECK(text() ==
+          Contains("; recurring bursts keep the forecast at 2.75 or more. Missed rises keep 1 replica "));
+    stages.demand.margin_parts = MarginParts{1.25, 0.25, 0.0};
+    CHECK(text() != Contains("slo_attainment"));
+    stages.demand.basis = DemandBasis::bursts;
+    CHECK(text() == Contains("A lower slo_attainment keeps fewer replicas for bursts."));
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "trials: the order names its symptom and its size") {
+    const std::array<std::pair<TrialResult, Reason>, 5> trials{{
+        {{Symptom::rejections, 0.02, Replicas{3}}, Reason::unserved_demand},
+        {{Symptom::queue, 40.0, Replicas{3}}, Reason::unserved_demand},
+        {{Symptom::late_requests, 0.1, Replicas{3}}, Reason::latency_breach},
+        {{Symptom::saturation, 1.0, Replicas{3}}, Reason::scale_up},
+        {{Symptom::traffic_count, 0.5, Replicas{3}}, Reason::floor_applied},
+    }};
+    for (const auto& [trial, reason] : trials) {
+        stages.trial = trial;
+        recommend(8, reason);
+        const std::string clause =
+            symptom_clause(trial.symptom, trial.level) + ", so 3 replicas above the need are on trial";
+        const std::string lines =
+            "Trial: " + clause +
+            ". Recommend: 8 replicas, because a trial tests whether more replicas help (" +
+            std::string{to_string(reason)} + "). Stabilize";
+        CHECK(text() == Contains(lines.c_str()));
+        CHECK(change_detail(Role::decode, why, Replicas{8}) == clause);
+    }
+    CHECK(trial_clause({Symptom::queue, 1.0, Replicas{1}}) ==
+          "1 request waits in front of the engines, so 1 replica above the need is on trial");
+}
+
+TEST_CASE_FIXTURE(SteadyRole,
+                  "trials: the wait for the verdict has an end, and other causes keep their words") {
+    stages.trial = TrialResult{Symptom::late_requests, 0.1, Replicas{0}};
+    recommend(5, Reason::scaling_in_progress);
+    CHECK(text() ==
+          Contains("Trial: 10% of the served requests are late, and the trial has no replicas above"));
+    CHECK(conclusion() ==
+          "Keeping 5 replicas, because a trial has no verdict yet (scaling_in_progress). This ends when its "
+          "replicas are ready and the load has spread.");
+    recommend(6, Reason::latency_breach);
+    CHECK(text() == Contains("6 replicas, because engines miss a latency target"));
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "baselines: the text names the likely limit and the next trial") {
+    fail_trial();
+    why.held = Reason::growth_ineffective;
+    CHECK(std::string{text().c_str()}.ends_with(
+        "Limit: 5 replicas. Scaling does not help (growth_ineffective): 2% of the requests are rejected, and "
+        "more "
+        "replicas did not cure this. The likely limit is a quota, or a limit of the whole router or gateway. "
+        "Limits must be per replica, which in Envoy is per_host_thresholds. The wait for the next trial ends "
+        "when the symptom gets clearly worse, or in about 600 s."));
+    stages.baselines.push_back({Symptom::queue, 12.0, at_seconds(400.0)});
+    CHECK(stage_findings(stages, now).size() == 2);
+    CHECK(conclusion() ==
+          "Keeping 5 replicas. Scaling does not help against rejections and the queue (growth_ineffective). "
+          "The wait for the next trial ends when the symptom gets clearly worse, or in about 300 s.");
+    for (const auto& [symptom, limit] :
+         {std::pair{Symptom::queue, "stuck gauge"}, std::pair{Symptom::late_requests, "slow clients"},
+          std::pair{Symptom::saturation, "fixed concurrency"},
+          std::pair{Symptom::traffic_count, "other models"}})
+        CHECK(baseline_finding({symptom, 1.0, now}, {}).find(limit) != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "baselines: their hold hides neither a change nor another wait") {
+    fail_trial();
+    recommend(7, Reason::scale_up);
+    CHECK(conclusion() == Contains("Scaling from 5 to 7 replicas. Scaling does not help against rejections"));
+    recommend(5, Reason::scale_down_stabilizing);
+    stages.recommend = {Replicas{3}, Reason::scale_down};
+    CHECK(conclusion() == Contains("(scale_down_stabilizing). This ends when the load has stayed low"));
+    for (const std::string& line : stage_lines(Role::decode, report))
+        CHECK(line.find("Held") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and they are read back") {
+    for (const char* key : {"margin_parts", "burst_floor", "gain", "learned_limit", "trial", "baselines"})
+        CHECK(json().find(key) == std::string::npos);
+    fail_trial();
+    stages.demand.basis = DemandBasis::bursts;
+    stages.demand.margin = 1.75;
+    stages.demand.margin_parts = MarginParts{0.25, 1.0, 0.5};
+    stages.demand.burst_floor = 3.5;
+    stages.capacity.gain = 0.2;
+    stages.capacity.learned_limit = 0.8;
+    stages.trial = TrialResult{Symptom::traffic_count, 0.5, Replicas{2}};
+    std::string line = json();
+    std::string rewritten;
+    append_stages_json(rewritten, stages_read_from(line));
+    for (const char* members :
+         {R"("basis":"bursts")",
+          R"("margin":1.75,"margin_parts":{"drift":0.25,"rises":1,"losses":0.5},"burst_floor":3.5)",
+          R"("gain":0.2,"learned_limit":0.8})",
+          R"("trial":{"symptom":"traffic_count","level":0.5,"replicas":2})",
+          R"("baselines":[{"symptom":"rejections","level":0.02,"retry_at":700}])"}) {
+        CHECK(line.find(members) != std::string::npos);
+        CHECK(rewritten.find(members) != std::string::npos);
+    }
+    // A symptom of a later release costs only its own entry.
+    line.insert(line.find("rejections"), "other_");
+    CHECK(stages_read_from(line).baselines.empty());
+    CHECK(stages_read_from(line).trial.has_value());
+}
+
+}  // namespace dynaplan::wire
