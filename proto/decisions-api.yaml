@@ -649,10 +649,19 @@ components:
           type: object
           required: [basis, horizon_s, traffic_disagrees]
           properties:
-            basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic, unserved]}
+            basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic, unserved, bursts]}
             load: {type: number, description: "Work arriving now, in replicas."}
             forecast: {type: number, description: Peak load expected within the horizon.}
             margin: {type: number, minimum: 0, description: The part of the forecast that covers rises and lost replicas.}
+            margin_parts:
+              type: object
+              description: They add up to `margin`.
+              required: [drift, rises, losses]
+              properties:
+                drift: {type: number, description: For an ordinary rise.}
+                rises: {type: number, description: After rises that the forecast missed.}
+                losses: {type: number, description: After replicas were lost.}
+            burst_floor: {type: number, description: "The load of recurring bursts, which the forecast does not go below."}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
             waiting: {type: number, minimum: 0, description: Requests that wait in front of the role. Absent without a source.}
@@ -666,6 +675,8 @@ components:
             attainment: {type: number, description: "Recent SLO attainment, 0 to 1."}
             attainment_source: {$ref: '#/components/schemas/AttainmentSource'}
             estimated_attainment: {type: number, description: "The estimate from FPMs and unserved demand, also while `attainment` is measured."}
+            gain: {type: number, description: "The error budget's factor on drift and headroom, 0.2 to 3."}
+            learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}
@@ -682,6 +693,30 @@ components:
             value: {type: number}
             limit: {type: number}
         scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
+        trial:
+          type: object
+          description: Present while a trial tests whether more replicas cure a symptom.
+          required: [symptom, level, replicas]
+          properties:
+            symptom: {$ref: '#/components/schemas/Symptom'}
+            level: {type: number}
+            replicas: {type: integer, minimum: 0, description: Above the need.}
+        baselines:
+          type: array
+          description: The present symptoms that a trial did not cure. Absent if there is none.
+          items:
+            type: object
+            required: [symptom, level, retry_at]
+            properties:
+              symptom: {$ref: '#/components/schemas/Symptom'}
+              level: {type: number}
+              retry_at: {type: number, description: "The next trial, in Unix seconds. A clearly higher level starts one sooner."}
+    Symptom:
+      type: string
+      enum: [rejections, queue, late_requests, saturation, traffic_count]
+      description: |
+        A sign of shortage that the engines' work does not explain. Its level is a number of requests for `queue`, 1 for `saturation`,
+        and otherwise a share from 0 to 1.
     AttainmentSource:
       type: string
       enum: [measured, estimated, unknown]
@@ -850,6 +885,7 @@ components:
               conclusion: {$ref: '#/components/schemas/Conclusion'}
               findings: {$ref: '#/components/schemas/Findings'}
               lines: {$ref: '#/components/schemas/StageLines'}
+              trial_text: {$ref: '#/components/schemas/TrialText'}
               scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
               why:
                 type: object
@@ -866,12 +902,13 @@ components:
     Conclusion: {type: string, description: "The result of the last tick or its holds, in words."}
     Findings:
       type: array
-      description: "Unreachable latency targets, and hot or slow engines."
+      description: "Unreachable latency targets, hot or slow engines, and symptoms that scaling does not cure."
       items: {type: string}
     StageLines:
       type: array
       description: "The replica counts, then one line for each stage."
       items: {type: string}
+    TrialText: {type: string, description: "The open trial, in words. Absent without one."}
     ScaleDownAt: {type: number, description: "The earliest scale-down if the load stays as it is, in Unix seconds. Absent if the role does not wait for one."}
     Warnings:
       type: array
@@ -907,6 +944,7 @@ components:
               conclusion: {$ref: '#/components/schemas/Conclusion'}
               findings: {$ref: '#/components/schemas/Findings'}
               lines: {$ref: '#/components/schemas/StageLines'}
+              trial_text: {$ref: '#/components/schemas/TrialText'}
               scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
               desired: {$ref: '#/components/schemas/Count'}
               gpus_per_replica: {type: integer, minimum: 0, nullable: true}
@@ -956,6 +994,10 @@ components:
             decode: {$ref: '#/components/schemas/RoleReplicas'}
         measured: {$ref: '#/components/schemas/Measured'}
         attainment: {$ref: '#/components/schemas/Attainment'}
+        stages:
+          type: object
+          description: The last tick's stages, by role. Absent before the first tick and under the classic policy.
+          additionalProperties: {$ref: '#/components/schemas/Stages'}
         engines:
           type: array
           items: {$ref: '#/components/schemas/Engine'}

@@ -10,14 +10,11 @@
 #include <vector>
 
 #include "port/bus_counts.hpp"
+#include "runtime/news_line.hpp"
 #include "runtime/service.hpp"
+#include "runtime/trial_log.hpp"
 
 namespace dynaplan::runtime {
-
-struct NewsLine {
-    bool warning = false;
-    std::string text;
-};
 
 class News {
 public:
@@ -64,6 +61,7 @@ private:
     bool advisory_ = false;
     PerRole<std::optional<Replicas>> logged_recommendation_;  // empty: no change is recommended
     PerRole<std::optional<Millis>> logged_unreachable_;       // the target
+    PerRole<TrialLog> trial_logs_;
 };
 
 }  // namespace dynaplan::runtime

@@ -50,6 +50,16 @@ function fate(decision) {
   return `#${decision.decision_id} ${decision.outcome ? decision.outcome.replace('_', ' ') + after : 'pending'}`;
 }
 
+function symptomText({symptom, level}) {
+  if (symptom === 'saturation' || typeof level !== 'number') return symptom;
+  return `${symptom} at ${symptom === 'queue' ? `${number(level)} requests` : `${number(100 * level)}%`}`;
+}
+
+function marginText({margin, margin_parts: parts = {}}) {
+  const sizes = Object.entries(parts).filter(([, load]) => load > 0).map(([name, load]) => `${name} ${number(load)}`);
+  return `margin ${number(margin)}${sizes.length ? ` (${sizes.join(', ')})` : ''}`;
+}
+
 // One line for each stage of the pipeline policy.
 function stageLines(stages) {
   const {demand = {}, capacity = {}} = stages;
@@ -62,13 +72,17 @@ function stageLines(stages) {
   const lines = [
     [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas over up to 2 min`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
-     ...(demand.margin ? [`margin ${number(demand.margin)}`] : []),
+     ...(demand.margin ? [marginText(demand)] : []),
+     ...(demand.burst_floor ? [`burst floor ${number(demand.burst_floor)}`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
      ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
     [`capacity: limited by ${capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
+     ...known(capacity.learned_limit, (v) => `learned limit ${number(100 * v)}%`), ...known(capacity.gain, (v) => `gain ${number(v)}`),
      ...attainment].join(', '),
   ];
+  if (stages.trial) lines.push(`trial: ${counted(stages.trial.replicas, 'replica')} above the need, against ${symptomText(stages.trial)}`);
+  for (const baseline of stages.baselines ?? []) lines.push(`scaling does not help: ${symptomText(baseline)}`);
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
   }

@@ -38,7 +38,7 @@ const REASONS = {
   no_traffic_data: {text: 'No traffic metrics', ends: 'the traffic source returns data', fault: true},
   predict_failed: {text: 'Forecast failed', ends: 'the next forecast succeeds', fault: true},
   input_not_finite: {text: 'Invalid traffic metrics', ends: 'the traffic source returns finite values', fault: true},
-  growth_ineffective: {text: 'Recent scale-ups did not help', ends: 'latency recovers', expires: true, fault: true},
+  growth_ineffective: {text: 'Scaling does not help', ends: 'the cause is removed or the next trial begins', expires: true, fault: true},
   sla_unreachable: {text: 'Even an idle engine misses the target', ends: 'the target is raised or the engines get faster', fault: true},
   maximum_applied: {text: 'Maximum replica count reached', ends: 'max_endpoint is raised or the load falls', fault: true},
   budget_capped: {text: 'GPU budget reached', ends: 'max_gpu_budget is raised or the load falls', fault: true},

@@ -155,7 +155,8 @@ function scalingStatus(state, run, now) {
     return element('div', [element('strong', [subject, ...reasonLabel(condition)]), element('p', end)],
                    {class: 'note', 'data-level': fault ? 'bad' : ends ? 'none' : 'good'});
   });
-  for (const [role, {findings = []}] of Object.entries(state.roles)) {
+  for (const [role, {findings = [], trial_text: trial}] of Object.entries(state.roles)) {
+    if (trial) notes.push(element('p', rolePrefix(state, role) + trial, {class: 'note', 'data-level': 'none'}));
     notes.push(...findings.map((text) => element('p', rolePrefix(state, role) + text, {class: 'note', 'data-level': 'bad'})));
   }
   return [element('h2', 'Scaling status'), ...(notes.length ? notes : [element('p', 'No hold.')])];

@@ -28,4 +28,20 @@ std::string attainment_json(const std::optional<DiagnosticsReport>& report) {
     return out;
 }
 
+std::optional<std::string> stages_json(const std::optional<DiagnosticsReport>& report) {
+    std::string out;
+    wire::JsonWriter w{out};
+    w.begin_object();
+    bool any = false;
+    for (const Role role : all_roles) {
+        if (!report || !report->why.role[role] || !report->why.role[role]->stages) continue;
+        std::string stages;
+        wire::append_stages_json(stages, *report->why.role[role]->stages);
+        w.key(to_string(role)).raw(stages);
+        any = true;
+    }
+    w.end_object();
+    return any ? std::optional{out} : std::nullopt;
+}
+
 }  // namespace dynaplan::runtime

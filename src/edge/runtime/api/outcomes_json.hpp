@@ -12,5 +12,7 @@ namespace dynaplan::runtime {
 [[nodiscard]] std::string measured_json(const std::optional<DiagnosticsReport>&);
 // An object with the attainment of each role and its source. Empty under the classic policy.
 [[nodiscard]] std::string attainment_json(const std::optional<DiagnosticsReport>&);
+// An object with the stages of each role, if one has any.
+[[nodiscard]] std::optional<std::string> stages_json(const std::optional<DiagnosticsReport>&);
 
 }  // namespace dynaplan::runtime

@@ -10,6 +10,7 @@
 #include "wire/base/json_writer.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
+#include "wire/step/trial_text.hpp"
 
 namespace dynaplan::runtime {
 
@@ -63,6 +64,8 @@ void write_role_status(wire::JsonWriter& w, const Service& service, Role role) {
     if (!report) return;
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->scale_down_at)
         w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
+    if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
+        w.member("trial_text", wire::trial_sentence(*why->stages->trial));
     w.member("conclusion",
              wire::conclusion_of(role, *report, {service.planner().config().advisory, service.now()}));
     write_texts(w, "findings", findings_of(service, role));

@@ -185,6 +185,7 @@ std::string state_json(const Service& service, const Surroundings& around, const
     out["replicas"] = replicas(service);
     out["measured"] = ordered_json::parse(measured_json(service.diagnostics()));
     out["attainment"] = ordered_json::parse(attainment_json(service.diagnostics()));
+    if (const auto stages = stages_json(service.diagnostics())) out["stages"] = ordered_json::parse(*stages);
     out["engines"] = engines(service);
     out["draining"] = draining(service);
     out["holds"] = holds(service);
