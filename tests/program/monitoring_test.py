@@ -82,6 +82,23 @@ class Monitoring(LiveCase):
                                     "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
         self.promtool("test", "rules", str(path))
 
+    def test_scaling_does_not_help_fires_alone_and_also_while_the_symptom_flaps(self) -> None:
+        baselines = {"lasting": "0.02x60", "flapping": "0.02 stale _x3 " * 12, "brief": "_x47 0.02x2 stale", "cured": "0.02x30 stale",
+                     "standby": "0.02x60"}
+        series = []
+        for name, values in baselines.items():
+            series += [{"series": f'dynaplan_symptom_baseline{{symptom="rejections",instance="{name}"}}', "values": values.strip()},
+                       {"series": f'dynaplan_leader{{instance="{name}"}}', "values": f"{int(name != 'standby')}x60"}]
+        series += [{"series": 'dynaplan_hold{reason="growth_ineffective",instance="lasting"}', "values": "1x60"},
+                   {"series": "dynaplan_build_info", "values": "1x60"}]
+        firing = {"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": "58m",
+                  "exp_samples": [{"labels": f'{{alertname="DynaplanScalingDoesNotHelp",instance="{name}"}}', "value": 1}
+                                  for name in ("lasting", "flapping")]}
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
+                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", str(path))
+
     def test_prometheus_accepts_a_scrape(self) -> None:
         planner = self.planner()
         planner.decision(0)

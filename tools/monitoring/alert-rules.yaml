@@ -59,19 +59,27 @@ groups:
           summary: "The SLO attainment of {{ $labels.role }} is unknown: the engines look capped by a router."
           description: "Requests may be queued or rejected unseen. Set traffic.scrape_urls to the frontends."
       - alert: DynaplanHeldLong
-        expr: "dynaplan_hold{reason!~\"paused|standby|gpu_budget_guard_hold\"} == 1"
+        expr: "dynaplan_hold{reason!~\"paused|standby|gpu_budget_guard_hold|growth_ineffective\"} == 1"
         for: 45m
         labels: {severity: warning}
         annotations:
           summary: "Scaling of {{ $labels.role }} has been blocked for 45 minutes: {{ $labels.reason }}."
           description: "Run `dynaplan control --explain`. docs/reference/reasons.md describes each reason."
       - alert: DynaplanScalingRefused
-        expr: "dynaplan_hold{reason=~\"fleet_not_ready|decision_refused|store_unavailable|growth_ineffective\"} == 1"
+        expr: "dynaplan_hold{reason=~\"fleet_not_ready|decision_refused|store_unavailable\"} == 1"
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "The planner cannot scale {{ $labels.role }}: {{ $labels.reason }}."
           description: "Check `fleet` and `store` in `/v1/state`. docs/reference/reasons.md lists the remedies."
+      # The range bridges a symptom that flaps, and the time of another trial.
+      - alert: DynaplanScalingDoesNotHelp
+        expr: "max_over_time(dynaplan_symptom_baseline[10m]) and on(instance) dynaplan_leader == 1"
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Scaling does not help: more {{ $labels.role }} replicas did not cure the symptom {{ $labels.symptom }} (growth_ineffective)."
+          description: "`dynaplan control --explain` names the likely limit. See docs/guides/troubleshooting.md#scaling-does-not-help."
       - alert: DynaplanPowerBudgetReached
         expr: "dynaplan_hold{reason=~\"power_budget_clamped|power_budget_scale_up_suppressed|power_rebalance_staged\"} == 1"
         for: 10m
