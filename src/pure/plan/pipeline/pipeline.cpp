@@ -118,25 +118,31 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     RoleTick tick;
     tick.role = role;
     tick.now = in.now;
-    tick.ready = counts.ready[role].value_or(Replicas{0});
+    tick.fleet = s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now,
+                                   evidence_.waiting(role).value_or(0.0));
+    // A replica whose engines make no progress is no capacity, although it is ready.
+    const Replicas listed = counts.ready[role].value_or(Replicas{0});
+    tick.stuck = std::min(listed, Replicas{std::llround(static_cast<double>(tick.fleet.stuck) / s.ranks)});
+    tick.ready = listed - tick.stuck;
     tick.expected = counts.expected[role];
-    tick.unavailable = std::min(in.restraint[role].lost + in.restraint[role].overdue,
-                                std::max(tick.ready, Replicas{max_replaced}));
-    tick.counted_replicas = tick.expected.value_or(tick.ready) - tick.unavailable;
+    tick.unavailable =
+        std::min({in.restraint[role].lost + in.restraint[role].overdue + tick.stuck,
+                  std::max(tick.ready, Replicas{max_replaced}), tick.expected.value_or(listed)});
+    tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.gain = config_.target_utilization ? 1.0 : s.capacity.budget().gain();
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
-    if (s.meter.cost().known)
-        tick.request_load = tick.request_load_now =
-            s.meter.cost().per_request / traffic_.advice(role).request_scale;
+    if (const auto until = evidence_.readable_until(); until < in.now && until > in.now - idle_time(config_))
+        tick.gateway_silent_since = until;
+    const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
+    tick.request_load = (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) /
+                        traffic_.advice(role).request_scale;
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead = tick.startup + 2.0 * config_.load_adjustment_interval;
     tick.restraint = in.restraint[role];
-    tick.fleet = s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now,
-                                   evidence_.waiting(role).value_or(0.0));
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.

@@ -32,15 +32,16 @@ bool in_unexplained_breach(const GrowthInput& r) {
 
 double fullness(const GrowthInput& r) { return ratio(r.demand->served, r.usable_engines(), 1.0); }
 
-Levels tolerated_levels(GrowthCheck::Roles roles, const PlannerConfig& config) {
+Levels tolerated_levels(GrowthCheck::Roles roles, const Observation& recent, const PlannerConfig& config) {
     constexpr double disagreeing_share = 0.01;  // the reading has its own tolerance
-    const RoleTick& entry = *roles.front().tick;
+    constexpr double in_transit = 2.0;          // requests that a gauge shows on their way
     Levels t;
     t[Symptom::rejections] = allowed_misses(config.ttft_percentile, config);
     t[Symptom::late_requests] =
         std::max(t[Symptom::rejections], allowed_misses(config.itl_percentile, config));
-    t[Symptom::queue] =
-        ratio(Seconds{config.ttft}.count() * roles.front().usable_engines(), entry.request_load_now);
+    // Little's law gives the wait. It must not depend on the replicas, or adding some would hide the queue.
+    const double in_time = Seconds{config.ttft}.count() * ratio(recent.served, recent.seconds);
+    t[Symptom::queue] = roles.front().tick->ready > Replicas{0} ? std::max(in_transit, in_time) : 0.0;
     t[Symptom::saturation] = 0.5;  // it is 0 or 1
     t[Symptom::traffic_count] = disagreeing_share;
     return t;
@@ -82,7 +83,7 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
     const TimePoint now = roles.front().tick->now;
     if (interval) {
         window_.add(*interval);
-        tolerated_ = tolerated_levels(roles, config);
+        tolerated_ = tolerated_levels(roles, window_.mean(outcome_window_s), config);
         Levels levels;
         for (const Symptom s : all_symptoms) levels[s] = level_now(s);
         baselines_.follow(levels, tolerated_, now);

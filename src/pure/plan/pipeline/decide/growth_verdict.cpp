@@ -86,6 +86,11 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         helped = helped || s == trial.symptom;
         if (!more || s == trial.symptom) baselines_.set(s, 0.0);
     }
+    if (!helped && std::max(trial.before.level[trial.symptom], after.level[trial.symptom]) <=
+                       tolerated_[trial.symptom]) {
+        end(roles, after);  // there was too little to judge
+        return false;
+    }
     if (!helped) {
         fail(roles, after);
         return true;
@@ -102,10 +107,9 @@ bool GrowthCheck::judge(Roles roles, double growth) {
 // A shorter queue per engine, or faster passes, is no proof. Levels are shares of all requests, or totals.
 bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const {
     const double before = trial_->before.level[s];
-    if (before <= tolerated_[s]) return s == trial_->symptom && after.level[s] <= tolerated_[s];
-    if (after.level[s] <= tolerated_[s] * expected_share) return true;
     const double drop = before - after.level[s];
     if (s == Symptom::queue || s == Symptom::saturation) return drop > expected_share * before;
+    if (after.level[s] < std::min(before, tolerated_[s]) * expected_share) return true;
     const double expected = std::min(before, growth * std::max(1.0 - before, before));
     return drop >
            std::max(expected_share * expected, std::sqrt(before) * noise_between(trial_->before, after));

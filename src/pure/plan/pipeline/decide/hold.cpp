@@ -17,6 +17,8 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
         if (!demand.measured) return Hold{tick.role, Reason::traffic_unknown, *since, std::nullopt};
         if (tick.now < deadline) return Hold{tick.role, Reason::traffic_unknown, *since, deadline};
     }
+    if (const auto& since = tick.gateway_silent_since)
+        return Hold{tick.role, Reason::traffic_unknown, *since, *since + idle_time(config)};
     return std::nullopt;
 }
 

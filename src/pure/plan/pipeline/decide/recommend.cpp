@@ -115,6 +115,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         raise(ordered > tick.counted_replicas ? count : std::min(count, tick.counted_replicas),
               Reason::backlog);
     }
+    if (tick.stuck > Replicas{0}) raise(Replicas{1}, Reason::engines_stuck);
     if (const auto& floor = demand.traffic.floor)
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);
     r.scheduled = find_scheduled(capacity, tick, joining);

@@ -93,7 +93,9 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         config.scale_down_window == Seconds{0.0})
         enough = std::max(enough, failed_.count + Replicas{1});
     if (tick.fleet.breach) enough = std::max(enough, tick.ready + Replicas{1});
-    enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
+    // Behind a broken gateway, idle engines are no evidence.
+    const Replicas shown = tick.gateway_silent_since ? std::max(enough, tick.counted_replicas) : enough;
+    enough_.add(tick.now, std::min(shown, std::max(tick.counted_replicas, in.replicas)));
     // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
     if (in.replicas > tick.counted_replicas)
         enough_.add(

@@ -20,6 +20,17 @@ constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
 constexpr double small_rise = 3.0;
 
+// Some servers run a token or two on an idle engine to see that it works.
+bool only_health_checks(const Work& work, double engines) {
+    constexpr double check_tokens = 8.0;   // prompt and output together; no request for a model is shorter
+    constexpr double check_every_s = 2.0;  // and no server checks more often
+    const double checks = std::max(1.0, work.requests);
+    return work.tokens + work.kv <= check_tokens * checks && work.passes <= check_tokens * checks &&
+           checks <= engines * std::max(1.0, work.elapsed / check_every_s);
+}
+
+double sum_of(const MarginParts& parts) { return parts.drift + parts.rises + parts.losses; }
+
 }  // namespace
 
 void DemandStage::restart(Seconds gap, const RoleTick& tick) {
@@ -56,7 +67,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     const FleetSummary& fleet = tick.fleet;
     if (!end_at_last_report(work, fleet, tick.now)) return std::nullopt;
     const auto engines = static_cast<double>(fleet.engines);
-    const bool few = engines + static_cast<double>(fleet.stuck) < heard_share * tick.ready_engines();
+    const bool few = engines < heard_share * tick.ready_engines();
     unheard_since_ = few && ever_measured_ ? std::optional{unheard_since_.value_or(tick.now)} : std::nullopt;
     // The interval in which reports return is incomplete.
     const bool returning = std::exchange(silent_, fleet.engines == 0);
@@ -88,6 +99,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         arrivals.requests = coverage * (work.requests + queued);
         arrivals.load = coverage * (load + queued * cost.per_waiting);
         random_swing_ = cost.random_swing();
+        request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.
         const bool flat_out =
             !fleet.hot && cost.throughput_load(work) >= flat_out_share * engines * work.elapsed;
@@ -101,7 +113,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
                                  step_s_ * static_cast<double>(series_.size()));
     requests_ = kept * requests_ + arrivals.requests + work.rejected + work.held_back;
     requests_s_ = kept * requests_s_ + work.elapsed;
-    idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
+    idle_s_ = work.passes > 0.0 && !only_health_checks(work, engines) ? 0.0 : idle_s_ + work.elapsed;
     shortage_.measure(fleet.breach || tick.uncovering, work.elapsed);
     cycles_.add(load, work.elapsed);
     days_.add(load, work.elapsed);
@@ -133,10 +145,14 @@ double DemandStage::swing(const RoleTick& tick) const {
     return std::max(series_.swing(1.0), tick.fleet.in_flight.fixed_concurrency() ? random_swing_ : 0.0);
 }
 
-double DemandStage::with_margin(double load, const RoleTick& tick) const {
+// Past rises count only where they exceed the drift. A loss would take from all of it.
+MarginParts DemandStage::margins(double load, const RoleTick& tick) const {
     const double randomness = std::min(1.0, ratio(swing(tick), paced_share * random_swing_));
-    const double drifted = load * (1.0 + drift_margin(horizon_s(tick), randomness, tick));
-    return std::max(drifted, rises_.covered(load)) * (1.0 + tick.caution * losses_.share);
+    MarginParts parts;
+    parts.drift = load * drift_margin(horizon_s(tick), randomness, tick);
+    parts.rises = std::max(0.0, rises_.covered(load) - load - parts.drift);
+    parts.losses = (load + sum_of(parts)) * tick.caution * losses_.share;
+    return parts;
 }
 
 std::optional<double> DemandStage::recurring(double seconds) const {
@@ -199,9 +215,10 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     const double later = horizon + tick.blocked.count();
     const double likely = std::max(d.load, expected(horizon, tick));
     const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
+    const double known = std::max(d.load, recurring(horizon).value_or(0.0));
+    d.margin_parts = margins(likely, tick);
     d.forecast =
-        std::min(with_margin(likely, tick),
-                 std::max(most, with_margin(std::max(d.load, recurring(horizon).value_or(0.0)), tick)));
+        std::min(likely + sum_of(d.margin_parts), std::max(most, known + sum_of(margins(known, tick))));
     d.margin = std::max(0.0, d.forecast - likely);
     if (recurring(horizon) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
     // An order that cannot be topped up for a while assumes that a rise goes on at its relative pace.
@@ -216,6 +233,8 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     };
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
     d.load_until_next_order = std::max(d.load_until_next_order, d.forecast);
+    const double kept = ratio(d.margin, sum_of(d.margin_parts));
+    d.margin_parts = {kept * d.margin_parts.drift, kept * d.margin_parts.rises, kept * d.margin_parts.losses};
     return d;
 }
 
@@ -225,6 +244,7 @@ void DemandStage::scale(double factor) {
     cycles_.scale(factor);
     days_.scale(factor);
     rises_.scale(factor);
+    request_cost_.load *= factor;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -9,6 +9,7 @@
 #include "plan/pipeline/demand/load_series.hpp"
 #include "plan/pipeline/demand/loss_margin.hpp"
 #include "plan/pipeline/demand/recurrence.hpp"
+#include "plan/pipeline/demand/request_cost.hpp"
 #include "plan/pipeline/demand/rise_margin.hpp"
 #include "plan/pipeline/demand/shortage.hpp"
 #include "plan/pipeline/demand/traffic.hpp"
@@ -25,12 +26,13 @@ struct Demand {
     double mean = 0.0;    // of the load over several minutes
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
-    double busy_share = 0.0;             // of the engines' time
-    double request_s = 0.0;              // that a request spends decoding
-    bool saturated = false;              // the engines run at a limit and report no queue
-    double swing = 0.0;                  // standard deviation at a load of 1
-    double forecast = 0.0;               // within the horizon
-    double margin = 0.0;                 // the part of `forecast` for rises and losses that nothing predicts
+    double busy_share = 0.0;  // of the engines' time
+    double request_s = 0.0;   // that a request spends decoding
+    bool saturated = false;   // the engines run at a limit and report no queue
+    double swing = 0.0;       // standard deviation at a load of 1
+    double forecast = 0.0;    // within the horizon
+    double margin = 0.0;      // the part of `forecast` for rises and losses that nothing predicts
+    MarginParts margin_parts;
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
@@ -51,6 +53,7 @@ public:
     void restart(Seconds gap, const RoleTick&);
     // The unit of load has changed.
     void scale(double factor);
+    [[nodiscard]] double request_load() const { return request_cost_.load; }
 
     template <class Archive>
     void archive(Archive& a) {
@@ -60,7 +63,8 @@ public:
           hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_,
           ever_measured_, unheard_since_, silent_);
         a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
-                rises_.peak, tokens_per_s_, busy_share_, request_s_);
+                rises_.peak, tokens_per_s_, busy_share_, request_s_, request_cost_.load,
+                request_cost_.evidence, losses_.ongoing);
     }
 
 private:
@@ -71,7 +75,7 @@ private:
     }
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
     [[nodiscard]] double expected(double seconds, const RoleTick&) const;
-    [[nodiscard]] double with_margin(double load, const RoleTick&) const;
+    [[nodiscard]] MarginParts margins(double load, const RoleTick&) const;
     [[nodiscard]] double swing(const RoleTick&) const;
     [[nodiscard]] double plausible(double load) const;
     void skip(double seconds);
@@ -85,6 +89,7 @@ private:
     RiseMargin rises_;
     LossMargin losses_;
     Shortage shortage_;
+    RequestCost request_cost_;
     double served_ = 0.0;
     double tokens_per_s_ = 0.0;
     double busy_share_ = 0.0;

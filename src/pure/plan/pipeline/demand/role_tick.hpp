@@ -24,10 +24,11 @@ struct RoleTick {
     Replicas ready{};
     std::optional<Replicas> expected;
     Replicas counted_replicas{};  // ready and starting
-    Replicas unavailable{};       // lost or overdue, and to be replaced if needed
-    double ranks = 1.0;           // engines per replica
-    double caution = 1.0;         // factor on reserves
-    double gain = 1.0;            // another one, from the error budget
+    Replicas unavailable{};       // lost, overdue or stuck, and to be replaced if needed
+    Replicas stuck{};
+    double ranks = 1.0;    // engines per replica
+    double caution = 1.0;  // factor on reserves
+    double gain = 1.0;     // another one, from the error budget
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
@@ -37,10 +38,11 @@ struct RoleTick {
     bool uncovering = false;            // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
+    std::optional<TimePoint> gateway_silent_since;  // it worked before, and the deadline has not passed
     const ScheduleSet* schedule = nullptr;
     double request_load = 0.0;  // of 1 request per second at a high load, in engines; 0 while it is unknown
-    double request_load_now = 0.0;  // the same for the recent requests
-    Seconds lead{0.0};              // how long before a range its replicas are ordered
+
+    Seconds lead{0.0};  // how long before a range its replicas are ordered
 
     [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }

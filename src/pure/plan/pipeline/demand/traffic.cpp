@@ -10,12 +10,13 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double disagreement_factor = 1.3;  // traffic readings and FPMs differ by less than this
-constexpr double min_itl_correction = 1.1;   // a smaller difference comes from how means are weighted
-constexpr double max_itl_correction = 1.5;   // no scheduler adds more to a pass
-constexpr double error_windows = 20.0;       // behind the mean error of a predictor
-constexpr double min_scored_windows = 10.0;  // before `auto` is used,
-constexpr double skill_share = 0.7;          // and only with this share of the last value's error
+constexpr double disagreement_factor = 1.3;     // traffic readings and FPMs differ by less than this
+constexpr double min_itl_correction = 1.1;      // a smaller difference comes from how means are weighted
+constexpr double max_itl_correction = 1.5;      // no scheduler adds more to a pass
+constexpr std::int64_t max_unread_windows = 3;  // a source that misses more of them is gone
+constexpr double error_windows = 20.0;          // behind the mean error of a predictor
+constexpr double min_scored_windows = 10.0;     // before `auto` is used,
+constexpr double skill_share = 0.7;             // and only with this share of the last value's error
 
 // The traffic of a usable reading. Without requests, the lengths mean nothing.
 std::optional<Traffic> traffic_of(const Reading<Traffic>& reading, Seconds window) {
@@ -90,8 +91,14 @@ void TrafficAdvisor::observe(const Reading<Traffic>& reading, Seconds window, co
     const std::optional<Traffic> t = traffic_of(reading, window);
     const bool arrivals = t && t->num_req > 0.0;
     idle_for_ = t && !arrivals ? idle_for_ + window : Seconds{0.0};
-    if (arrivals && t->kv_hit_rate && !std::isnan(*t->kv_hit_rate)) hit_rate_ = t->kv_hit_rate;
-    if (arrivals && t->accept_length) accept_length_ = t->accept_length;
+    if (arrivals && t->kv_hit_rate && !std::isnan(*t->kv_hit_rate)) {
+        hit_rate_ = t->kv_hit_rate;
+        unread_.hit_rate = 0;
+    }
+    if (arrivals && t->accept_length) {
+        accept_length_ = t->accept_length;
+        unread_.accept_length = 0;
+    }
     for (const Role role : all_roles) {
         roles_[role].advice.arrivals = arrivals;
         roles_[role].advice.idle = idle_for_ >= idle_time(c);
@@ -143,6 +150,7 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
         out.predicted_num_req_low = range.low;
         out.predicted_num_req_high = range.high;
     }
+    if (roles_[entry].window.work.passes > 0.0) expire_corrections();
     if (read && read->num_req > 0.0) {
         profile_.observe(reading, roles.decode.tick != nullptr ? roles.decode.tick->ready : Replicas{0},
                          tokens_per_pass());
@@ -242,11 +250,23 @@ void TrafficAdvisor::compare(const RoleInput& in, const Traffic& t) {
     if (advice.disagrees && by_tokens > 1.0) advice.counted_load = by_tokens * advice.window_load;
 }
 
+// After a few windows with work but without a reading, the engines' own figures apply again.
+void TrafficAdvisor::expire_corrections() {
+    const auto expired = [](std::int64_t& windows) {
+        windows = std::min(windows, max_unread_windows) + 1;
+        return windows > max_unread_windows;
+    };
+    if (expired(unread_.hit_rate)) hit_rate_.reset();
+    if (expired(unread_.accept_length)) accept_length_.reset();
+    if (expired(unread_.itl)) itl_ratio_ = itl_correction_ = 1.0;
+}
+
 void TrafficAdvisor::correct_itl(const Traffic& t) {
     const Work& work = roles_.decode.window.work;
     if (!t.itl || !std::isfinite(t.itl->count()) || work.decodes <= 0.0) return;
     const double now =
         ratio(Seconds{*t.itl}.count() * tokens_per_pass(), work.decode_time / work.decodes, 1.0);
+    unread_.itl = 0;
     const double lasting = std::min(now, std::exchange(itl_ratio_, now));
     itl_correction_ = lasting < min_itl_correction ? 1.0 : std::min(lasting, max_itl_correction);
 }

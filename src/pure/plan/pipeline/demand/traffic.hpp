@@ -87,7 +87,7 @@ public:
     void archive(Archive& a) {
         a(profile_, roles_, hit_rate_, accept_length_, draft_tokens_, idle_for_, ever_read_, itl_ratio_,
           itl_correction_, expected_, predictor_error_, naive_error_);
-        a.added(engine_accept_length_);
+        a.added(engine_accept_length_, unread_.hit_rate, unread_.accept_length, unread_.itl);
     }
 
 private:
@@ -106,6 +106,7 @@ private:
     void size_by_lengths(const RoleInput&, const DemandForecast::Window&, Seconds duration,
                          const PlannerConfig&);
     void compare(const RoleInput&, const Traffic&);
+    void expire_corrections();
     void correct_itl(const Traffic&);
 
     DemandForecast forecast_;
@@ -117,6 +118,11 @@ private:
     std::optional<std::int64_t> draft_tokens_;
     Seconds idle_for_{0.0};
     bool ever_read_ = false;
+    struct {
+        std::int64_t hit_rate = 0;
+        std::int64_t accept_length = 0;
+        std::int64_t itl = 0;
+    } unread_;                // windows with work since each was read
     double itl_ratio_ = 1.0;  // of the last window
     double itl_correction_ = 1.0;
     std::optional<double> expected_;  // requests predicted for the current window

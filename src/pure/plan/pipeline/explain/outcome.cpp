@@ -58,6 +58,9 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
         s.demand.load = c.demand.load / c.tick.ranks;
         s.demand.forecast = c.demand.forecast / c.tick.ranks;
         s.demand.margin = c.demand.margin / c.tick.ranks;
+        const MarginParts& parts = c.demand.margin_parts;
+        s.demand.margin_parts = {parts.drift / c.tick.ranks, parts.rises / c.tick.ranks,
+                                 parts.losses / c.tick.ranks};
         if (c.demand.forecast > 0.0)
             s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
     }

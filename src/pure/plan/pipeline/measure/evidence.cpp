@@ -8,6 +8,7 @@ namespace {
 
 constexpr double missed_reports = 3.0;       // show that a source is gone
 constexpr double samples_per_target = 20.0;  // bounds the list of arrivals
+constexpr double gauge_deviations = 3.5;     // of a random count; a gauge is read many times
 constexpr double queue_gone_s = 20.0;        // without a waiting request; the earlier ones have given up
 constexpr double max_itl_excess = 1.1;  // measured over estimated; less comes from how means are weighted
 
@@ -33,7 +34,7 @@ double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
 void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig& config) {
     if ((!e.ttft && !e.itl) || (e.from_engines && frontend_until_ >= now)) return;
     latency_until_ = expiry(now, e.window);
-    if (e.ttft && !e.from_engines) frontend_until_ = latency_until_;
+    if (e.ttft && !e.from_engines) readable_until_ = frontend_until_ = latency_until_;
     if (e.itl) {
         open_.tokens += bounded_count(count_of(*e.itl));
         open_.itl_ms += bounded_count(e.itl->sum_ms);
@@ -52,8 +53,11 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
     first_tokens_ += served;
     const double pending = e.from_engines ? e.pending.value_or(0.0) + in_front : e.pending.value_or(in_front);
     const double overdue = count_overdue(bounded_count(pending), now, config.ttft);
-    // An overdue request that is cancelled stays counted as missed.
-    const double more = std::max(overdue - std::exchange(overdue_, overdue), -bounded_count(late.max));
+    // An overdue request that is cancelled stays counted as missed. A small fall is noise of the gauge, and
+    // its return is no new miss.
+    const double more = std::max(overdue - overdue_, -bounded_count(late.max));
+    const double noise = gauge_deviations * std::sqrt(overdue);
+    overdue_ = std::min(overdue_ + more, overdue + noise);
     open_.requests += served + more;
     for (const auto bound : {&Bounded::min, &Bounded::likely, &Bounded::max})
         open_.late.*bound += std::max(0.0, bounded_count(late.*bound) + more);
@@ -85,6 +89,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
     rejected_rps_ = e.rejected ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
     unserved_s_ += e.window.count();
     unserved_until_ = expiry(now, e.window);
+    if (e.rejected || e.waiting.prefill || e.waiting.decode) readable_until_ = unserved_until_;
 }
 
 void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& config) {
@@ -136,6 +141,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
 
 void Evidence::resume() {
     const Evidence before = std::exchange(*this, {});
+    readable_until_ = before.readable_until_;
     can_wake_ = before.can_wake_;
     can_wake_since_ = before.can_wake_since_;
 }

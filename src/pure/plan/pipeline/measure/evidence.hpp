@@ -24,7 +24,7 @@ public:
     void take(const UnservedObserved&, TimePoint now, Mode);
     // Ends a measuring interval, and adds its unserved demand to the work of the roles.
     void close(PerRole<Work>&, TimePoint now, const PlannerConfig&);
-    // After a gap, only `can_wake` still holds.
+    // After a gap, only `can_wake` and `readable_until` still hold.
     void resume();
 
     [[nodiscard]] std::optional<MeasuredOutcomes> measured(TimePoint now) const;
@@ -41,6 +41,8 @@ public:
     [[nodiscard]] Misses corrected(Misses estimated, const Work& work) const;
     // When a request was last seen that no engine served.
     [[nodiscard]] std::optional<TimePoint> unserved_at() const { return unserved_at_; }
+    // Until when the last figures of a frontend or gateway held; empty if none has ever given any.
+    [[nodiscard]] std::optional<TimePoint> readable_until() const { return readable_until_; }
     [[nodiscard]] std::optional<bool> can_wake() const { return can_wake_; }
     [[nodiscard]] TimePoint can_wake_since() const { return can_wake_since_; }
 
@@ -48,8 +50,8 @@ public:
     void archive(Archive& a) {
         a(open_, closed_, arrived_, first_tokens_, overdue_, latency_until_, unserved_until_, waiting_,
           growth_, unserved_s_, growth_per_s_, rejected_rps_, unserved_at_, can_wake_, can_wake_since_);
-        a.added(frontend_until_, engines_until_, engine_rejected_, engine_s_, engine_rejected_rps_,
-                waited_s_);
+        a.added(frontend_until_, engines_until_, engine_rejected_, engine_s_, engine_rejected_rps_, waited_s_,
+                readable_until_);
     }
 
 private:
@@ -79,7 +81,7 @@ private:
     std::vector<Interval> closed_;                       // oldest first
     std::vector<std::pair<TimePoint, double>> arrived_;  // first tokens and pending requests until then
     double first_tokens_ = 0.0;
-    double overdue_ = 0.0;
+    double overdue_ = 0.0;  // and counted as missed
     std::optional<TimePoint> latency_until_;
     std::optional<TimePoint> unserved_until_;
     PerRole<std::optional<double>> waiting_;
@@ -96,6 +98,7 @@ private:
     double engine_rejected_ = 0.0;             // in the open interval,
     double engine_s_ = 0.0;                    // and the time that those events cover
     std::optional<double> engine_rejected_rps_;
+    std::optional<TimePoint> readable_until_;
     double waited_s_ = 0.0;  // in front of the engines, summed over the requests that have no first token yet
 };
 
