@@ -15,8 +15,9 @@ plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp',
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
   'pipeline/measure/meter_latency.cpp', 'pipeline/measure/symptoms.cpp')
-plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp', 'pipeline/demand/load_series.cpp',
-  'pipeline/demand/recurrence.cpp', 'pipeline/demand/rise_margin.cpp', 'pipeline/demand/traffic.cpp')
+plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
+  'pipeline/demand/load_series.cpp', 'pipeline/demand/recurrence.cpp', 'pipeline/demand/rise_margin.cpp',
+  'pipeline/demand/traffic.cpp')
 plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/error_budget.cpp',
   'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_verdict.cpp', 'pipeline/decide/hold.cpp',
   'pipeline/decide/limit.cpp', 'pipeline/decide/recommend.cpp', 'pipeline/decide/scheduled.cpp', 'pipeline/decide/stabilize.cpp')

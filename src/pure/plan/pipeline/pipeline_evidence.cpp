@@ -14,8 +14,8 @@ Levels symptoms_of(const RoleStages& c) {
     Levels level;
     level[Symptom::late_requests] = std::min(1.0, c.misses.ttft + c.misses.itl);
     if (c.tick.fleet.hot && !c.capacity.unreachable) {
-        level[Symptom::late_requests] =
-            std::min(1.0, level[Symptom::late_requests] + unavoidable_share(c.work));
+        level[Symptom::late_requests] = std::min(
+            1.0, level[Symptom::late_requests] + ratio(c.work.unavoidable_requests, c.work.requests));
     }
     level[Symptom::saturation] = c.demand.saturated ? 1.0 : 0.0;
     const TrafficAdvice& traffic = c.demand.traffic;
@@ -63,7 +63,7 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
     for (std::size_t i = 0; i < roles_.size(); ++i) {
         const Role role = roles_[i];
         RoleStages& c = stages[role];
-        c.capacity.usable_share = growth_.usable_share(role);
+
         inputs[i] = {&c.tick, &c.demand, &c.capacity, symptoms_of(c), state(role).refused};
         inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
         for (const Symptom s : all_symptoms) seen.level[s] = std::max(seen.level[s], inputs[i].level[s]);

@@ -23,13 +23,20 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
     return c;
 }
 
-Misses estimated_misses(const Work& work) {
-    return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
+void apply_burst_floor(Demand& demand, Capacity& capacity) {
+    Capacity full = capacity;
+    full.utilization = capacity.utilization.value_or(1.0);
+    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
+    capacity = full;
+    demand.basis = DemandBasis::bursts;
+    demand.forecast = demand.burst_floor;
+    demand.load_until_next_order = std::max(demand.load_until_next_order, demand.burst_floor);
+    demand.margin = demand.swing = 0.0;
+    demand.margin_parts = {};
 }
 
-double unavoidable_share(const Work& work) {
-    return std::max(ratio(work.unavoidable_requests, work.requests),
-                    ratio(work.unavoidable_decodes, work.decodes));
+Misses estimated_misses(const Work& work) {
+    return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
 }
 
 void CapacityStage::measure(const Work& work, const Misses& late, const Demand& demand, const RoleTick& tick,

@@ -12,8 +12,9 @@ namespace dynaplan::plan::pipeline {
 
 // The misses of one measuring interval that more replicas would prevent, without any outcomes.
 [[nodiscard]] Misses estimated_misses(const Work&);
-// The further misses of a prompt that is too long, or of an engine that the router overloads.
-[[nodiscard]] double unavoidable_share(const Work&);
+
+// Raises the forecast to the burst floor. That is a peak with its noise, so it needs no headroom.
+void apply_burst_floor(Demand&, Capacity&);
 
 class CapacityStage {
 public:

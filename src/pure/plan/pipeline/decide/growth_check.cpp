@@ -87,9 +87,10 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         Levels levels;
         for (const Symptom s : all_symptoms) levels[s] = level_now(s);
         baselines_.follow(levels, tolerated_, now);
-        const bool unexplained = seen(Symptom::late_requests) && std::ranges::all_of(roles, settled) &&
-                                 std::ranges::none_of(roles, &GrowthInput::need_explains);
-        late_s_ = unexplained ? late_s_ + interval->seconds : 0.0;
+        const bool explained = std::ranges::any_of(roles, [](const GrowthInput& r) {
+            return r.need_explains() || (r.level[Symptom::late_requests] > 0.0 && !settled(r));
+        });
+        late_s_ = seen(Symptom::late_requests) && !explained ? late_s_ + interval->seconds : 0.0;
         for (const GrowthInput& r : roles) {
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
         }
@@ -196,7 +197,7 @@ double GrowthCheck::shortfall(Roles roles) const {
 void GrowthCheck::order(Roles roles) {
     Trial& trial = *trial_;
     const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
-    trial.before = window_.mean(span);
+    const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
     const double missing = shortfall(roles);
     const bool empty =
         std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->ready == Replicas{0}; });
@@ -205,6 +206,9 @@ void GrowthCheck::order(Roles roles) {
         const Role role = tick.role;
         trial.ready[role] = tick.ready;
         trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
+        // Requests stay late for a while after the load that delayed them has gone.
+        if (trial.symptom == Symptom::late_requests && seen(trial.symptom))
+            trial.before.utilization[role] = std::max(trial.before.utilization[role], earlier[role]);
         // The other role gets the same requests, unless they are only late.
         if (!trial.suspect[role] && trial.symptom == Symptom::late_requests) continue;
         double load = (trial.suspect[role] ? r.usable_engines() : r.demand->served) * (1.0 + missing);
@@ -212,7 +216,7 @@ void GrowthCheck::order(Roles roles) {
         double engines = r.capacity->engines_for(load);
         if (trial.suspect[role]) {
             const double used = trial.before.utilization[role];
-            if (missing <= 0.0) engines = 0.0;
+            if (missing <= 0.0 && !empty) engines = 0.0;
             // A symptom that returns below the learned limit needs only the replicas that cured it before.
             if (ended_ && ended_->symptom == trial.symptom && r.capacity->usable_share < 1.0 &&
                 used < cured_again_share * r.capacity->usable_share)

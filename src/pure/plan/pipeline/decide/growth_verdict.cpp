@@ -5,13 +5,13 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double quiet_s = 45.0;            // without the symptom; a shorter pause is a swing of the load
 constexpr double spread_s = 10.0;           // a router needs this long to use new replicas
 constexpr double least_evidence_s = 15.0;   // 3 intervals
 constexpr double max_request_s = 180.0;     // old engines stay full until their requests end
 constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
 constexpr double verdict_deviations = 2.0;  // from the noise of the two windows
 constexpr double same_load_factor = 1.05;   // a smaller difference of utilization is noise
+constexpr double same_load_share = 0.8;     // of the work before; less is a fall of the load
 constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have changed
 constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
 
@@ -37,9 +37,10 @@ bool GrowthCheck::before_growth(Roles roles) {
         trial_.reset();
         return false;
     }
-    const Observation recent = window_.mean(quiet_s);
-    if (trial.seconds >= quiet_s && recent.level[symptom] <= tolerated_[symptom] && !breach &&
-        window_.mean(0.0).level[symptom] <= tolerated_[symptom]) {
+    // A symptom that pauses may return, so its replicas get the time to start.
+    const Observation recent = window_.mean(outcome_window_s);
+    if (trial.seconds >= std::max(outcome_window_s, roles.front().tick->startup.count()) && !breach &&
+        std::max(recent.level[symptom], window_.mean(0.0).level[symptom]) <= tolerated_[symptom]) {
         end(roles, recent);
         return false;
     }
@@ -58,7 +59,7 @@ bool GrowthCheck::before_growth(Roles roles) {
 bool GrowthCheck::returned_at_cured_load(Roles roles) const {
     const Trial& trial = *trial_;
     if (!ended_ || ended_->symptom != trial.symptom || trial.since - ended_->at > cure_memory ||
-        trial.seconds < least_evidence_s)
+        trial.seconds < least_evidence_s || trial.symptom == Symptom::saturation || !seen(trial.symptom))
         return false;
     return std::ranges::all_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
@@ -80,16 +81,20 @@ bool GrowthCheck::judge(Roles roles, double growth) {
     if (!more && !complete) return false;
     window_.keep_last(evidence_s);
     late_s_ = 0.0;
+    // There is nothing to judge if the symptom had gone before the replicas came, or if the load went with
+    // it.
+    const Role last = roles.back().tick->role;
+    const bool load_fell = after.tokens_per_s[last] < same_load_share * trial.before.tokens_per_s[last];
+    if (!seen(trial.symptom) &&
+        (load_fell || trial.before.level[trial.symptom] <= tolerated_[trial.symptom])) {
+        end(roles, load_fell ? after : trial.before);
+        return false;
+    }
     bool helped = more;
     for (const Symptom s : all_symptoms) {
         if (!more && !fell(s, after, growth)) continue;
         helped = helped || s == trial.symptom;
         if (!more || s == trial.symptom) baselines_.set(s, 0.0);
-    }
-    if (!helped && std::max(trial.before.level[trial.symptom], after.level[trial.symptom]) <=
-                       tolerated_[trial.symptom]) {
-        end(roles, after);  // there was too little to judge
-        return false;
     }
     if (!helped) {
         fail(roles, after);

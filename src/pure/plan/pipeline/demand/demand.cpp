@@ -121,6 +121,10 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         series_.add(load);
         rises_.score(series_, expected(horizon_s(tick), tick), horizon_s(tick), shortage_.clients_retry(),
                      tick, config);
+        if (rises_.errors.empty()) continue;
+        const auto [error, actual] = rises_.errors.back();
+        const double foreseen = actual - error;
+        bursts_.add(actual, foreseen, random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_);
     }
     forget_load_of_overdue_order(tick, config);
     losses_.measure(work.elapsed, horizon_s(tick), tick, config);
@@ -197,7 +201,11 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     if (!d.measured) return d;
 
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
-    if ((d.traffic.idle || stopped) && !recurring(0.0) && traffic.predicted_load <= negligible_load) {
+    // A minimum of 0 says that the first requests after a pause may wait.
+    if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
+        d.burst_floor = bursts_.load(allowed_misses(tick.role, config));
+    if ((d.traffic.idle || stopped) && !recurring(0.0) && d.burst_floor <= 0.0 &&
+        traffic.predicted_load <= negligible_load) {
         d.rps = 0.0;
         return d;
     }
@@ -213,10 +221,13 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    const double likely = std::max(d.load, expected(horizon, tick));
-    const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
+    // The floor has the height of the bursts, so the rise of one is not extrapolated.
+    const bool in_burst = d.load <= d.burst_floor && bursts_.in_usual_burst(horizon);
+    const double likely = in_burst ? d.load : std::max(d.load, expected(horizon, tick));
+    const double most = in_burst ? d.load : std::max(plausible(d.load), recurring(later).value_or(0.0));
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));
     d.margin_parts = margins(likely, tick);
+    if (in_burst) d.margin_parts.rises = 0.0;
     d.forecast =
         std::min(likely + sum_of(d.margin_parts), std::max(most, known + sum_of(margins(known, tick))));
     d.margin = std::max(0.0, d.forecast - likely);
@@ -231,6 +242,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         d.margin = 0.0;
         d.basis = basis;
     };
+
     raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
     d.load_until_next_order = std::max(d.load_until_next_order, d.forecast);
     const double kept = ratio(d.margin, sum_of(d.margin_parts));
@@ -244,6 +256,7 @@ void DemandStage::scale(double factor) {
     cycles_.scale(factor);
     days_.scale(factor);
     rises_.scale(factor);
+    bursts_.scale(factor);
     request_cost_.load *= factor;
 }
 

@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "plan/pipeline/demand/burst_floor.hpp"
 #include "plan/pipeline/demand/load_series.hpp"
 #include "plan/pipeline/demand/loss_margin.hpp"
 #include "plan/pipeline/demand/recurrence.hpp"
@@ -33,6 +34,7 @@ struct Demand {
     double forecast = 0.0;    // within the horizon
     double margin = 0.0;      // the part of `forecast` for rises and losses that nothing predicts
     MarginParts margin_parts;
+    double burst_floor = 0.0;
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
@@ -64,7 +66,7 @@ public:
           ever_measured_, unheard_since_, silent_);
         a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
                 rises_.peak, tokens_per_s_, busy_share_, request_s_, request_cost_.load,
-                request_cost_.evidence, losses_.ongoing);
+                request_cost_.evidence, losses_.ongoing, bursts_);
     }
 
 private:
@@ -88,6 +90,7 @@ private:
     Recurrence days_{day_bucket_s};
     RiseMargin rises_;
     LossMargin losses_;
+    BurstFloor bursts_;
     Shortage shortage_;
     RequestCost request_cost_;
     double served_ = 0.0;

@@ -58,6 +58,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
         s.demand.load = c.demand.load / c.tick.ranks;
         s.demand.forecast = c.demand.forecast / c.tick.ranks;
         s.demand.margin = c.demand.margin / c.tick.ranks;
+        if (c.demand.burst_floor > 0.0) s.demand.burst_floor = c.demand.burst_floor / c.tick.ranks;
         const MarginParts& parts = c.demand.margin_parts;
         s.demand.margin_parts = {parts.drift / c.tick.ranks, parts.rises / c.tick.ranks,
                                  parts.losses / c.tick.ranks};
@@ -66,7 +67,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     }
     s.capacity.bottleneck = cost.bottleneck;
     if (c.capacity.usable_share < 1.0) s.capacity.learned_limit = c.capacity.usable_share;
-    if (!c.capacity.utilization) s.capacity.gain = c.tick.gain;
+    if (!c.capacity.utilization || c.demand.basis == DemandBasis::bursts) s.capacity.gain = c.tick.gain;
     if (c.growth.symptom) s.trial = {*c.growth.symptom, c.growth.level, c.recommended.on_trial};
     s.baselines = c.growth.baselines;
     s.demand.waiting = evidence.waiting(c.tick.role);

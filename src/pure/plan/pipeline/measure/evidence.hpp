@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/archive.hpp"
 #include "core/config.hpp"
 #include "plan/pipeline/measure/histogram.hpp"
 #include "plan/pipeline/measure/work.hpp"

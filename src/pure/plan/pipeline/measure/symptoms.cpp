@@ -58,7 +58,7 @@ double SymptomWindow::utilization_with(Symptom symptom, Role role, double second
         sum += intervals_[i].level[symptom] * intervals_[i].utilization[role];
         weight += intervals_[i].level[symptom];
     }
-    return ratio(sum, weight, 1.0);
+    return ratio(sum, weight, mean(seconds).utilization[role]);
 }
 
 double SymptomWindow::queue_growth(double seconds, bool at_once) const {

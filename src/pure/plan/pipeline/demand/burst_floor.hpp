@@ -1,0 +1,42 @@
+// No planner can meet a first jump of the load. Jumps that repeat would spend the error budget, so the
+// forecast does not go below the smallest load that would have met the budget on the bursts of the last
+// hours.
+#pragma once
+
+#include <vector>
+
+namespace dynaplan::plan::pipeline {
+
+class BurstFloor {
+public:
+    // Takes one step of the load. `foreseen` was forecast for it one start-up time earlier, and `noise` is
+    // the standard deviation of random arrivals at that load.
+    void add(double load, double foreseen, double noise, double seconds);
+    void scale(double factor);
+    // 0 unless bursts repeat.
+    [[nodiscard]] double load(double allowed_misses) const;
+
+    // A burst has shown within the last `seconds`, and recent bursts are no higher than earlier ones.
+    [[nodiscard]] bool in_usual_burst(double seconds) const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(bursts_, work_);
+    }
+
+private:
+    struct Burst {
+        double peak = 0.0;
+        double work = 0.0;   // engine-seconds that arrived before new replicas could be ready
+        double age_s = 0.0;  // since its end
+        template <class Archive>
+        void archive(Archive& a) {
+            a(peak, work, age_s);
+        }
+    };
+
+    std::vector<Burst> bursts_;  // oldest first
+    double work_ = 0.0;          // of all the load, decayed
+};
+
+}  // namespace dynaplan::plan::pipeline
