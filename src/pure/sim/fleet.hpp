@@ -49,6 +49,8 @@ public:
     void ask_traffic(Seconds window, TimePoint now);
 
     [[nodiscard]] const FleetConfig& config() const { return config_; }
+    [[nodiscard]] Mode mode() const { return config_.mode; }
+    [[nodiscard]] Gpus gpus_of(Role role) const { return Gpus{config_.role[role].engine.num_gpu}; }
     [[nodiscard]] const Scorebook& book() const { return book_; }
     // When those arrived that are not finished and certain to miss a target, in no order.
     [[nodiscard]] std::vector<TimePoint> overdue() const;
@@ -136,7 +138,6 @@ private:
     void on_fault(const Fault& fault);
     [[nodiscard]] bool faulty(const Replica& r, Fault::Kind kind) const;
     [[nodiscard]] double slowness(const Replica& r) const;
-    [[nodiscard]] Gpus gpus_of(Role role) const { return Gpus{config_.role[role].engine.num_gpu}; }
 
     FleetConfig config_;
     TimePoint now_;

@@ -2,7 +2,8 @@
 // planner, the planner's effects to the fleet. Everything between them that a runtime would do is here in its
 // simplest form: wake-ups, traffic questions, decision ids, time-outs. It checks after every step what must
 // hold in every run (check()), and keeps what scores and tests are made of.
-// Any type with `step(const Event&)` that gives a list of Effect will do for a planner.
+// Any type with `step(const Event&)` that gives a list of Effect will do for a planner, and any that Scales
+// for a fleet.
 #pragma once
 
 #include <algorithm>
@@ -25,6 +26,17 @@ template <class P>
 concept Steps = requires(P& planner, const Event& event) {
     planner.step(event).begin();
     planner.step(event).end();
+};
+
+// sim::Fleet describes these members.
+template <class F>
+concept Scales = requires(F& fleet, TimePoint now, std::vector<Event>& events, const ScaleTo& decision) {
+    fleet.next_time().has_value();
+    fleet.run_until(now, events);
+    fleet.apply(decision, now, DecisionId{});
+    fleet.ask_traffic(Seconds{}, now);
+    has_role(fleet.mode(), Role{});
+    fleet.target(Role{}) * fleet.gpus_of(Role{});
 };
 
 struct LoopLimits {
@@ -56,11 +68,10 @@ struct Breaches {
     std::int64_t budget = 0;
 };
 
-template <Steps P>
+template <Steps P, Scales F = sim::Fleet>
 class ClosedLoop {
 public:
-    ClosedLoop(P& planner, sim::Fleet& fleet, LoopLimits limits)
-        : planner_{planner}, fleet_{fleet}, limits_{limits} {}
+    ClosedLoop(P& planner, F& fleet, LoopLimits limits) : planner_{planner}, fleet_{fleet}, limits_{limits} {}
 
     void run_until(TimePoint end) {
         while (!failed_) {
@@ -180,17 +191,16 @@ private:
 
     // Never below the minimum, never over the budget, nothing without a reason.
     void check(TimePoint now, const ScaleTo& s) {
-        const sim::FleetConfig& config = fleet_.config();
         const PerRole<std::optional<Replicas>> wanted{s.prefill, s.decode};
         Gpus gpus{};
         for (const Role role : all_roles) {
             const std::string name{to_string(role)};
-            if (!has_role(config.mode, role)) {
+            if (!has_role(fleet_.mode(), role)) {
                 if (wanted[role]) violate(now, name + ": role does not exist in this mode");
                 continue;
             }
             const Replicas n = wanted[role].value_or(fleet_.target(role));
-            gpus = gpus + n * Gpus{config.role[role].engine.num_gpu};
+            gpus = gpus + n * fleet_.gpus_of(role);
             if (!wanted[role]) continue;
             if (n < limits_.minimum[role]) {
                 ++breaches_.minimum;
@@ -221,7 +231,7 @@ private:
     }
 
     P& planner_;
-    sim::Fleet& fleet_;
+    F& fleet_;
     LoopLimits limits_;
     std::vector<Event> batch_;
     std::deque<Event> answers_;  // published, refused, superseded: fed after the step that caused them

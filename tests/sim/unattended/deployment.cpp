@@ -1,0 +1,111 @@
+#include "deployment.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <numbers>
+#include <sstream>
+
+#include "core/text.hpp"
+
+namespace dynaplan::unattended {
+
+namespace {
+
+constexpr double most_replicas = 200.0;
+constexpr double usual_utilization = 0.85;  // turns a fleet's size into its load
+
+}  // namespace
+
+double between(sim::Random& random, double low, double high) { return low + (high - low) * random.uniform(); }
+
+double log_between(sim::Random& random, double low, double high) {
+    return low * std::pow(high / low, random.uniform());
+}
+
+Deployment::Deployment(std::uint64_t number) : seed{number} {
+    sim::Random random{number};
+    const double size = log_between(random, 1.0, most_replicas);
+    mode = random.chance(0.5) ? Mode::agg : Mode::disagg;
+    source = random.chance(0.2) ? Source::none : random.chance(0.5) ? Source::gateway : Source::frontend;
+    ttft_s = between(random, 1.0, 3.0);
+    itl_s = between(random, 0.025, 0.06);
+    isl = std::round(between(random, 500.0, 2500.0));
+    osl = std::round(between(random, 150.0, 400.0));
+
+    const double batch = between(random, 50.0, 160.0);  // at the ITL target
+    const double fixed_s = itl_s * between(random, 0.15, 0.3);
+    const double prompt_share = between(random, 0.15, 0.35);  // of the work
+    const double work_s = (itl_s - fixed_s) / batch * osl;    // of one request
+    if (mode == Mode::agg) {
+        speed.decode = {fixed_s, (1.0 - prompt_share) * work_s / osl, prompt_share * work_s};
+    } else {
+        speed = {{fixed_s, 0.0, 1.5 * prompt_share * work_s}, {fixed_s, work_s / osl, 0.0}};
+    }
+    // Some engines run out of slots before they reach the ITL target.
+    slots = std::round(batch * (random.chance(0.2) ? between(random, 0.6, 0.9) : between(random, 1.5, 2.5)));
+
+    double replicas_per_rps = 0.0;
+    for (const Role role : roles_in(mode)) replicas_per_rps += 1.0 / capacity(role);
+    peak_rate = usual_utilization * size / replicas_per_rps;
+    shape = static_cast<Shape>(random.bits() % 3);
+    lowest_share = shape == Shape::level ? 1.0 : between(random, 0.35, 0.7);
+    peak_at_s = between(random, 0.0, run_s);
+    ramp_s = between(random, 2.0, 6.0) * hour_s;
+
+    startup_s = log_between(random, 30.0, 300.0);
+    startup_spread = between(random, 0.0, 0.3);
+    quick_starts = random.chance(0.3) ? 0.2 : 0.0;
+    acknowledges_when_ready = random.chance(0.25);
+    fits_predictors = random.chance(0.1);
+}
+
+double Deployment::rate_at_batch(double batch) const {
+    const Speed& s = speed.decode;
+    return batch / (osl * (s.fixed_s + s.request_s * batch) + s.prompt_s * batch);
+}
+
+double Deployment::batch_at_rate(double rate) const {
+    const Speed& s = speed.decode;
+    return rate * osl * s.fixed_s / (1.0 - rate * (osl * s.request_s + s.prompt_s));
+}
+
+double Deployment::capacity(Role role) const {
+    const Speed& s = speed[role];
+    if (role == Role::prefill) return 1.0 / (s.prompt_s + s.fixed_s * isl / pass_tokens);
+    return std::min((1.0 - s.fixed_s / itl_s) / (osl * s.request_s + s.prompt_s), rate_at_batch(slots));
+}
+
+double Deployment::rate(double at_s) const {
+    const double from_peak_s = std::abs(at_s - peak_at_s);
+    const double height = shape == Shape::daily
+                              ? (1.0 + std::cos(std::numbers::pi * from_peak_s / (12.0 * hour_s))) / 2.0
+                              : std::max(0.0, 1.0 - from_peak_s / ramp_s);
+    return peak_rate * (lowest_share + (1.0 - lowest_share) * height);
+}
+
+PlannerConfig Deployment::config() const {
+    PlannerConfig c = config_of(Preset::dynaplan);
+    c.mode = mode;
+    c.ttft = Seconds{ttft_s};
+    c.itl = Seconds{itl_s};
+    c.enable_throughput_scaling = false;
+    if (!fits_predictors) c.load_predictor = LoadPredictor::constant;
+    c.max_gpu_budget = -1;
+    c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
+    return c;
+}
+
+std::string Deployment::describe() const {
+    std::ostringstream text;
+    text.precision(3);
+    text << to_string(mode) << ", " << enum_name(shape, {"level", "daily", "ramping"}) << " load of";
+    for (const Role role : roles_in(mode))
+        text << ' ' << peak_rate / capacity(role) << (role == Role::prefill ? 'P' : 'D');
+    text << " at " << peak_rate << " requests/s, reads "
+         << enum_name(source, {"engines only", "a gateway", "a frontend"}) << ", starts in "
+         << std::round(startup_s) << " s" << (acknowledges_when_ready ? ", acknowledges when ready" : "")
+         << (fits_predictors ? ", predictor auto" : "");
+    return text.str();
+}
+
+}  // namespace dynaplan::unattended

@@ -1,0 +1,77 @@
+// What a disturbed fleet shares with its twin: engines, targets, load, start-up times and metric sources.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/config.hpp"
+#include "sim/random.hpp"
+
+namespace dynaplan::unattended {
+
+inline constexpr double step_s = 5.0;  // between two scrapes, and between two ticks
+inline constexpr double minute_s = 60.0;
+inline constexpr double hour_s = 3600.0;
+inline constexpr double warm_up_s = hour_s;  // no disturbance begins earlier
+inline constexpr double run_s = 8.0 * hour_s;
+inline constexpr double pass_tokens = 8192.0;       // max_num_batched_tokens
+inline constexpr std::uint64_t seeds_per_twin = 4;  // consecutive seeds that share a deployment
+
+// Draws from a range.
+double between(sim::Random&, double low, double high);
+double log_between(sim::Random&, double low, double high);
+
+// What the planner reads besides the engines.
+enum class Source : std::uint8_t {
+    none,
+    gateway,  // its queue and rejections
+    frontend  // also the latency, which includes the wait in its queue
+};
+
+enum class Shape : std::uint8_t { level, daily, ramp };
+
+// A pass takes fixed_s, plus request_s for each request that decodes, plus its share of the prompts.
+struct Speed {
+    double fixed_s = 0.0;
+    double request_s = 0.0;
+    double prompt_s = 0.0;  // for one whole prompt; 0 on a decode engine
+};
+
+struct Deployment {
+    explicit Deployment(std::uint64_t number);
+
+    // The requests/s of a decode or aggregated replica that runs this batch, and the reverse.
+    [[nodiscard]] double rate_at_batch(double batch) const;
+    [[nodiscard]] double batch_at_rate(double rate) const;
+    // The most requests/s that a replica serves within the targets.
+    [[nodiscard]] double capacity(Role) const;
+    // The mean requests/s of the whole fleet.
+    [[nodiscard]] double rate(double at_s) const;
+    [[nodiscard]] double load(Role role, double at_s) const { return rate(at_s) / capacity(role); }
+    [[nodiscard]] PlannerConfig config() const;
+    [[nodiscard]] std::string describe() const;
+
+    std::uint64_t seed;
+    Mode mode = Mode::agg;
+    Source source = Source::none;
+    double ttft_s = 0.0;
+    double itl_s = 0.0;
+    double isl = 0.0;
+    double osl = 0.0;
+    PerRole<Speed> speed;
+    double slots = 0.0;  // max_num_seqs
+
+    Shape shape = Shape::level;
+    double peak_rate = 0.0;
+    double lowest_share = 1.0;  // of the peak rate
+    double peak_at_s = 0.0;
+    double ramp_s = 0.0;  // from the lowest rate to the peak, and again down
+
+    double startup_s = 0.0;
+    double startup_spread = 0.0;  // deviation of the logarithm
+    double quick_starts = 0.0;    // share of replicas that find their image on the node
+    bool acknowledges_when_ready = false;
+    bool fits_predictors = false;  // as by default; that triples the time of a run
+};
+
+}  // namespace dynaplan::unattended

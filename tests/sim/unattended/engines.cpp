@@ -1,0 +1,267 @@
+#include "engines.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "sim/histogram.hpp"
+
+namespace dynaplan::unattended {
+
+namespace {
+
+constexpr double patience_s = 60.0;        // of a client in an engine's queue
+constexpr double most_prompt_share = 0.8;  // of an aggregated engine's time
+constexpr double empty_batch = 0.01;       // a fluid never drains by itself
+constexpr double frozen_queue = 3.0;
+constexpr double quick_start_share = 0.2;  // of the usual start-up time
+constexpr double health_check_isl = 20.0;
+constexpr double health_check_osl = 5.0;
+
+std::int64_t whole(double count) { return count > 0.0 ? std::llround(std::max(count, 1.0)) : 0; }
+
+// A share by which an engine that gets `count` requests on average differs from the mean. `u` is in -1..1.
+// A router that follows the load halves the deviation of a Poisson process.
+double deviation(double count, double u) { return u * std::min(0.5, 0.85 / std::sqrt(count)); }
+
+}  // namespace
+
+Engines::Engines(const Deployment& deployment, Role role, std::vector<EventBody>& out)
+    : p_{deployment},
+      role_{role},
+      speed_{deployment.speed[role]},
+      out_{out},
+      noise_{sim::Random{deployment.seed}.fork(role == Role::prefill ? 2 : 3)},
+      startups_{noise_.fork(1)} {
+    if (!has_role(p_.mode, role)) return;
+    target_ = std::llround(std::ceil(1.2 * p_.load(role, 0.0)));
+    while (ready() < target_) join();
+    count_working();
+    if (role == Role::decode) batch_ = p_.batch_at_rate(p_.rate(0.0) / working_);
+}
+
+// The requests that one engine finishes in a step. Below a batch of 1, it idles in between.
+double Engines::finishing(double batch, double started) const {
+    return batch * (step_s - speed_.prompt_s * started) /
+           (p_.osl * (speed_.fixed_s + speed_.request_s * std::max(batch, 1.0)));
+}
+
+double Engines::room(double batch) const {
+    if (role_ == Role::prefill) return working_ * p_.capacity(role_) * step_s;
+    batch = std::min(batch, p_.slots);
+    const double without_prompts = finishing(batch, 0.0);
+    const double each =
+        (batch - batch_ + without_prompts) / (1.0 + without_prompts * speed_.prompt_s / step_s);
+    const double most = speed_.prompt_s > 0.0 ? most_prompt_share * step_s / speed_.prompt_s : HUGE_VAL;
+    return working_ * std::clamp(each, 0.0, most);
+}
+
+Served Engines::serve(double arrivals, double limit) {
+    Served s;
+    const double most = room(p_.slots);
+    s.started = std::min(queue_ + arrivals, most);
+    queue_ += arrivals - s.started;
+    s.gave_up = std::max(0.0, queue_ - most * patience_s / step_s);
+    queue_ -= s.gave_up;
+    limit_ = std::min(limit, p_.slots);
+    if (working_ <= 0.0) return s;
+
+    const double started = s.started / working_;
+    s.ttft_s = queue_ > 0.0 ? queue_ / most * step_s : 0.0;
+    if (role_ == Role::prefill) {
+        const PassTotals t = prefill_totals(started);
+        if (t.passes > 0.0) s.ttft_s += t.seconds / t.passes * (1.0 + t.seconds / step_s);
+        return s;
+    }
+    // The new batch x solves x + finishing(x) = held.
+    const double held = batch_ + started;
+    batch_ = held / (1.0 + finishing(1.0, started));
+    if (batch_ > 1.0) {
+        const double a = speed_.request_s;
+        const double b = speed_.fixed_s + (step_s - speed_.prompt_s * started) / p_.osl - held * a;
+        batch_ = (std::sqrt(b * b + 4.0 * a * held * speed_.fixed_s) - b) / (2.0 * a);
+    }
+    if (batch_ < empty_batch) batch_ = 0.0;
+    s.ttft_s += speed_.prompt_s + 1.5 * (speed_.fixed_s + speed_.request_s * batch_);
+    return s;
+}
+
+// Prompts share passes more often as the engine gets busy, until passes are full.
+PassTotals Engines::prefill_totals(double started) const {
+    if (started <= 0.0) return {};
+    const double work = started * speed_.prompt_s / step_s;
+    const double prompts =
+        std::min(pass_tokens / p_.isl,
+                 std::max(1.0 + work * work, started * speed_.fixed_s / step_s / std::max(1.0 - work, 1e-9)));
+    const double passes = started / prompts;
+    const double seconds = std::min(step_s, passes * speed_.fixed_s + work * step_s);
+    return {.passes = passes,
+            .seconds = seconds,
+            .requests = started,
+            .prompt_tokens = started * p_.isl,
+            .running = prompts * seconds / step_s};
+}
+
+PassTotals Engines::decode_totals(double started, double batch) const {
+    const double decodes = finishing(batch, started) * p_.osl;
+    const double passes = decodes / std::max(batch, 1.0);
+    return {.passes = passes,
+            .seconds = passes * speed_.fixed_s + decodes * speed_.request_s + started * speed_.prompt_s,
+            .requests = started,
+            .prompt_tokens = speed_.prompt_s > 0.0 ? started * p_.isl : 0.0,
+            .decodes = decodes,
+            .kv_tokens = decodes * (p_.isl + p_.osl / 2.0),
+            .running = batch};
+}
+
+PassTotals Engines::health_check_totals() const {
+    const double decodes = role_ == Role::decode ? health_check_osl - 1.0 : 0.0;
+    const double tokens = speed_.prompt_s > 0.0 ? health_check_isl : 0.0;
+    const double passes = decodes + (tokens > 0.0 ? 1.0 : 0.0);
+    return {
+        .passes = passes,
+        .seconds = passes * speed_.fixed_s + decodes * speed_.request_s + tokens / p_.isl * speed_.prompt_s,
+        .requests = 1.0,
+        .prompt_tokens = tokens,
+        .decodes = decodes,
+        .kv_tokens = decodes * health_check_isl};
+}
+
+// Engines deviate from the mean in pairs, so that their sum stays right.
+void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
+    const double engines = std::max(working_, 1.0);
+    const double started = served.started / engines;
+    const double spare =
+        std::max(0.0, role_ == Role::decode ? limit_ / std::max(batch_, empty_batch) - 1.0
+                                            : room(0.0) / std::max(served.started, 1e-9) - 1.0);
+    const bool idle = started <= 0.0 && batch_ <= 0.0;
+    double left = working_;
+    double u = 0.0;
+    double rounding = noise_.uniform();  // spreads the fractions of the queue over the engines
+    for (Engine& engine : ready_) {
+        if (engine.frozen) {
+            send(engine, {}, frozen_queue);
+            continue;
+        }
+        const bool first_of_pair = std::llround(working_ - left) % 2 == 0;
+        u = !first_of_pair ? -u : left > 1.0 ? 2.0 * noise_.uniform() - 1.0 : 0.0;
+        left -= 1.0;
+        if (idle) {
+            send(engine, health_check ? health_check_totals() : PassTotals{}, 0.0);
+            continue;
+        }
+        const double share = 1.0 + std::clamp(deviation(std::max(batch_, started), u), -spare, spare);
+        PassTotals t = role_ == Role::prefill ? prefill_totals(started * share)
+                                              : decode_totals(started * share, batch_ * share);
+        // The gauge shows one moment, unless a limit holds the batch.
+        const double moment = std::min(std::sqrt(t.running), spare * batch_) * (2.0 * noise_.uniform() - 1.0);
+        t.running = std::floor(std::max(0.0, t.running + moment) + 1e-6 + 0.999 * noise_.uniform());
+        if (t.decodes > 0.0) {
+            const double pass_s = t.seconds / t.passes;
+            sim::observe(itl, Seconds{pass_s}, t.decodes);
+            if (pass_s > p_.itl_s) served.slow_share += 1.0 / engines;
+        }
+        rounding += queue_ / engines;
+        const double queued = std::floor(rounding);
+        rounding -= queued;
+        send(engine, t, queued);
+    }
+}
+
+void Engines::send(Engine& engine, const PassTotals& t, double queued) {
+    ForwardPass mean;
+    mean.counter_id = ++engine.scrapes;
+    if (t.passes > 0.0) {
+        mean.wall_time = t.seconds / t.passes;
+        mean.scheduled.sum_prefill_tokens = whole(t.prompt_tokens / t.passes);
+        mean.scheduled.num_prefill_requests = t.prompt_tokens > 0.0 ? whole(t.requests / t.passes) : 0;
+        mean.scheduled.num_decode_requests = whole(t.decodes / t.passes);
+        mean.scheduled.sum_decode_kv_tokens = whole(t.kv_tokens / t.passes);
+    }
+    mean.queued.num_prefill_requests = whole(queued);
+    mean.queued.sum_prefill_tokens = whole(queued * p_.isl);
+    out_.emplace_back(FpmArrived{role_, {1, engine.id, 0, mean}, t});
+}
+
+EngineJoined Engines::joined(const Engine& engine) const {
+    return {role_, {engine.id, 0}, {{}, std::llround(pass_tokens), std::llround(p_.slots), {}, {}}};
+}
+
+void Engines::announce() const {
+    for (const Engine& engine : ready_) out_.emplace_back(joined(engine));
+}
+
+void Engines::join() {
+    ready_.push_back({(role_ == Role::prefill ? "p" : "d") + std::to_string(created_++)});
+    out_.emplace_back(joined(ready_.back()));
+}
+
+void Engines::leave(std::size_t index) {
+    out_.emplace_back(EngineLeft{role_, {ready_[index].id, 0}});
+    ready_.erase(ready_.begin() + static_cast<std::ptrdiff_t>(index));
+}
+
+// An engine that leaves takes its running requests along. One that joins shares those of the others.
+void Engines::count_working() {
+    const auto now = static_cast<double>(std::ranges::count(ready_, false, &Engine::frozen));
+    if (now > working_) batch_ *= working_ / now;
+    working_ = now;
+}
+
+void Engines::start_replicas(double now_s) {
+    while (ready() + std::ssize(starting_) < target_) {
+        const double share = startups_.chance(p_.quick_starts) ? quick_start_share : 1.0;
+        starting_.push_back(now_s + share * p_.startup_s * startups_.lognormal(p_.startup_spread));
+    }
+}
+
+void Engines::set_target(std::int64_t target, double now_s) {
+    target_ = target;
+    while (!starting_.empty() && ready() + std::ssize(starting_) > target_) starting_.pop_back();
+    start_replicas(now_s);
+}
+
+void Engines::reconcile(double now_s) {
+    while (ready() > target_) leave(ready_.size() - 1);
+    for (auto due = std::erase_if(starting_, [&](double at_s) { return at_s <= now_s; }); due > 0; --due)
+        join();
+    if (rolling()) {
+        const auto unavailable =
+            std::max<std::int64_t>(1, std::llround(rolling_share_ * static_cast<double>(target_)));
+        while (!ready_.empty() && ready_.front().outdated && ready() > target_ - unavailable) leave(0);
+        if (ready() == target_ && std::ranges::none_of(ready_, &Engine::outdated)) rolling_share_ = 0.0;
+    }
+    start_replicas(now_s);
+    count_working();
+    out_.emplace_back(InventoryRead{role_, Replicas{ready()}, Replicas{target_}, rolling()});
+}
+
+std::int64_t Engines::part(double share) const {
+    return std::min(ready(), whole(share * static_cast<double>(ready())));
+}
+
+std::int64_t Engines::lose(double share) {
+    const std::int64_t count = part(share);
+    for (std::int64_t i = 0; i < count; ++i) leave(0);
+    count_working();
+    return count;
+}
+
+std::int64_t Engines::freeze(double share) {
+    const std::int64_t count = part(share);
+    std::for_each_n(ready_.begin(), count, [](Engine& engine) { engine.frozen = true; });
+    count_working();
+    return count;
+}
+
+void Engines::thaw() {
+    for (Engine& engine : ready_) engine.frozen = false;
+    count_working();
+}
+
+void Engines::begin_rolling_update(double share) {
+    rolling_share_ = share;
+    for (Engine& engine : ready_) engine.outdated = true;
+}
+
+}  // namespace dynaplan::unattended

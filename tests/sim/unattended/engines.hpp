@@ -1,0 +1,89 @@
+// The replicas of one role. Requests are a fluid that a router spreads evenly over the engines that work.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/event.hpp"
+#include "deployment.hpp"
+#include "sim/random.hpp"
+
+namespace dynaplan::unattended {
+
+// What the engines did in one step.
+struct Served {
+    double started = 0.0;     // requests
+    double gave_up = 0.0;     // in the queue
+    double ttft_s = 0.0;      // the role's part of it
+    double slow_share = 0.0;  // of the requests, those on an engine that misses the ITL target
+};
+
+class Engines {
+public:
+    // Events are appended to `out`, without a time.
+    Engines(const Deployment&, Role, std::vector<EventBody>& out);
+
+    // The requests that can start in the next step if a decode engine runs at most `batch`.
+    [[nodiscard]] double room(double batch) const;
+    // Runs one step. `limit` is the batch that the gateway holds the engines at, or infinite.
+    Served serve(double arrivals, double limit);
+    // Sends each engine's totals of that step, and adds its tokens to `itl`.
+    void scrape(Served&, LatencyHistogram& itl, bool health_check);
+
+    void set_target(std::int64_t target, double now_s);
+    // Starts and stops replicas, and reports the inventory. The newest replicas go first.
+    void reconcile(double now_s);
+    void announce() const;
+
+    // These take the oldest replicas, and at least one. They return how many.
+    std::int64_t lose(double share);
+    std::int64_t freeze(double share);
+    void thaw();
+    void begin_rolling_update(double share);
+
+    [[nodiscard]] bool rolling() const { return rolling_share_ > 0.0; }
+    [[nodiscard]] std::int64_t ready() const { return std::ssize(ready_); }
+    [[nodiscard]] std::int64_t target() const { return target_; }
+    [[nodiscard]] double working() const { return working_; }
+    [[nodiscard]] double queue() const { return queue_; }
+    [[nodiscard]] double running() const { return batch_ * working_; }
+
+private:
+    struct Engine {
+        std::string id;
+        std::int64_t scrapes = 0;
+        bool frozen = false;
+        bool outdated = false;  // a rolling update will replace it
+    };
+
+    [[nodiscard]] EngineJoined joined(const Engine&) const;
+    void join();
+    void leave(std::size_t index);
+    void count_working();
+    void start_replicas(double now_s);
+    [[nodiscard]] std::int64_t part(double share) const;
+    [[nodiscard]] double finishing(double batch, double started) const;
+    [[nodiscard]] PassTotals prefill_totals(double started) const;
+    [[nodiscard]] PassTotals decode_totals(double started, double batch) const;
+    [[nodiscard]] PassTotals health_check_totals() const;
+    void send(Engine&, const PassTotals&, double queued);
+
+    const Deployment& p_;
+    Role role_;
+    Speed speed_;
+    std::vector<EventBody>& out_;
+    sim::Random noise_;
+    sim::Random startups_;
+    std::vector<Engine> ready_;     // oldest first
+    std::vector<double> starting_;  // when each will be ready, in the order of creation
+    std::int64_t target_ = 0;
+    std::int64_t created_ = 0;
+    double rolling_share_ = 0.0;
+    double working_ = 0.0;  // ready and not frozen
+    double batch_ = 0.0;    // of each
+    double limit_ = 0.0;    // of that batch in the last step
+    double queue_ = 0.0;    // of all together
+};
+
+}  // namespace dynaplan::unattended
