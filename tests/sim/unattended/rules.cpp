@@ -13,10 +13,10 @@ namespace {
 constexpr double forgetting_s = hour_s;
 constexpr double mean_factor = 1.1;  // on the twin's mean count, plus mean_extra
 constexpr double mean_extra = 1.0;
-constexpr double calm_peak_factor = 1.25;  // on the twin's highest count, plus peak_extra
-constexpr double peak_extra = 2.0;
+// On the twin's highest count, plus peak_extra.
 constexpr double usual_trial_factor = 1.5;  // larger trials may raise the mean
 constexpr double largest_trial_factor = 4.0;
+constexpr double peak_extra = 2.0;
 constexpr double trial_time_share = 0.15;  // of a lasting symptom, with waits that double
 constexpr double jump_factor = 3.0;        // the order for a sudden rise also covers its backlog
 constexpr double limit_headroom = 1.25;    // a gateway's limit rejects where an engine would only get slower
@@ -110,7 +110,7 @@ public:
 
     [[nodiscard]] double allowed_peak(Role role, std::size_t step, double twin_count) const {
         const double at_s = time_of(step);
-        double factor = std::max(calm_peak_factor, trial_factor(at_s));
+        double factor = trial_factor(at_s);
         double load = 1.0;
         for (const Disturbance& d : run_.disturbances) {
             if (!lingers(d, at_s)) continue;
@@ -120,7 +120,7 @@ public:
             if (!d.incurable())
                 factor += (d.kind == Kind::maximum && d.active(at_s) ? usual_trial_factor : d.trial) - 1.0;
         }
-        return factor * load * needed(role, at_s, twin_count) + peak_extra;
+        return std::max(factor, usual_trial_factor) * load * needed(role, at_s, twin_count) + peak_extra;
     }
 
 private:
