@@ -209,6 +209,23 @@ class SimulateProgram(unittest.TestCase):
         self.refused(*QUICK, "--dialect", "other", says="exact, vllm, sglang, trtllm")
         self.refused(*QUICK, "--fpm-only", "--traffic-counted", "2", says="excludes")
 
+    def test_a_planner_that_reads_the_frontend_cures_a_limit_per_replica_but_no_other_limit(self) -> None:
+        def row(*words: str) -> dict:
+            return self.result("constant", *QUICK, "--rate", "10", "--startup", "10", "--set", "mode=agg", *words)["rows"][0]
+
+        self.assertEqual(row("--frontend-metrics")["refused"], 0)
+        cured = row("--frontend-metrics", "--replica-limit", "6")
+        self.assertGreater(cured["attainment"], 0.8)
+        self.assertLess(cured["refused"], row("--replica-limit", "6")["refused"])
+        for limit in (("--router-limit", "6"), ("--router-limit", "6", "--router-queue", "20"), ("--quota", "5")):
+            limited = row("--frontend-metrics", *limit)
+            self.assertLess(limited["attainment"], 0.7)
+            self.assertGreater(limited["refused"], 0)
+        self.refused(*QUICK, "--router-queue", "5", says="requires --replica-limit or --router-limit")
+        self.refused(*QUICK, "--replica-limit", "0", says="--replica-limit")
+        self.refused(*QUICK, "--quota", "nan", says="quota")
+        self.refused(*QUICK, "--frontend-metrics", "--fpm-only", says="excludes")
+
     def test_router_skew_overloads_one_engine_and_the_output_gives_the_reasons(self) -> None:
         said = self.simulate("constant", *QUICK, "--rate", "20", "--router-skew", "0.9,30").stdout
         self.assertRegex(said, r"dynaplan was above target for 1[45]0 s: \w+ \d+ s")

@@ -24,6 +24,7 @@ enum class Kind : std::uint8_t {
     fault,           // index: fault that begins or ends
     reclaim,
     inventory,
+    frontend_scrape,
     acknowledge,  // index: acknowledgement
     traffic,      // index: question
     deliver,      // index: event held back

@@ -68,6 +68,11 @@ std::vector<std::string> problems(const FleetConfig& c) {
     }
     if (!(c.dialect.wall_time_share > 0.0 && c.dialect.wall_time_share <= 1.0))
         found.emplace_back("dialect: wall_time_share must be above 0 and at most 1");
+    if (c.gateway.replica_limit.value_or(1) < 1 || c.gateway.router_limit.value_or(1) < 1 ||
+        c.gateway.queue < 0)
+        found.emplace_back("gateway: limits must be at least 1, and the queue at least 0");
+    if (!(c.gateway.quota_rps.value_or(1.0) > 0.0))
+        found.emplace_back("gateway: the quota must be above 0 requests/s");
     if (c.queued_most < 1) found.emplace_back("fleet: queued_most must be at least 1");
     return found;
 }

@@ -12,6 +12,7 @@
 #include "sim/arrivals.hpp"
 #include "sim/dialect.hpp"
 #include "sim/engine.hpp"
+#include "sim/gateway.hpp"
 
 namespace dynaplan::sim {
 
@@ -109,6 +110,8 @@ struct FleetConfig {
     PerRole<RoleConfig> role;
     TrafficConfig traffic;
     Clients clients;
+    GatewayConfig gateway;
+    bool frontend_metrics = false;  // the fleet sends `latency` and `unserved` events
     Routing routing = Routing::least_backlog;
     PerRole<RouterSkew> router_skew;
     Dialect dialect;

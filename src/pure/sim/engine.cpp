@@ -256,6 +256,7 @@ ForwardPass Engine::end_pass(TimePoint now, std::vector<Request>& handed_over,
                              std::vector<Request>& finished) {
     DYNAPLAN_ASSERT(in_pass_);
     in_pass_ = false;
+    first_answered_.clear();
     steps_ += stride_;
     steady_.each_grows_by(stride_);
     if (steady_.n > 0 && steps_ >= next_end_) end_steady(now, finished);
@@ -267,7 +268,10 @@ ForwardPass Engine::end_pass(TimePoint now, std::vector<Request>& handed_over,
         r.computed += chunk_[i];
         if (chunk_[i] > 0 && r.computed == r.context()) {
             r.prefilling = false;
-            if (r.generated == 0) r.first_token = now;
+            if (r.generated == 0) {
+                r.first_token = now;
+                first_answered_.push_back(r.arrived);
+            }
             ++r.generated;
             r.last_token = now;
             const bool done = r.generated >= r.osl;

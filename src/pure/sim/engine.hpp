@@ -86,6 +86,8 @@ public:
     // The pass is over at `now`: its report, prompts that are handed over, requests whose last token came
     // out.
     ForwardPass end_pass(TimePoint now, std::vector<Request>& handed_over, std::vector<Request>& finished);
+    // When the requests arrived that got their first token in that pass.
+    [[nodiscard]] const std::vector<TimePoint>& first_answered() const { return first_answered_; }
     // A report without a pass: all zero when idle; with its queue when it has work that it does not do.
     ForwardPass heartbeat();
     // Everything that it holds, in order of admission; their KV is lost.
@@ -137,6 +139,7 @@ private:
     std::int64_t next_end_ = 0;        // no steady request ends before so many steps
     std::vector<std::int64_t> chunk_;  // tokens of this pass, beside the others
     std::int64_t kv_tokens_ = 0;       // held by running requests, those of this pass included
+    std::vector<TimePoint> first_answered_;
     Spread waiting_prompts_;
     Spread waiting_contexts_;
     std::int64_t counter_ = 0;

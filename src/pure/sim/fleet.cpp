@@ -37,6 +37,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
       router_{Random{seed}.fork(stream_router)},
       reclaims_{Random{seed}.fork(stream_reclaims)},
       arrivals_{config_.traffic, config_.start, Random{seed}.fork(stream_arrivals)},
+      gateway_{config_.gateway, config_.start},
       book_{config_.ttft, config_.itl} {
     DYNAPLAN_ASSERT(problems(config_).empty());
     for (const Role role : all_roles) {
@@ -61,6 +62,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
     if (config_.inventory_interval.count() > 0.0) {
         agenda_.put(now_ + config_.inventory_interval, Kind::inventory);
     }
+    if (config_.frontend_metrics) agenda_.put(now_ + FrontendMetrics::interval, Kind::frontend_scrape);
     schedule_reclaim();
     schedule_arrival();
 }
@@ -77,6 +79,7 @@ void Fleet::run_until(TimePoint t, std::vector<Event>& out) {
         const AgendaItem item = agenda_.take();
         now_ = item.at;
         happen(item);
+        release_from_gateway();
     }
     if (t > now_) now_ = t;
     out.insert(out.end(), std::make_move_iterator(outbox_.begin()), std::make_move_iterator(outbox_.end()));
@@ -98,6 +101,7 @@ void Fleet::happen(const AgendaItem& item) {
             break;
         case Kind::fault: on_fault(config_.faults[item.index]); break;
         case Kind::reclaim: on_reclaim(); break;
+        case Kind::frontend_scrape: scrape_frontend(); break;
         case Kind::inventory:
             for (const Role role : all_roles) {
                 if (has_role(config_.mode, role)) read_inventory(role);
@@ -155,6 +159,7 @@ void Fleet::ask_traffic(Seconds window, TimePoint now) {
 
 std::int64_t Fleet::in_flight(Role role) const {
     auto requests = static_cast<std::int64_t>(parked_[role].size());
+    if (role == entry_role()) requests += std::ssize(gateway_.queue());
     for (const std::uint32_t i : routable_[role])
         requests += slots_[i].engine.num_running() + slots_[i].engine.num_waiting();
     return requests;
@@ -171,6 +176,7 @@ std::vector<TimePoint> Fleet::overdue() const {
     for (const Role role : all_roles) {
         for (const Request& r : parked_[role]) look(r);
     }
+    for (const Request& r : gateway_.queue()) look(r);
     return arrived;
 }
 

@@ -6,8 +6,8 @@
 //   while (auto t = fleet.next_time()) { fleet.run_until(*t, events); ... fleet.apply(scale_to, *t, id); }
 //
 // Events come out in time order: joins and inventory at the start, then reports, heartbeats, inventory,
-// answers to traffic questions, acknowledgements. What it does not model: stragglers inside a batch, network
-// limits, prefix caches that fill (the hit rate is a constant of the traffic).
+// frontend metrics, answers to traffic questions, acknowledgements. What it does not model: stragglers inside
+// a batch, network limits, prefix caches that fill (the hit rate is a constant of the traffic).
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,8 @@
 #include "sim/arrivals.hpp"
 #include "sim/config.hpp"
 #include "sim/engine.hpp"
+#include "sim/frontend_metrics.hpp"
+#include "sim/gateway.hpp"
 #include "sim/random.hpp"
 #include "sim/scores.hpp"
 #include "sim/traffic_log.hpp"
@@ -103,6 +105,10 @@ private:
     void schedule_arrival();
     void on_arrival();
     void send(const Arrival& arrival, std::int64_t attempt);
+    void release_from_gateway();
+    void enter(Request r);
+    void scrape_frontend();
+    void measure_tokens(const Slot& slot, const ForwardPass& pass);
     void on_client_timeout(std::int64_t request);
     void route(Request r, Role role);
     void kick(std::uint32_t engine);
@@ -117,6 +123,8 @@ private:
     void report(Slot& slot, ForwardPass pass);
     void publish(Slot& slot, const ForwardPass& pass);
     [[nodiscard]] Role entry_role() const;
+    [[nodiscard]] std::int64_t past_gateway() const { return inside_ - std::ssize(gateway_.queue()); }
+    [[nodiscard]] std::int64_t limited_replicas() const { return serving_[roles_in(config_.mode).back()]; }
 
     // Replicas (fleet_replicas.cpp).
     std::uint32_t add_replica(Role role);
@@ -173,6 +181,8 @@ private:
     std::int64_t inside_ = 0;  // arrived and not finished
     std::int64_t sent_ = 0;
     std::int64_t lost_ = 0;
+    Gateway gateway_;
+    FrontendMetrics frontend_;
     TrafficLog log_;
     Scorebook book_;
 };

@@ -73,6 +73,7 @@ void Fleet::drain(std::uint32_t replica) {
         if (config_.departure == Departure::abrupt) {
             --inside_;
             book_.lost(request.arrived);
+            if (request.generated == 0) frontend_.failed_before_first_token();
         } else {
             route(std::move(request), entry_role());
         }

@@ -51,18 +51,28 @@ void Fleet::send(const Arrival& arrival, std::int64_t attempt) {
                         r.isl - 1);
     log_.arrived(r);
     book_.arrived(r.arrived);
-    if (inside_ >= config_.queued_most) {
+    if (inside_ >= config_.queued_most || !gateway_.accept(r, past_gateway(), limited_replicas())) {
         book_.refused(r.arrived);
+        frontend_.rejected();
         return;
     }
     ++inside_;
+    frontend_.accepted();
+}
+
+void Fleet::release_from_gateway() {
+    while (const auto r = gateway_.release(past_gateway(), limited_replicas())) enter(*r);
+}
+
+void Fleet::enter(Request r) {
     if (config_.mode == Mode::decode) {
         // Its prompt was done elsewhere, which also gave the first token.
         r.prefilling = false;
         r.computed = r.isl;
         r.generated = 1;
-        r.first_token = r.arrived;
-        r.last_token = r.arrived;
+        r.first_token = now_;
+        r.last_token = now_;
+        frontend_.first_token(now_ - r.arrived);
         if (r.osl < 2) {
             finish(r);
             return;
@@ -148,7 +158,9 @@ void Fleet::on_step_end(std::uint32_t replica) {
 void Fleet::complete_pass(std::uint32_t engine) {
     handed_over_.clear();
     finished_.clear();
-    report(slots_[engine], slots_[engine].engine.end_pass(now_, handed_over_, finished_));
+    const ForwardPass pass = slots_[engine].engine.end_pass(now_, handed_over_, finished_);
+    report(slots_[engine], pass);
+    if (config_.frontend_metrics) measure_tokens(slots_[engine], pass);
     for (Request& r : handed_over_) {
         if (config_.mode == Mode::prefill) {
             finish(r);
@@ -157,6 +169,25 @@ void Fleet::complete_pass(std::uint32_t engine) {
         }
     }
     for (const Request& r : finished_) finish(r);
+}
+
+void Fleet::measure_tokens(const Slot& slot, const ForwardPass& pass) {
+    for (const TimePoint arrived : slot.engine.first_answered()) frontend_.first_token(now_ - arrived);
+    const Replica& replica = replicas_[slot.replica];
+    const double tokens = config_.role[replica.role].engine.accept_length;  // of each request
+    frontend_.next_tokens(tokens * static_cast<double>(pass.scheduled.num_decode_requests),
+                          std::max(replica.step, Seconds{pass.wall_time}) / tokens);
+}
+
+void Fleet::scrape_frontend() {
+    PerRole<std::optional<double>> waiting;
+    for (const Role role : roles_in(config_.mode)) {
+        const std::size_t at_gateway = role == entry_role() ? gateway_.queue().size() : 0;
+        waiting[role] = static_cast<double>(parked_[role].size() + at_gateway);
+    }
+    emit(frontend_.scrape_latency());
+    emit(frontend_.scrape_unserved(waiting));
+    agenda_.put(now_ + FrontendMetrics::interval, Kind::frontend_scrape);
 }
 
 void Fleet::rest(std::uint32_t engine) {

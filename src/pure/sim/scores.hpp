@@ -40,7 +40,7 @@ struct ReplicaCount {  // one line for each change of either number
 struct Scores {
     std::int64_t arrived = 0;
     std::int64_t finished = 0;
-    std::int64_t refused = 0;  // the queue was at its bound
+    std::int64_t refused = 0;  // by the gateway, or the queue was at its bound
     std::int64_t lost = 0;     // with a replica that was taken away abruptly
     std::int64_t overdue = 0;  // not finished, and certain to miss a target
     std::int64_t cut = 0;      // longer than what an engine of the fleet holds; whole run

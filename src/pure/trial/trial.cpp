@@ -30,6 +30,7 @@ void deploy_as_dynamo(sim::FleetConfig& fleet) {
 
 sim::FleetConfig unobserved(sim::FleetConfig fleet) {
     fleet.reports = false;
+    fleet.frontend_metrics = false;
     fleet.inventory_interval = Seconds{0.0};
     return fleet;
 }

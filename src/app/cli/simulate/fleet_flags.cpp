@@ -111,6 +111,26 @@ void FleetFlags::add_to(CLI::App& simulate) {
     simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
     add_engines(simulate);
     add_faults(simulate);
+    add_gateway(simulate);
+}
+
+void FleetFlags::add_gateway(CLI::App& simulate) {
+    constexpr std::int64_t most_requests = 1'000'000;
+    sim::GatewayConfig& gateway = said_.fleet.gateway;
+    simulate
+        .add_flag("--frontend-metrics", said_.fleet.frontend_metrics,
+                  "Planners also read measured latencies, the router's queue and its rejections")
+        ->excludes("--fpm-only")
+        ->group(group);
+    add_between(simulate, "--replica-limit", gateway.replica_limit,
+                "Requests in progress that the router allows per replica", std::int64_t{1}, most_requests);
+    add_between(simulate, "--router-limit", gateway.router_limit,
+                "Requests in progress that the router allows in total", std::int64_t{1}, most_requests);
+    add_between(simulate, "--router-queue", gateway.queue,
+                "Requests that may wait for those limits; the rest is rejected (default: 0)", std::int64_t{0},
+                most_requests);
+    add_between(simulate, "--quota", gateway.quota_rps, "Requests per second above which the router rejects",
+                0.001, 1e6);
 }
 
 void FleetFlags::add_engines(CLI::App& simulate) {
@@ -189,6 +209,10 @@ Result<FleetOptions> FleetFlags::options() const {
             wrong += (wrong.empty() ? "" : "\n") + fault.error().message;
         }
     }
+    if (const auto& gateway = o.fleet.gateway;
+        gateway.queue > 0 && !gateway.replica_limit && !gateway.router_limit)
+        wrong += std::string{wrong.empty() ? "" : "\n"} +
+                 "--router-queue: requires --replica-limit or --router-limit";
     if (!wrong.empty()) return failure(wrong);
     return o;
 }

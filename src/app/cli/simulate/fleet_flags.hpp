@@ -24,6 +24,7 @@ public:
 private:
     void add_engines(CLI::App& simulate);
     void add_faults(CLI::App& simulate);
+    void add_gateway(CLI::App& simulate);
 
     FleetOptions said_;
     std::vector<double> pass_time_;
