@@ -80,6 +80,33 @@ void spread(std::vector<double>& slots, Seconds from, Seconds to, double amount)
     }
 }
 
+// For how long a request is in progress while the gateway holds replicas at `limit` requests.
+Seconds time_in_progress(const sim::FleetConfig& config, const sim::Arrival& a, std::int64_t limit) {
+    const auto isl = static_cast<double>(a.isl);
+    const auto osl = static_cast<double>(a.osl);
+    const double computed = isl * (1.0 - config.traffic.kv_hit_rate);
+    const Seconds prompt =
+        has_prefill(config.mode) ? computed * per_prompt_token(config.role.prefill.engine) : Seconds{0.0};
+    if (!has_decode(config.mode)) return prompt;
+    const sim::EngineConfig& decode = config.role.decode.engine;
+    const Batch batch{decode, isl + osl / 2.0,
+                      config.mode == Mode::agg ? prompt_time(decode, computed) / osl : Seconds{0.0}};
+    const Seconds pass = batch.pass(std::max<std::int64_t>(1, limit / decode.dp_ranks));
+    return prompt + osl * std::min<Seconds>(pass, config.itl);
+}
+
+// The replicas that a limit per replica asks for. It rejects every short peak, so only half of `use` applies.
+void raise_for_limit(std::vector<double>& busy, const sim::FleetConfig& config,
+                     std::span<const sim::Arrival> arrivals, std::int64_t limit, double use) {
+    std::vector<double> limited(busy.size());
+    for (const sim::Arrival& a : arrivals) {
+        const Seconds at = a.at - config.start;
+        spread(limited, at, at + time_in_progress(config, a, limit),
+               2.0 / (use * static_cast<double>(limit)));
+    }
+    std::ranges::transform(busy, limited, busy.begin(), [](double a, double b) { return std::max(a, b); });
+}
+
 }  // namespace
 
 Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arrivals, Seconds length,
@@ -112,6 +139,11 @@ Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arr
             const double places = batch.largest(limit) * overbooking * static_cast<double>(decode.dp_ranks);
             spread(busy_.decode, at, at + osl * pass, 1.0 / places);
         }
+    }
+    if (const auto limit = config.gateway.replica_limit) {
+        const Role last = roles_in(config.mode).back();
+        raise_for_limit(busy_[last], config, arrivals, *limit,
+                        last == Role::prefill ? use.prefill : use.decode);
     }
 }
 

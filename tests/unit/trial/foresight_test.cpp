@@ -73,3 +73,13 @@ TEST_CASE("trial: setup and seed determine the outcome; a planner breaks no rule
     CHECK(a.card.requests.arrived > 5'000);
     CHECK(a.course.stretches.size() == 60);
 }
+
+TEST_CASE("foresight: the fleet that is never short is sized for a limit per replica") {
+    for (const Mode mode : {Mode::disagg, Mode::agg, Mode::prefill}) {
+        CAPTURE(to_string(mode));
+        Setup s = waves(mode);
+        s.length = Seconds{120.0};
+        s.fleet.gateway.replica_limit = 2;
+        CHECK(never_short(s, 1).card.requests.attainment > 0.98);
+    }
+}
