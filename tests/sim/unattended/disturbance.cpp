@@ -17,14 +17,13 @@ constexpr double largest_trial = 4.0;
 constexpr double backlog_order = 3.0;  // a shortage leaves a backlog, and the order for it overshoots
 constexpr double last_end_s = run_s - 2.0 * hour_s;
 
+// A trial that would serve the rejected requests too, with some headroom.
+double trial_for(double served_share) { return std::max(usual_trial, 1.15 / served_share); }
+
 // Two of these in a run would be recurring load, which the planner may remember.
 bool makes_load_jump(const Disturbance& d) {
     return d.limits_router() || d.kind == Kind::spike || d.kind == Kind::night ||
            (d.kind == Kind::gateway_outage && d.size == 0.0);
-}
-
-bool is_gauge(const Disturbance& d) {
-    return d.kind >= Kind::stuck_gauge && d.kind <= Kind::not_finite_gauge;
 }
 
 bool conflict(const Disturbance& a, const Disturbance& b) {
@@ -32,7 +31,7 @@ bool conflict(const Disturbance& a, const Disturbance& b) {
     const auto hides = [](const Disturbance& x, const Disturbance& y) {
         return x.limits_router() && y.kind == Kind::replica_limit;
     };
-    return a.kind == b.kind || (makes_load_jump(a) && makes_load_jump(b)) || (is_gauge(a) && is_gauge(b)) ||
+    return a.kind == b.kind || (makes_load_jump(a) && makes_load_jump(b)) || (a.is_gauge() && b.is_gauge()) ||
            hides(a, b) || hides(b, a);
 }
 
@@ -63,7 +62,7 @@ private:
         for (std::uint64_t attempt = 0; attempt < kinds; ++attempt) {
             const Disturbance d =
                 one(static_cast<Kind>(static_cast<std::uint64_t>(first) + random_.bits() % kinds));
-            if (p_.source == Source::none && (is_gauge(d) || d.kind == Kind::gateway_outage)) continue;
+            if (p_.source == Source::none && (d.is_gauge() || d.kind == Kind::gateway_outage)) continue;
             if (std::ranges::any_of(drawn_, [&](const Disturbance& other) { return conflict(d, other); }))
                 continue;
             drawn_.push_back(d);
@@ -77,7 +76,7 @@ private:
             const bool lasting = random_.chance(0.8);
             d.begin_s = warm_up_s + draw(0.0, lasting ? 1.0 : 3.0) * hour_s;
             lasts(d, lasting ? 180.0 : 2.0, lasting ? 270.0 : 30.0);
-            is_gauge(d) ? size_gauge(d) : size_symptom(d);
+            d.is_gauge() ? size_gauge(d) : size_symptom(d);
         } else {
             d.begin_s = warm_up_s + draw(0.0, 3.0) * hour_s;
             size_incident(d);
@@ -103,7 +102,7 @@ private:
         d.trial = usual_trial;
         if (d.kind == Kind::quota) {
             d.size = log_between(random_, 0.02, 0.7);
-            d.trial = std::max(usual_trial, 1.15 / (1.0 - d.size));
+            d.trial = trial_for(1.0 - d.size);
         } else if (d.kind == Kind::late_requests) {
             d.size = log_between(random_, 0.03, 0.3);
         } else if (d.kind == Kind::replica_limit) {
@@ -111,10 +110,12 @@ private:
             d.need = p_.capacity(Role::decode) / p_.rate_at_batch(d.size);
         } else if (d.kind == Kind::rate_limit) {
             d.size = draw(0.4, 0.9) * lowest_rate(d);
+            d.trial = trial_for(d.size / p_.peak_rate);
         } else {
             // More replicas make passes faster, so this limit lets more requests through. That counts as a
             // need until half as many replicas again serve less than 5% more.
             d.size = std::ceil(draw(0.1, 0.3) * lowest_rate(d) * p_.osl * speed.fixed_s);
+            d.trial = largest_trial;  // it rejects most requests
             const double useful = 6.0 * d.size * (speed.request_s + speed.prompt_s / p_.osl) / speed.fixed_s;
             d.need = std::max(1.0, useful * p_.capacity(Role::decode) / lowest_rate(d));
         }
@@ -192,7 +193,7 @@ std::string Disturbance::describe() const {
                              "frozen_engines", "night", "spike", "lost_replicas", "maximum", "restart"});
     if (size != 0.0 && kind != Kind::gateway_outage) text << ' ' << size;
     if (kind == Kind::gateway_outage && size == 0.0) text << " (passes no requests)";
-    if (is_gauge(*this)) text << " (" << enum_name(gauge, {"waiting", "pending", "rejected"}) << ')';
+    if (is_gauge()) text << " (" << enum_name(gauge, {"waiting", "pending", "rejected"}) << ')';
     if (kind == Kind::flapping_gauge) text << " (every " << std::round(period_s) << " s)";
     if (queue_s > 0.0) text << " (queues " << std::round(queue_s) << " s)";
     if (role == Role::prefill) text << " (prefill)";

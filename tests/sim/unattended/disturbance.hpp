@@ -42,6 +42,9 @@ struct Disturbance {
     [[nodiscard]] bool incurable() const {
         return kind >= Kind::rate_limit && kind <= Kind::not_finite_gauge;
     }
+    [[nodiscard]] bool is_gauge() const {
+        return kind >= Kind::stuck_gauge && kind <= Kind::not_finite_gauge;
+    }
     [[nodiscard]] bool limits_router() const {
         return kind == Kind::rate_limit || kind == Kind::concurrency_limit;
     }

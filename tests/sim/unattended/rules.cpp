@@ -14,7 +14,7 @@ constexpr double forgetting_s = hour_s;
 constexpr double mean_factor = 1.1;  // on the twin's mean count, plus mean_extra
 constexpr double mean_extra = 1.0;
 // On the twin's highest count, plus peak_extra.
-constexpr double usual_trial_factor = 1.5;  // larger trials may raise the mean
+constexpr double usual_trial_factor = 1.5;
 constexpr double largest_trial_factor = 4.0;
 constexpr double peak_extra = 2.0;
 constexpr double trial_time_share = 0.15;  // of a lasting symptom, with waits that double
@@ -145,6 +145,13 @@ private:
         return std::min(factor, largest_trial_factor);
     }
 
+    // Rejections lower the need by as much as their trials add. A wrong gauge does not.
+    [[nodiscard]] double large_trial_excess(double at_s) const {
+        const auto gauge = std::ranges::find_if(run_.disturbances, &Disturbance::is_gauge);
+        if (gauge == run_.disturbances.end() || !lingers(*gauge, at_s)) return 0.0;
+        return std::max(0.0, gauge->trial - usual_trial_factor);
+    }
+
     // Whether the planner has had its hour for every change, so that only lasting symptoms are left.
     [[nodiscard]] bool settled(double at_s) const {
         return std::ranges::none_of(run_.disturbances, [&](const Disturbance& d) {
@@ -180,7 +187,7 @@ private:
     bool check_mean(const char* rule, const Span& span) {
         return std::ranges::all_of(roles_in(p_.mode), [&](Role role) {
             const double allowed = span.mean([&](std::size_t i) {
-                const double large = std::max(0.0, trial_factor(time_of(i)) - usual_trial_factor);
+                const double large = large_trial_excess(time_of(i));
                 return (mean_factor + trial_time_share * large) *
                            needed(role, time_of(i), twin_.steps[i].role[role].target) +
                        mean_extra;
