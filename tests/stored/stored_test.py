@@ -80,8 +80,10 @@ PACKED = {
     "v10-pipeline-4/fpm-disagg": Learned(1616, 157, 4, {"prefill": 172, "decode": 200}, {"prefill": 5.0, "decode": 5.0}),
     "v10-pipeline-5/scraped-agg": Learned(423, 112, 4, {"decode": 148}, {"decode": 6.0}),
     "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
+    "v10-pipeline-6-gateway/gateway-agg": Learned(279, 162, 2, {"decode": 177}, {"decode": 6.0}),
 }
 PACKED_SHA256 = {
+    "v10-pipeline-6-gateway": "7ed9fda58918452df0aeb68de32ec3d09759b3544d7d0f6a968efe90dee2bdb4",
     "v10-pipeline-6": "669ed0939b88570eaf7c67eed83bcc996e8c96b4ab548aa366657ee3d7b2da51",
     "v10-pipeline-5": "b4ac96e8e60fa65bd7e36a51b87ec8ec711f332f0440232f62aa4963d7b88c58",
     "v10-pipeline-4": "6ef3da08046ebd68f9caf90994f947c3a317450694e49d5eb8fc75e305485f92",
@@ -246,6 +248,16 @@ class Packed(WithCopy):
                     load, first_two = role["why"]["stages"]["demand"]["load"], recorded[i:2 * len(roles):len(roles)]
                     self.assertLess(min(abs(load / float(stated) - 1) for stated in first_two), 0.3)
 
+    def test_the_last_checkpoint_has_the_outcomes_and_the_schedule(self) -> None:
+        """Nearly all misses and the `schedule` event are in earlier segments. The values are those of the release."""
+        last = self.unpack("v10-pipeline-6-gateway/gateway-agg")[-1]
+        first_tick = self.replay(last)["first_t"] + 1
+        explained = json.loads(self.dynaplan("replay", last, "--explain", str(first_tick), "--json"))["explained"]
+        stages = explained["roles"]["decode"]["why"]["stages"]
+        self.assertEqual(stages["capacity"]["attainment_source"], "measured")
+        self.assertAlmostEqual(stages["capacity"]["attainment"], 0.795, delta=0.03)
+        self.assertEqual((stages["schedule"]["name"], stages["schedule"]["replicas"]), ("batch", 8))
+
 
 class Serve(WithCopy):
     def serve(self, name: str, **settings) -> Restarted:
@@ -269,6 +281,10 @@ class Serve(WithCopy):
             self.addCleanup(frontend.server_close)
             self.addCleanup(frontend.shutdown)
             config["traffic"]["scrape_urls"] = [f"http://127.0.0.1:{frontend.server_port}/metrics"]
+        if "gateway" in config:
+            gateway = FakeVllm(fault="loading")
+            self.addCleanup(gateway.close)
+            config["gateway"]["scrape_urls"] = [gateway.url]
         (folder / "planner.json").write_text(json.dumps(config))
         planner = Restarted(folder / "planner.json")
         self.addCleanup(planner.close)
@@ -290,6 +306,12 @@ class Serve(WithCopy):
         self.assertEqual(self.serve(folder.name).call("GET", "/v1/schedules")[1]["schedules"][1],
                          {"name": "launch", "source": "api", "state": "upcoming", "begin": "2990-03-01T18:00:00Z",
                           "end": "2990-03-01T20:00:00Z", "decode_min_endpoint": 4, "requests_per_second": 40.5})
+
+    def test_a_restart_keeps_a_one_off_event_beside_a_gateway(self) -> None:
+        name = "v10-pipeline-6-gateway/gateway-agg"
+        self.unpack(name)
+        launch, = (one for one in self.serve(name).call("GET", "/v1/schedules")[1]["schedules"] if one["name"] == "launch")
+        self.assertEqual((launch["begin"], launch["min_endpoint"], launch["requests_per_second"]), ("2990-03-01T18:00:00Z", 4, 40.5))
 
     def test_scraped_totals_and_named_workers_are_unchanged_and_open(self) -> None:
         journal, decisions = (path.read_bytes() for path in sorted((HERE / "scraped").iterdir()))
