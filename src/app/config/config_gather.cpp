@@ -84,6 +84,12 @@ std::string known_mistake(const std::string& name) {
 }
 
 void unknown(Origin at, bool allow_unknown, Gathered& out) {
+    // Without a space after its colon, a field's value is part of the name.
+    if (const auto colon = at.name.find(':'); colon != std::string::npos) {
+        const Row row = find_row(at.name.substr(0, colon));
+        const bool secret = row.found() && row.later == nullptr && row.list == nullptr && row.info()->secret;
+        if (secret || at.name.find('@') != std::string::npos) at.name.erase(colon + 1);
+    }
     const std::string& name = at.name = printable(at.name);
     // A file with more unknown names than this is something else, and comparing costs.
     constexpr int suggestions_max = 100;

@@ -25,6 +25,12 @@ std::string without_prefix(std::string text) {
     if (const auto bracket = text.find("] "); bracket != std::string::npos) text.erase(0, bracket + 2);
     const auto colon = text.find(": ");
     if (text.starts_with("parse error at") && colon != std::string::npos) text.erase(0, colon + 2);
+    // The input that the parser quotes may be a secret.
+    if (const auto quote = text.find("; last read: '"); quote != std::string::npos) {
+        const auto expected = text.rfind("'; expected ");
+        text.erase(quote, expected != std::string::npos && expected > quote ? expected + 1 - quote
+                                                                            : std::string::npos);
+    }
     return text;
 }
 

@@ -68,6 +68,8 @@ Result<void> check_endpoint(BusEndpoint& endpoint, bool) {
     const auto has_scheme = [&url](std::string_view s) { return url.starts_with(s) && url != s; };
     const auto address = has_scheme("tcp://") ? host_port(url.substr(6)) : std::nullopt;
     if (has_scheme("ipc://") || has_scheme("inproc://") || (address && address->port > 0)) return {};
+    if (url.find('@') != std::string::npos)
+        return failure("url must be tcp://host:port or ipc://path, without credentials");
     return failure("url must be tcp://host:port or ipc://path, not \"" + printable(url) + "\"");
 }
 

@@ -13,10 +13,15 @@ using Kind = Origin::Kind;
 
 namespace {
 
-// The URL without its path, in which "@" is allowed.
+// The URL without its path, in which "@" is allowed. If no valid address precedes the first "/", that may be
+// part of a password.
 std::string without_path(const std::string& url) {
-    const auto scheme_end = url.find("//");
-    return url.substr(0, url.find('/', scheme_end == std::string::npos ? 0 : scheme_end + 2));
+    const auto scheme_end = url.find("://");
+    if (scheme_end == std::string::npos) return url;
+    const auto begin = scheme_end + 3;
+    const std::string address = url.substr(begin, url.find('/', begin) - begin);
+    const bool valid = address.find(':') == std::string::npos || address.ends_with(']') || host_port(address);
+    return valid ? address : url;
 }
 
 bool is_header_name(std::string_view name) {
@@ -24,6 +29,11 @@ bool is_header_name(std::string_view name) {
     return !name.empty() && std::ranges::all_of(name, [&](char c) {
         return std::isalnum(static_cast<unsigned char>(c)) != 0 || symbols.find(c) != std::string_view::npos;
     });
+}
+
+// A PEM block, as it is or in base64.
+bool is_pem_content(std::string_view text) {
+    return text.find("-----BEGIN ") != std::string_view::npos || text.starts_with("LS0tLS1CRUdJT");
 }
 
 // Messages quote neither a value nor an invalid name, which may be a whole "Name: secret" line.
@@ -101,6 +111,16 @@ std::vector<Problem> login_problems(const AppConfig& c) {
     no_login("gateway.prometheus_url", without_path(c.gateway.prometheus_url.value_or("")), traffic_login);
     no_login("global_planner.url", without_path(c.global_planner.url.value_or("")),
              "global_planner.token_file");
+    // "ipc://@NAME" is an abstract socket.
+    if (const std::string broker = c.bus.broker.value_or(""); broker.find("ipc://") == std::string::npos)
+        no_login("bus.broker", broker, "tcp://HOST:PORT");
+    if (const std::string trace = c.metrics.warmup_trace.value_or(""); trace.find("://") != std::string::npos)
+        no_login("load_predictor_warmup_trace", without_path(trace), traffic_login);
+    for (const auto& [path, file] : {std::pair{"bus.tls_client_key", c.bus.tls_client_key},
+                                     std::pair{"bus.credentials_file", c.bus.credentials_file}}) {
+        if (is_pem_content(file.value_or("")))
+            problems.push_back({path, "must be the path of a file, not its content"});
+    }
 
     const auto both = [&](const std::string& one, bool has_one, const std::string& other, bool has_other) {
         if (has_one != has_other)

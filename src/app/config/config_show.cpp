@@ -57,7 +57,9 @@ Shown shown_of(const Row& row, const LoadedConfig& loaded) {
         // Text is quoted, so that any YAML reader takes it as text; numbers, switches and enumerated words
         // stand bare.
         s.yaml = info.type == FieldType::text ? dumped(s.value) : text_of(v);
-        s.secret = info.secret && !s.value.is_null();
+        // A certificate and its key are often kept in one PEM text.
+        s.secret =
+            (info.secret && !s.value.is_null()) || s.yaml.find("PRIVATE KEY-----") != std::string::npos;
     }
     if (s.secret) std::fill(s.value.begin(), s.value.end(), hidden);  // a single value is a range of one
     return s;

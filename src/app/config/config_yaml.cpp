@@ -134,6 +134,9 @@ private:
                 if (type == known) return;
             }
         }
+        // A local tag is more often a password without quotes, so it is not shown.
+        if (tag.starts_with('!'))
+            throw Refused{mark, "tags are not supported; put a value that starts with ! in quotes"};
         throw Refused{mark, "the tag " + tag + " is not supported"};
     }
 

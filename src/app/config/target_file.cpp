@@ -102,8 +102,7 @@ Result<TargetLines> parse_groups(std::string_view text) {
         const bool json = text.find('[') == text.find_first_not_of(" \t\r\n");
         if (auto yaml = parse_yaml(text); yaml || !json) root = std::move(yaml);
     }
-    // The input that the JSON parser quotes may hold credentials.
-    if (!root) return failure(root.error().message.substr(0, root.error().message.find("; last read")));
+    if (!root) return tl::unexpected{root.error()};
     if (root->kind != Node::Kind::list)
         return document_failure(std::max(root->line, 1),
                                 "expected a list, such as [{\"targets\": [\"HOST:PORT\"]}]");

@@ -8,8 +8,11 @@ Result<std::string> etcd_endpoint_url(const std::string& endpoint, const TlsOpti
     const bool has_scheme = endpoint.find("://") != std::string::npos;
     const bool certificates = !tls.certificate_authority.empty() || !tls.client_certificate.empty();
     std::string url = has_scheme ? endpoint : (certificates ? "https://" : "http://") + endpoint;
-    if (const auto parsed = parse_url(url); !parsed)
-        return failure("etcd endpoint \"" + endpoint + "\": " + parsed.error().message);
+    if (const auto parsed = parse_url(url); !parsed) {
+        const bool has_login = endpoint.find('@') != std::string::npos;
+        return failure("etcd endpoint" + (has_login ? "" : " \"" + endpoint + "\"") + ": " +
+                       parsed.error().message);
+    }
     return url;
 }
 

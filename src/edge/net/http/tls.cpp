@@ -66,6 +66,11 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
     } else if (!key.empty()) {
         context.use_private_key_file(key, ssl::context::pem, error);
     }
+    // A value that names no file may be the key itself, in another encoding.
+    if (error && !is_pem(options.client_key) && ::access(options.client_key.c_str(), F_OK) != 0)
+        return failure(
+            "TLS client key: is neither the path of an existing file nor PEM data; decode a key that is in "
+            "base64");
     if (error) return fail("client key", options.client_key);
     // OpenSSL compares the two on loading only if their keys are of one type.
     if (!options.client_key.empty() && SSL_CTX_check_private_key(context.native_handle()) != 1)

@@ -12,6 +12,9 @@ namespace {
 
 namespace ip = boost::asio::ip;
 
+constexpr const char* login_in_url =
+    "a URL must not contain a user and password; use their separate settings";
+
 std::string quoted(std::string_view text) {
     // An address is short; the message stays one line whatever was handed in.
     constexpr std::size_t shown = 120;
@@ -41,6 +44,7 @@ std::string HostPort::authority() const {
 }
 
 Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint16_t> default_port) {
+    if (text.find('@') != std::string_view::npos) return failure(login_in_url);
     const auto bad = [&](std::string_view what) {
         return failure(quoted(text) + ": " + std::string{what} +
                        "; expected an address such as 127.0.0.1:9086, [::1]:9086 or name:9086");
@@ -81,26 +85,27 @@ Result<HostPort> parse_host_port(std::string_view text, std::optional<std::uint1
 std::string Url::text() const { return (tls ? "https://" : "http://") + at.authority() + path; }
 
 Result<Url> parse_url(std::string_view text) {
+    // A password can contain "/", "?" and "#", so an "@" anywhere may end one.
+    const auto bad = [&](const std::string& what) {
+        return failure(text.find('@') == std::string_view::npos ? quoted(text) + ": " + what : login_in_url);
+    };
     Url url;
     const std::string scheme = ascii_lower(text.substr(0, text.find('/') + 2));
-    if (scheme != "http://" && scheme != "https://")
-        return failure(quoted(text) + ": must start with http:// or https://");
+    if (scheme != "http://" && scheme != "https://") return bad("must start with http:// or https://");
     url.tls = scheme == "https://";
     const std::string_view rest = text.substr(scheme.size());
     const std::size_t slash = std::min(rest.find_first_of("/?#"), rest.size());
     const std::string_view authority = rest.substr(0, slash);
     std::string_view path = rest.substr(slash);
-    if (authority.find('@') != std::string_view::npos)
-        return failure("a URL must not contain a user and password; use their separate settings");
     const auto at = parse_host_port(authority, static_cast<std::uint16_t>(url.tls ? 443 : 80));
-    if (!at) return failure(quoted(text) + ": " + at.error().message);
-    if (at->host.empty()) return failure(quoted(text) + ": missing host");
-    if (at->port == 0) return failure(quoted(text) + ": cannot connect to port 0");
+    if (!at) return bad(at.error().message);
+    if (at->host.empty()) return bad("missing host");
+    if (at->port == 0) return bad("cannot connect to port 0");
     if (path.find_first_of("?#") != std::string_view::npos)
-        return failure(quoted(text) + ": a base URL must not have a query or fragment");
+        return bad("a base URL must not have a query or fragment");
     for (const char c : path) {
         if (static_cast<unsigned char>(c) <= 0x20 || static_cast<unsigned char>(c) >= 0x7f)
-            return failure(quoted(text) + ": the path has a character that must be percent-encoded");
+            return bad("the path has a character that must be percent-encoded");
     }
     while (path.ends_with('/')) path.remove_suffix(1);
     url.at = *at;
