@@ -305,7 +305,6 @@ class Configuration(GatewayCase):
                 ({"scrape_urls": ["gateway:80"], "waiting": "a"}, "must start with http://"),
                 ({"scrape_urls": ["http://a:b@gateway.invalid"], "waiting": "a"}, "use gateway.token_file"),
                 (queried | {"waiting_query": "a", "labels": {"a": "b"}}, "gateway.labels: does not apply to queries"),
-                (queried | {"waiting": "a", "token_file": "t"}, "metric_pulling_prometheus_token_file"),
                 ({"push": True, "interval_s": 5}, "gateway.interval_s: does not apply")]:
             with self.subTest(gateway=gateway):
                 status, output = self.check(self.config(gateway))

@@ -137,5 +137,57 @@ class Messages(SecretsCase):
                 self.assertNotIn(SECRET, output)
 
 
+class GatewayPrometheus(SecretsCase):
+    login = {"metric_pulling_prometheus_token": SECRET, "traffic.headers": {"X-Tenant": SECRET},
+             "metric_pulling_prometheus_extra_query_params": {"tenant": SECRET}}
+
+    def prometheus(self, https: bool = False) -> Prometheus:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.certificate, self.key)
+        server = self.enterContext(Prometheus(tls if https else None))
+        self.addCleanup(server.shutdown)
+        return server
+
+    def serve(self, gateway: Prometheus, settings: Settings) -> Program:
+        config = self.config({**self.login, "gateway.prometheus_url": gateway.url, "gateway.waiting_query": "gateway_queue",
+                              "gateway.interval_s": 0.05, **settings})
+        planner = Program(str(PROGRAM), "serve", "--config", config)
+        self.addCleanup(planner.close)
+        return planner
+
+    def test_the_same_server_gets_the_login(self) -> None:
+        server = self.prometheus()
+        self.serve(server, {"metric_pulling_prometheus_endpoint": server.url + "/prefix"})
+        self.assertEqual(server.gateway_query().count(SECRET), 3)
+
+    def test_the_only_server_gets_the_login_with_a_warning_if_it_is_not_verified(self) -> None:
+        server = self.prometheus(https=True)
+        self.serve(server, {}).err.until("metric_pulling_prometheus_token: is sent without verifying")
+        self.assertEqual(server.gateway_query().count(SECRET), 3)
+
+    def test_another_server_gets_no_login(self) -> None:
+        url = self.prometheus().url
+        for name, source in (("metric_pulling_prometheus_endpoint", url), ("traffic.scrape_urls", [url])):
+            with self.subTest(name):
+                server = self.prometheus()
+                planner = self.serve(server, {name: source})
+                self.assertNotIn(SECRET, server.gateway_query())
+                planner.err.until("gateway.prometheus_url: .* not sent")
+                planner.stop()
+
+    def test_another_server_is_verified(self) -> None:
+        server = self.prometheus(https=True)
+        self.serve(server, {"metric_pulling_prometheus_endpoint": self.prometheus().url}).err.until("gateway: .*certificate")
+        self.assertEqual(server.requests, [])
+
+    def test_another_server_can_have_its_own_token_and_authority(self) -> None:
+        server = self.prometheus(https=True)
+        (self.folder / "token").write_text("own\n")
+        self.serve(server, {"metric_pulling_prometheus_endpoint": self.prometheus().url, "gateway.token_file": f"{self.folder}/token",
+                            "gateway.tls_ca": str(self.certificate)})
+        self.assertIn("Authorization: Bearer own\n", server.gateway_query())
+        self.assertNotIn(SECRET, server.gateway_query())
+
+
 if __name__ == "__main__":
     case_runner.run()

@@ -155,6 +155,35 @@ traffic::PrometheusOptions prometheus_of(const AppConfig& c) {
     return options;
 }
 
+// Without a traffic source, the login can only be meant for the gateway's Prometheus.
+bool gateway_shares_login(const LoadedConfig& loaded) {
+    const AppConfig& c = loaded.config;
+    return c.gateway.prometheus_url && !c.gateway.token_file &&
+           (!reads_traffic(loaded) ||
+            net::has_same_origin(*c.gateway.prometheus_url, c.metrics.pulling_endpoint));
+}
+
+traffic::PrometheusOptions gateway_prometheus_of(const LoadedConfig& loaded) {
+    const GatewayConfig& gateway = loaded.config.gateway;
+    traffic::PrometheusOptions options = prometheus_of(loaded.config);
+    if (gateway.tls_ca) options.tls.certificate_authority = *gateway.tls_ca;
+    const bool shared = gateway_shares_login(loaded);
+    options.tls.insecure = options.tls.insecure && shared && !gateway.tls_ca;
+    if (shared) return options;
+    options.headers.clear();
+    options.query_parameters.clear();
+    options.token.clear();
+    options.token_file = gateway.token_file.value_or("");
+    return options;
+}
+
+// The setting with the password or token for Prometheus; empty without one.
+std::string credential_setting(const AppConfig& c) {
+    if (c.traffic.password) return "traffic.password";
+    if (c.metrics.pulling_token_file) return "metric_pulling_prometheus_token_file";
+    return c.metrics.pulling_token ? "metric_pulling_prometheus_token" : "";
+}
+
 Result<std::unique_ptr<port::TrafficSource>> open(boost::asio::io_context& io, const AppConfig& c,
                                                   const traffic::SeriesSelector::Wanted& series,
                                                   const port::Clock& clock) {
@@ -274,6 +303,30 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
     return problems;
 }
 
+std::vector<std::string> traffic_warnings(const LoadedConfig& loaded) {
+    const AppConfig& c = loaded.config;
+    const auto is_unverified = [](const std::string& url, const net::TlsOptions& tls) {
+        return tls.insecure && net::parse_url(url).value_or(net::Url{}).tls;
+    };
+    const std::string credential = credential_setting(c);
+    const std::string gateway = c.gateway.prometheus_url.value_or("");
+    std::vector<std::string> warnings;
+    if (!credential.empty() && (is_unverified(c.metrics.pulling_endpoint, tls_of(c.metrics)) ||
+                                is_unverified(gateway, gateway_prometheus_of(loaded).tls)))
+        warnings.push_back(credential +
+                           ": is sent without verifying the server's certificate; set "
+                           "metric_pulling_prometheus_ssl_verify: true");
+    const bool has_login =
+        !credential.empty() || !c.traffic.headers.empty() || !c.metrics.pulling_query_params.empty();
+    if (has_login && !gateway.empty() && !c.gateway.token_file && !gateway_shares_login(loaded))
+        warnings.emplace_back(
+            "gateway.prometheus_url: the credentials, headers and query parameters of the traffic source are "
+            "not sent, "
+            "because metric_pulling_prometheus_endpoint names another server; if this one needs a token, set "
+            "gateway.token_file");
+    return warnings;
+}
+
 Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
     const AppConfig& c = loaded.config;
     if (const auto token = load_credentials({"gateway", c.gateway.tls_ca, c.gateway.token_file}); !token)
@@ -300,7 +353,7 @@ Result<LiveTraffic> open_traffic(boost::asio::io_context& io, const LoadedConfig
     auto frontend = open_frontend(io, loaded, parts);
     if (!frontend) return failure("traffic: " + frontend.error().message);
     out.frontend = view_of(std::move(*frontend));
-    auto gateway = open_gateway(io, loaded.config, prometheus_of(loaded.config), parts.clock, parts.service);
+    auto gateway = open_gateway(io, loaded.config, gateway_prometheus_of(loaded), parts.clock, parts.service);
     if (!gateway) return failure("gateway: " + gateway.error().message);
     out.gateway = view_of(std::move(gateway->source));
     out.push = std::move(gateway->push);

@@ -24,6 +24,8 @@ namespace dynaplan::app {
 
 // What the configuration asks for and no source of traffic can tell, one line each.
 std::vector<std::string> traffic_problems(const AppConfig&);
+// Credentials that go to an unverified server, or that are withheld from one.
+std::vector<std::string> traffic_warnings(const LoadedConfig&);
 // Loads the CA bundles and the gateway's token as open_traffic() would, without connecting.
 Result<void> check_traffic_certificates(const LoadedConfig&);
 

@@ -37,10 +37,7 @@ std::string_view gateway_conflict(const std::string& path, const GatewayConfig& 
         return path.ends_with("_query") ? "requires gateway.prometheus_url instead of gateway.scrape_urls"
                                         : "";
     }
-    if (path == "gateway.token_file" || path == "gateway.tls_ca")
-        return "applies only to gateway.scrape_urls; for Prometheus, set "
-               "metric_pulling_prometheus_token_file "
-               "or metric_pulling_prometheus_ca_bundle";
+    if (path == "gateway.token_file" || path == "gateway.tls_ca") return "";
     if (!g.has_queries() || path.ends_with("_query") || path == "gateway.prometheus_url" ||
         path == "gateway.interval_s")
         return "";
@@ -60,8 +57,9 @@ std::vector<AppField> gateway_rows() {
             "picker of the Gateway API Inference Extension. See docs/guides/gateways.md."),
         row_of<AppConfig, section, &G::prometheus_url>(
             "gateway", "prometheus_url", {},
-            "Prometheus to query instead of gateway.scrape_urls. It uses the token, TLS and login settings "
-            "of metric_pulling_prometheus_endpoint."),
+            "Prometheus to query instead of gateway.scrape_urls. It uses the login and TLS settings of "
+            "metric_pulling_prometheus_endpoint only if it has the same scheme, host and port, or if there "
+            "is no traffic source."),
         row_of<AppConfig, section, &G::push>(
             "gateway", "push", {}, "Accept the figures at POST /v1/gateway instead of reading them."),
         row_of<AppConfig, section, &G::interval>(
@@ -69,9 +67,12 @@ std::vector<AppField> gateway_rows() {
             "Time between readings. A request wakes a fleet at zero at the next reading."),
         row_of<AppConfig, section, &G::token_file>(
             "gateway", "token_file", {},
-            "File with a bearer token for gateway.scrape_urls. Changes apply without a restart."),
+            "File with a bearer token for gateway.scrape_urls or gateway.prometheus_url. Changes apply "
+            "without a restart."),
         row_of<AppConfig, section, &G::tls_ca>(
-            "gateway", "tls_ca", {}, "CA bundle for verifying gateway.scrape_urls. null: the system's CAs."),
+            "gateway", "tls_ca", {},
+            "CA bundle for verifying gateway.scrape_urls or gateway.prometheus_url. null: the system's CAs, "
+            "or metric_pulling_prometheus_ca_bundle for Prometheus."),
         row_of<AppConfig, section, &G::waiting>(
             "gateway", "waiting", {},
             "Gauge of the requests that wait in the gateway and have not reached an engine, as a series "

@@ -50,12 +50,6 @@ Result<traffic::HistoryQuery> history_query_of(const HistoryRequest& request) {
     return query;
 }
 
-bool has_same_origin(const std::string& a, const std::string& b) {
-    const auto first = net::parse_url(a);
-    const auto second = net::parse_url(b);
-    return first && second && first->tls == second->tls && first->at == second->at;
-}
-
 Result<void> add_endpoint_settings(traffic::RangeServer& server, const AppConfig& config) {
     const MetricsConfig& metrics = config.metrics;
     server.verify_tls = metrics.pulling_ssl_verify || metrics.pulling_ca_bundle;
@@ -206,7 +200,7 @@ TraceResult<RequestFiles> read_prometheus_history(const HistoryRequest& request,
     const auto query = request.reader.validate().and_then([&] { return history_query_of(request); });
     if (!query) return tl::unexpected{TraceError{query.error(), false}};
     const MetricsConfig& metrics = config.metrics;
-    const bool configured_server = has_same_origin(request.source, metrics.pulling_endpoint);
+    const bool configured_server = net::has_same_origin(request.source, metrics.pulling_endpoint);
     const bool withheld = !configured_server &&
                           (metrics.pulling_token || metrics.pulling_token_file || config.traffic.username ||
                            !config.traffic.headers.empty() || !metrics.pulling_query_params.empty());

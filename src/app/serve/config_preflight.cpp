@@ -113,12 +113,7 @@ private:
         }
         if (const auto tls = check_traffic_certificates(loaded_); !tls)
             refuse(Scope::this_host, tls.error().message, cannot_open);
-        const MetricsConfig& metrics = config_.metrics;
-        if (config_.traffic.password && metrics.pulling_endpoint.starts_with("https://") &&
-            !metrics.pulling_ssl_verify && !metrics.pulling_ca_bundle)
-            warn(
-                "traffic.password: is sent without verifying the server's certificate; set "
-                "metric_pulling_prometheus_ssl_verify: true");
+        for (const std::string& warning : traffic_warnings(loaded_)) warn(warning);
     }
 
     void check_scrape() {

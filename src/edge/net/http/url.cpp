@@ -113,6 +113,12 @@ Result<Url> parse_url(std::string_view text) {
     return url;
 }
 
+bool has_same_origin(std::string_view a, std::string_view b) {
+    const auto first = parse_url(a);
+    const auto second = parse_url(b);
+    return first && second && first->tls == second->tls && first->at == second->at;
+}
+
 bool is_loopback(std::string_view host) {
     if (host == "localhost") return true;
     boost::system::error_code error;

@@ -43,6 +43,9 @@ struct Url {
 // Query and fragment are refused: this is a base that paths are appended to.
 Result<Url> parse_url(std::string_view text);
 
+// Are both valid, with the same scheme, host and port?
+bool has_same_origin(std::string_view a, std::string_view b);
+
 // Is this the address of this machine's loopback: 127.0.0.0/8, ::1, or the name localhost?
 bool is_loopback(std::string_view host);
 
