@@ -226,10 +226,8 @@ void add_roles(Exposition& out, const runtime::Service& service) {
             out.sample(startup->count(), {{"role", to_string(role)}});
     }
     out.gauge("dynaplan_forecast_span_seconds", "Forecast horizon of throughput scaling.");
-    if (planner.config().enable_throughput_scaling) {
-        const auto startup = std::max(planner.startup(Role::prefill), planner.startup(Role::decode));
-        out.sample(plan::forecast_span(planner.config(), startup).count());
-    }
+    if (planner.config().enable_throughput_scaling)
+        out.sample(plan::forecast_span(planner.config(), planner.planned_startup()).count());
     const std::vector<Hold> holds = service.holds();
     out.gauge("dynaplan_maximum_replicas", "Configured maximum replicas, if the role has one.");
     for (const Role role : all_roles) {

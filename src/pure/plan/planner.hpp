@@ -78,6 +78,7 @@ public:
     [[nodiscard]] const PerRole<std::optional<Replicas>>& without_budget() const { return without_budget_; }
     // Measured from a published decision to the replica that is ready; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return guard_.startup(role); }
+    [[nodiscard]] std::optional<Seconds> planned_startup() const { return guard_.planned_startup(); }
     // Reports that entered the models, since the start of the state.
     [[nodiscard]] std::int64_t observed(Role role) const { return observed_[role]; }
     // What the fleet's operator said last, unless reports show that he has changed it since without a new

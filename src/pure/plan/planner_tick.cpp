@@ -79,6 +79,8 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     std::erase_if(schedule_.ranges,
                   [&](const ScheduleRange& range) { return range.end <= now + schedule_.clock_offset; });
     input.schedule = &schedule_;
+    input.startup = guard_.planned_startup();
+    if (pipeline_) input.startup_expected = guard_.schedule_startup();
     if (due.load || pipeline_)
         input.fpm = FpmSnapshot{tracker_.reported(Role::prefill), tracker_.reported(Role::decode)};
     PerRole<RolePlan> plans;
@@ -88,7 +90,6 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (pipeline_) guard_.await_counts(input.restraint[role], now);
         if (!pipeline_) add_patience(role, guard_, config(), input);
         plans[role] = plan_of(role, input.restraint[role]);
-        input.startup = std::max(input.startup, guard_.startup(role));
         if (const std::int64_t workers = tracker_.workers(role); workers > 0) {
             const auto engines = static_cast<double>(tracker_.reported(role).size());
             input.ranks[role] = engines / static_cast<double>(workers);
@@ -114,8 +115,8 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (!pipeline_) remember_tick(role, guard_, config(), tick, result);
         diagnostics.ready[role] = input.worker_counts->ready[role];
         diagnostics.expected[role] = input.worker_counts->expected[role];
+        diagnostics.startup = std::max(diagnostics.startup, guard_.startup(role));
     }
-    diagnostics.startup = input.startup;
     if (result.scale_down_window || input.startup)
         diagnostics.shrink_after = result.scale_down_window.value_or(shrink_after(input.startup));
     if (result.scale_to) propose(result, diagnostics);

@@ -109,9 +109,11 @@ std::vector<Field> pipeline_rows() {
                                  {.unit = "percent", .minimum = 1, .maximum = 100, .while_running = true},
                                  "Largest share of a role's replicas to remove per minute. One replica per "
                                  "minute is always allowed."),
-        row<&C::startup_time>(
-            "", "startup_time_s", {.unit = "s", .minimum = 0, .maximum = day_s, .while_running = true},
-            "Expected time from a decision to a ready replica. Used until a startup has been measured."),
+        row<&C::startup_time>("", "startup_time_s",
+                              {.unit = "s", .minimum = 0, .maximum = day_s, .while_running = true},
+                              "Expected time from a decision to a ready replica. Only longer measurements "
+                              "replace it until 3 starts have been measured. A value other than the default "
+                              "is also the shortest lead time of a schedule."),
     };
 }
 

@@ -106,8 +106,8 @@ std::vector<Field> knowledge_rules() {
             "always. always also delays scale-downs after a scale-up and keeps 10% headroom over the highest "
             "recent forecast. The window is the startup time, clamped to between 10 and 60 minutes."),
         rule<&P::guard_deadline>("guard_deadline_s",
-                                 "Timeout of the scaling guard. auto: 3 times the measured startup time and "
-                                 "at least 600 s, or 1800 s before the first measurement.",
+                                 "Timeout of the scaling guard. auto: 3 times the startup time and "
+                                 "at least 600 s, or at least 1800 s before the first measurement.",
                                  {.unit = "s", .minimum = 0, .maximum = 24 * hour_s, .zero_word = "auto"}),
         rule<&P::scale_down_check>(
             "scale_down_check",

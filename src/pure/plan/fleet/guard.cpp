@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/algorithm_choice.hpp"
+
 namespace dynaplan::plan {
 
 namespace {
@@ -15,6 +17,7 @@ constexpr Seconds acknowledgement_wait{1800.0};
 
 Guard::Guard(const PlannerConfig& c)
     : mode_{c.mode},
+      classic_{!uses_pipeline(c)},
       always_{c.policy.scaling_guard == ScalingGuard::always},
       engine_silent_{c.policy.engine_silent},
       averages_window_{c.policy.averages_window},
@@ -26,9 +29,10 @@ Guard::Guard(const PlannerConfig& c)
 void Guard::reconfigure(const PlannerConfig& c, TimePoint now) {
     for (const Role role : all_roles) {
         if (c.paused[role] && !paused_[role]) roles_[role].paused_at = now;
-        fleet(role).set_deadline(c.policy.guard_deadline);
+        fleet(role).configure({c.policy.guard_deadline, c.startup_time, classic_});
     }
     paused_ = c.paused;
+    startup_time_ = c.startup_time;
 }
 
 void Guard::note(Cause& cause, std::optional<Reason> reason, TimePoint now) {
@@ -75,6 +79,8 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
         // A worker that counts though it never reported has not shown when it started.
         const bool told = listed() && !inventory.ready;
         s.fleet.startup().counted(told ? std::min(ready, workers.reported) : ready, !heard_again, now);
+        // Replay compares the classic policy's state with checkpoints of releases that stored no more.
+        if (classic_) s.fleet.startup().keep_latest_only();
     }
     // The new survivors have not shown anything yet.
     if (s.looked && ready != s.ready) s.changed_at = s.no_room_at = s.not_ample_at = now;
@@ -172,6 +178,24 @@ void Guard::await_counts(Restraint& r, TimePoint now) const {
     if (!uncounted || !concluded_ || listed() || r.frozen || now >= settled_at_ + first_reports) return;
     r.closed = Reason::engines_missing;
     r.frozen = true;
+}
+
+std::optional<Seconds> Guard::planned_startup() const {
+    std::optional<Seconds> longest;
+    std::size_t starts = 0;
+    for (const Role role : roles_in(mode_)) {
+        const StartupMeter& meter = fleet(role).startup();
+        longest = std::max(longest, classic_ ? meter.measured() : meter.high());
+        starts += meter.recent_starts();
+    }
+    if (classic_ || !longest || starts >= StartupMeter::convincing_starts) return longest;
+    return std::max(*longest, startup_time_);
+}
+
+// The default setting is an assumption. Any other value is the operator's statement about the slowest start.
+Seconds Guard::schedule_startup() const {
+    const Seconds planned = planned_startup().value_or(startup_time_);
+    return startup_time_ == PlannerConfig{}.startup_time ? planned : std::max(planned, startup_time_);
 }
 
 // A queue that built up while replicas started is worked off before it may ask for more of them.

@@ -105,6 +105,10 @@ public:
 
     // Measured start-up time of the role.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return fleet(role).startup().measured(); }
+    // The start-up time that the policy plans with, for the slowest role. Empty until one has been measured.
+    [[nodiscard]] std::optional<Seconds> planned_startup() const;
+    // How long before a scheduled range its replicas must be ordered.
+    [[nodiscard]] Seconds schedule_startup() const;
 
 private:
     using Cause = std::optional<std::pair<Reason, TimePoint>>;  // of a hold, and since when
@@ -134,11 +138,13 @@ private:
     void sync_open(TimePoint at);
 
     Mode mode_;
+    bool classic_;
     bool always_;
     Seconds engine_silent_;
     Seconds averages_window_;
     bool tolerant_;
     PerRole<bool> paused_;
+    Seconds startup_time_{};
     PerRole<RoleState> roles_;
     std::vector<OpenDecision> open_;       // oldest first
     std::optional<DecisionId> concluded_;  // the last decision whose outcome was applied

@@ -189,9 +189,11 @@ std::optional<TimePoint> RoleFleet::changing_since() const {
 Replicas RoleFleet::last_size(TimePoint now) const { return now < served_at_ + memory ? served_ : none; }
 
 Seconds RoleFleet::deadline() const {
-    if (configured_deadline_ > Seconds{0.0}) return configured_deadline_;
-    const std::optional<Seconds> measured = startup_.measured();
-    return measured ? std::max(deadline_startups * *measured, deadline_least) : deadline_unmeasured;
+    if (settings_.deadline > Seconds{0.0}) return settings_.deadline;
+    const std::optional<Seconds> measured = settings_.classic ? startup_.measured() : startup_.high();
+    const Seconds stated = settings_.classic ? Seconds{0.0} : settings_.startup_time;
+    return std::max(deadline_startups * std::max(measured.value_or(stated), stated),
+                    measured ? deadline_least : deadline_unmeasured);
 }
 
 }  // namespace dynaplan::plan

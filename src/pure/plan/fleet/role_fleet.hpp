@@ -44,8 +44,13 @@ public:
     // How long an inventory may lag behind an acknowledged decision.
     static constexpr Seconds inventory_lag{30.0};
 
-    // 0 derives the deadline from the measured start-up time.
-    void set_deadline(Seconds deadline) { configured_deadline_ = deadline; }
+    struct Settings {
+        Seconds deadline{0.0};  // 0: derived from the start-up time
+        Seconds startup_time{0.0};
+        bool classic =
+            true;  // keeps the accounting that the journals of the classic policy were written with
+    };
+    void configure(const Settings& settings) { settings_ = settings; }
 
     void take(const InventoryRead&, TimePoint now);
     // Sets or clears the target of the newest unacknowledged decision.
@@ -108,7 +113,7 @@ private:
     void follow_goal(TimePoint at);
     bool follow_ready(Replicas ready, TimePoint now);
 
-    Seconds configured_deadline_{0.0};
+    Settings settings_;
     Inventory inventory_;
     std::optional<Gpus> gpus_;           // per replica
     std::optional<std::int64_t> watts_;  // per replica

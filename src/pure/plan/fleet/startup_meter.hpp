@@ -3,6 +3,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -14,6 +16,9 @@ namespace dynaplan::plan {
 
 class StartupMeter {
 public:
+    // Fewer starts may all have been lucky, as on a node that has the image.
+    static constexpr std::size_t convincing_starts = 3;
+
     // Times never go back. A lower count takes back what was ordered above it.
     void ordered(Replicas target, Replicas ready, TimePoint at) {
         TimePoint since = at;
@@ -26,16 +31,32 @@ public:
     }
     // `started` is false where the count rose because engines are heard again.
     void counted(Replicas ready, bool started, TimePoint now) {
+        // Orders that complete together are one start, as long as the oldest.
+        if (started && !open_.empty() && open_.front().first <= ready) remember(waiting(now));
         while (!open_.empty() && open_.front().first <= ready) {
-            if (started) measured_ = std::min(now - open_.front().second, most());
+            if (started) measured_ = std::min(now - open_.front().second, most(measured_));
             open_.erase(open_.begin());
         }
+    }
+    void keep_latest_only() {
+        if (measured_) recent_.assign(convincing_starts, *measured_);
     }
     void forget_orders() { open_.clear(); }
     [[nodiscard]] Replicas highest_order() const { return open_.empty() ? Replicas{0} : open_.back().first; }
 
     // Of the latest replicas that started; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> measured() const { return measured_; }
+    // The time to plan with: the 90th percentile of the recent starts. A slow start counts at once, and until
+    // enough quicker ones have followed it.
+    [[nodiscard]] std::optional<Seconds> high() const {
+        if (recent_.empty()) return std::nullopt;
+        std::vector<Seconds> sorted = recent_;
+        std::ranges::sort(sorted, std::greater{});
+        const auto newest =
+            recent_.end() - static_cast<std::ptrdiff_t>(std::min(convincing_starts, recent_.size()));
+        return std::max(sorted[sorted.size() / starts_per_outlier], *std::max_element(newest, recent_.end()));
+    }
+    [[nodiscard]] std::size_t recent_starts() const { return recent_.size(); }
     // How long the oldest order has been waiting.
     [[nodiscard]] Seconds waiting(TimePoint now) const {
         return open_.empty() ? Seconds{0.0} : now - open_.front().second;
@@ -44,19 +65,30 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(open_, measured_);
+        a.added(recent_);
+        if constexpr (Archive::reading) {  // earlier releases planned with their last measurement
+            if (recent_.empty()) keep_latest_only();
+        }
     }
 
 private:
     // Replicas that waited for a free node for an hour say little about the next ones.
-    [[nodiscard]] Seconds most() const {
+    [[nodiscard]] static Seconds most(std::optional<Seconds> known) {
         constexpr double jump = 4.0;
         constexpr Seconds least{600.0};
-        return measured_ ? std::max(jump * *measured_, least)
-                         : Seconds{std::numeric_limits<double>::infinity()};
+        return known ? std::max(jump * *known, least) : Seconds{std::numeric_limits<double>::infinity()};
+    }
+    void remember(Seconds time) {
+        recent_.push_back(std::min(time, most(high())));
+        if (recent_.size() > starts_kept) recent_.erase(recent_.begin());
     }
     static constexpr std::size_t open_most = 64;
-    std::vector<std::pair<Replicas, TimePoint>> open_;  // counts and times rise
+    static constexpr std::size_t starts_kept =
+        16;  // very likely includes a kind of start that occurs one time in five
+    static constexpr std::size_t starts_per_outlier = 10;  // gives the 90th percentile
+    std::vector<std::pair<Replicas, TimePoint>> open_;     // counts and times rise
     std::optional<Seconds> measured_;
+    std::vector<Seconds> recent_;  // oldest first
 };
 
 }  // namespace dynaplan::plan

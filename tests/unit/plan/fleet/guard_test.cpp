@@ -64,7 +64,9 @@ TEST_SUITE("unit") {
     }
 
     TEST_CASE("guard: half an hour while nothing is measured, then three start-ups, at least ten minutes") {
-        Guard g = settled(1);
+        PlannerConfig c = config();
+        c.policy.algorithm = Algorithm::classic;
+        Guard g = settled(1, c);
         publish(g, 0, 2, 60.0);
         acknowledge(g, 0, 60.0);
         CHECK(g.restraint(Role::decode, at_seconds(61.0)).deadline == at_seconds(60.0 + 1800.0));
