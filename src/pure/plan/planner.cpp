@@ -104,6 +104,7 @@ void Planner::take(const FpmArrived& e) {
         return;
     }
     const Tracker::Report seen = tracker_.observe(e.role, e.fpm, now_);
+    if (seen.first) guard_.fleet(e.role).heard_new_engine(now_);
     if (config().policy.algorithm != Algorithm::classic)
         seen.engine->pass.queued = canonical_queue(kind_of(config().mode, e.role), e.fpm.pass.queued);
     if (seen.repeated) {

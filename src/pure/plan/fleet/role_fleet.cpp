@@ -13,6 +13,11 @@ constexpr Seconds memory{3600.0};
 // Workers that fall silent together drop out of the count over several ticks.
 constexpr Seconds fading{15.0};
 constexpr Replicas none{0};
+// A scheduler may report a rolling update this long after its first replicas have gone.
+constexpr Seconds rollout_notice{10.0};
+// Kubernetes replaces a quarter of the replicas at a time by default. A larger loss does not wait for that
+// report.
+constexpr std::int64_t rollout_steps = 4;
 
 // Subtracts as much as possible of `count` from `pool`, and leaves the rest in `count`.
 void deduct(Replicas& pool, Replicas& count) {
@@ -24,6 +29,7 @@ void deduct(Replicas& pool, Replicas& count) {
 }  // namespace
 
 void RoleFleet::take(const InventoryRead& read, TimePoint now) {
+    if (!settings_.classic && (inventory_.rolling || read.rolling)) rolled_at_ = now;
     inventory_ = {read.ready, read.expected, read.rolling, now};
     const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
     if (read.gpus || withdrawn) gpus_ = read.gpus;
@@ -36,7 +42,7 @@ void RoleFleet::set_open(std::optional<Replicas> target, TimePoint at) {
     if (std::exchange(open_, target) == target) return;
     open_confirmed_ = false;
     // Beside unavailable replicas, the ready count does not show which one started.
-    if (target && ready_ && lost() + overdue(at) == none) {
+    if (target && ready_ && lost() + replaced_ + overdue(at) == none) {
         startup_.ordered(*target, *ready_, at);
     } else if (target) {
         startup_.forget_orders();
@@ -91,6 +97,7 @@ bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
     follow_goal(now);
     const bool grew = follow_ready(complete ? ready : std::max(ready, this->ready()), now);
 
+    replaced_ = awaits_replacements(now) ? std::min(replaced_, lost_) : none;
     rolling_since_ = inventory_.rolling ? std::optional{rolling_since_.value_or(now)} : std::nullopt;
     // Extra workers may be draining or part of a surge. If they stay, someone else has scaled the role up.
     if (!goal_ || ready_ <= goal_) {
@@ -121,7 +128,7 @@ bool RoleFleet::reconcile(Replicas ready, bool complete, TimePoint now) {
 void RoleFleet::write_off_unavailable(TimePoint now) {
     if (!accepted_ || open_) return;
     goal_ = accepted_ = *accepted_ - lost() - overdue(now);
-    lost_ = none;
+    lost_ = replaced_;
     std::erase_if(starting_, [&](const auto& order) { return now >= order.second + deadline(); });
     if (accepted_ == none) goal_ = accepted_ = std::nullopt;
 }
@@ -155,6 +162,10 @@ void RoleFleet::follow_goal(TimePoint at) {
 bool RoleFleet::follow_ready(Replicas ready, TimePoint now) {
     const bool rose = std::exchange(ready_, ready) < ready;
     if (unaccounted() > none) {
+        if (!settings_.classic) {
+            replaced_ = replaced_ + unaccounted();
+            replaced_at_ = now;
+        }
         lost_ = lost_ + unaccounted();
         lost_at_ = now;
         startup_.forget_orders();
@@ -165,9 +176,24 @@ bool RoleFleet::follow_ready(Replicas ready, TimePoint now) {
         if (now < since + deadline()) deduct(count, started);
     }
     for (auto& order : starting_) deduct(order.first, started);
+    replaced_ = replaced_ - std::clamp(started, none, std::max(none, replaced_));
     deduct(lost_, started);
     std::erase_if(starting_, [](const auto& order) { return order.first == none; });
     return grew;
+}
+
+// An inventory stops showing an update once the last old replica has gone, before the new ones are ready.
+// If the update makes no progress for a whole deadline, its missing replicas are lost after all.
+bool RoleFleet::awaits_replacements(TimePoint now) const {
+    if (settings_.classic) return false;
+    if (inventory_.rolling || rolled_at_ >= replaced_at_ - inventory_lag)
+        return now < replaced_at_ + deadline();
+    const bool like_a_step = (replaced_.count() - 1) * rollout_steps < goal_.value_or(none).count();
+    return like_a_step && (inventory_.ready || inventory_.expected) && now < replaced_at_ + rollout_notice;
+}
+
+void RoleFleet::heard_new_engine(TimePoint now) {
+    if (inventory_.rolling && replaced_ > none) replaced_at_ = now;
 }
 
 Replicas RoleFleet::overdue(TimePoint now) const {

@@ -65,6 +65,8 @@ public:
     // `complete` is false while workers may run unheard. Returns true if new capacity became ready, or was
     // heard for the first time.
     bool reconcile(Replicas ready, bool complete, TimePoint now);
+    // A rolling update can replace a worker without a visible change of the ready count.
+    void heard_new_engine(TimePoint now);
     // Without an inventory, an unavailable replica may have been removed on purpose. This assumes that it
     // was, so that it can be ordered again.
     void write_off_unavailable(TimePoint now);
@@ -74,7 +76,10 @@ public:
     [[nodiscard]] Replicas ready() const { return ready_.value_or(Replicas{0}); }
     [[nodiscard]] Replicas starting(TimePoint now) const { return missing() - lost() - overdue(now); }
     [[nodiscard]] Replicas overdue(TimePoint now) const;
-    [[nodiscard]] Replicas lost() const { return std::min(lost_, missing()); }
+    // Without those that a rolling update is replacing, which count as starting.
+    [[nodiscard]] Replicas lost() const {
+        return std::max(Replicas{0}, std::min(lost_, missing()) - replaced_);
+    }
     // The lost replicas, once they have been lost for longer than the deadline.
     [[nodiscard]] Replicas long_lost(TimePoint now) const {
         return now >= lost_at_ + deadline() ? lost() : Replicas{0};
@@ -102,6 +107,7 @@ public:
         a(inventory_, gpus_, watts_, open_, open_confirmed_, accepted_, accepted_at_, goal_, goal_at_, ready_,
           starting_, lost_, lost_at_, draining_since_, rolling_since_, ready_peak_, served_, served_at_,
           startup_, watched_since_);
+        a.added(replaced_, replaced_at_, rolled_at_);
     }
 
 private:
@@ -112,6 +118,7 @@ private:
     [[nodiscard]] Replicas unaccounted() const;
     void follow_goal(TimePoint at);
     bool follow_ready(Replicas ready, TimePoint now);
+    [[nodiscard]] bool awaits_replacements(TimePoint now) const;
 
     Settings settings_;
     Inventory inventory_;
@@ -135,6 +142,9 @@ private:
     TimePoint served_at_{};
     StartupMeter startup_;
     TimePoint watched_since_{};
+    Replicas replaced_{};                 // the part of lost_ that a rolling update has taken away
+    TimePoint replaced_at_{};             // when that update last made progress
+    std::optional<TimePoint> rolled_at_;  // until when the inventory showed an update
 };
 
 }  // namespace dynaplan::plan

@@ -93,7 +93,8 @@ Tracker::Report Tracker::observe(Role role, const Fpm& fpm, TimePoint now) {
     RoleEngines& r = roles_[role];
     const std::uint32_t index = index_of(role, fpm.worker_id, fpm.dp_rank);
     Entry& entry = r.entries[index];
-    if (entry.position == not_reported) {
+    const bool first = entry.position == not_reported;
+    if (first) {
         entry.position = static_cast<std::uint32_t>(r.reported.size());
         EngineObservation& e = r.reported.emplace_back();
         e.engine = static_cast<EngineIndex>(index);
@@ -109,7 +110,7 @@ Tracker::Report Tracker::observe(Role role, const Fpm& fpm, TimePoint now) {
     e.heard_at = now;
     if (!repeated && makes_progress(fpm.pass)) e.advanced_at = now;
     e.pass = fpm.pass;
-    return {&e, repeated};
+    return {&e, repeated, first};
 }
 
 void Tracker::forget_joined() {

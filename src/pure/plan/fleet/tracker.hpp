@@ -27,6 +27,7 @@ public:
     struct Report {
         EngineObservation* engine = nullptr;  // valid until the next change of the list
         bool repeated = false;                // has the counter_id of the last message
+        bool first = false;
     };
 
     // `counts_from`: when its worker is among those that joined, if it has not reported before. Of an engine
