@@ -150,6 +150,8 @@ std::string StoredState::policy_name(const Planner& planner) {
 }
 
 std::string StoredState::write(Planner& planner) {
+    // Replay compares the classic policy's state with checkpoints of releases that never reused an index.
+    if (!planner.pipeline_) planner.tracker_.renumber_workers();
     StateWriter head;
     head.plain(state_version);
     head.text(policy_name(planner));

@@ -279,8 +279,15 @@ void Dialect::forget(EngineIndex index) {
     if (find(index) == nullptr) return;
     Engine& e = engines_[number_of(index)];
     set_queue(e, {});
-    workers_[number_of(e.worker)].ranks -= 1.0;
+    Worker& worker = workers_[number_of(e.worker)];
+    worker.ranks -= 1.0;
+    if (worker.ranks <= 0.0) worker = {};  // another worker will get its index
     e = {};
+    std::size_t used = 0;
+    for (const Engine& other : engines_) {
+        if (other.known) used = std::max<std::size_t>(used, number_of(other.worker) + 1);
+    }
+    workers_.resize(used);
 }
 
 void Dialect::resume() {

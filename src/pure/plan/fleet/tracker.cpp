@@ -20,10 +20,74 @@ bool makes_progress(const ForwardPass& pass) {
 }  // namespace
 
 WorkerIndex Tracker::intern(const std::string& worker_id) {
-    const auto next = static_cast<std::uint32_t>(worker_names_.size());
-    const auto [place, fresh] = workers_.try_emplace(worker_id, next);
-    if (fresh) worker_names_.push_back(worker_id);
-    return static_cast<WorkerIndex>(place->second);
+    const auto [place, fresh] = workers_.try_emplace(worker_id);
+    Name& name = place->second;
+    if (fresh) {
+        if (free_workers_.empty()) {
+            name.index = static_cast<std::uint32_t>(worker_names_.size());
+            worker_names_.emplace_back();
+        } else {
+            name.index = free_workers_.extract(free_workers_.begin()).value();
+        }
+        worker_names_[name.index] = worker_id;
+    }
+    ++name.engines;
+    return static_cast<WorkerIndex>(name.index);
+}
+
+void Tracker::release(const std::string& worker_id) {
+    const auto place = workers_.find(worker_id);
+    if (--place->second.engines > 0) return;
+    free_name(place->second.index);
+    workers_.erase(place);
+}
+
+void Tracker::free_name(std::uint32_t index) {
+    worker_names_[index].clear();
+    free_workers_.insert(index);
+    while (!free_workers_.empty() && *free_workers_.rbegin() + 1 == worker_names_.size()) {
+        free_workers_.erase(std::prev(free_workers_.end()));
+        worker_names_.pop_back();
+    }
+}
+
+void Tracker::renumber_workers() {
+    workers_.clear();
+    worker_names_.clear();
+    free_workers_.clear();
+    for (const Role role : all_roles) {
+        RoleEngines& r = roles_[role];
+        r.ranks.clear();
+        r.workers = 0;
+        for (Entry& e : r.entries) {
+            if (!e.known) continue;
+            e.worker = intern(e.key.worker_id);
+            if (e.position == not_reported) continue;
+            r.reported[e.position].worker = e.worker;
+            count_rank(r, e.worker);
+        }
+    }
+}
+
+// Earlier releases also stored the names of workers that had left.
+bool Tracker::restore_names() {
+    workers_.clear();
+    free_workers_.clear();
+    std::vector<bool> used(worker_names_.size());
+    for (const Role role : all_roles) {
+        for (const Entry& e : roles_[role].entries) {
+            if (!e.known) continue;
+            const std::uint32_t index = number_of(e.worker);
+            Name& name = workers_.try_emplace(e.key.worker_id, Name{index}).first->second;
+            if (name.index != index || worker_names_[index] != e.key.worker_id) return false;
+            ++name.engines;
+            used[index] = true;
+        }
+    }
+    for (auto index = static_cast<std::uint32_t>(used.size()); index-- > 0;) {
+        if (!used[index]) free_name(index);
+    }
+    return true;
 }
 
 std::uint32_t Tracker::index_of(Role role, const std::string& worker_id, std::int64_t dp_rank) {
@@ -61,6 +125,7 @@ std::optional<EngineIndex> Tracker::leave(Role role, const EngineKey& key) {
     const std::uint32_t position = gone.position;
     const auto engine = static_cast<EngineIndex>(*index);
     r.free.push_back(engine);
+    release(gone.key.worker_id);
     if (position != not_reported) {
         if (--r.ranks[number_of(gone.worker)] == 0) --r.workers;
         r.reported.erase(r.reported.begin() + position);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,6 +48,9 @@ public:
     void forget_joined();
     // All that there are have joined: the engines of other workers leave.
     void keep_joined(const Gone&);
+    // Numbers the workers in the order of their engines, whichever have come and gone. Nobody else may keep a
+    // WorkerIndex.
+    void renumber_workers();
 
     [[nodiscard]] std::span<const EngineObservation> reported(Role role) const {
         return roles_[role].reported;
@@ -76,11 +80,10 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(worker_names_);
-        if constexpr (Archive::reading) {
-            workers_.clear();
-            for (std::uint32_t i = 0; i < worker_names_.size(); ++i) workers_.emplace(worker_names_[i], i);
-        }
         for (const Role role : all_roles) archive_role(a, roles_[role]);
+        if constexpr (Archive::reading) {
+            if (!a.ok() || !restore_names()) a.fail();
+        }
     }
 
 private:
@@ -97,6 +100,10 @@ private:
         void archive(Archive& a) {
             a(known, joined, counts_from, key, worker, position, capabilities);
         }
+    };
+    struct Name {
+        std::uint32_t index = 0;
+        std::size_t engines = 0;  // of both roles
     };
     struct RoleEngines {
         KeyTable table;  // of the known entries
@@ -115,7 +122,11 @@ private:
         });
     }
     std::uint32_t index_of(Role, const std::string& worker_id, std::int64_t dp_rank);
+    // Each engine holds its worker's name, from intern() to release().
     WorkerIndex intern(const std::string&);
+    void release(const std::string&);
+    void free_name(std::uint32_t index);
+    bool restore_names();
     void leave_if(Role, const std::function<bool(const Entry&)>&, const Gone&);
     static void count_rank(RoleEngines&, WorkerIndex);
 
@@ -150,7 +161,8 @@ private:
     bool restore_table(RoleEngines&) const;
 
     PerRole<RoleEngines> roles_;
-    std::unordered_map<std::string, std::uint32_t> workers_;
+    std::unordered_map<std::string, Name> workers_;
+    std::set<std::uint32_t> free_workers_;  // the lowest is used first, so that the list of names can shrink
     std::vector<std::string> worker_names_;
 };
 

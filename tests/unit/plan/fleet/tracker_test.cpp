@@ -182,3 +182,71 @@ TEST_SUITE("unit") {
         }
     }
 }
+
+namespace {
+
+std::string stored(Tracker& tracker) {
+    StateWriter out;
+    out(tracker);
+    return out.take();
+}
+
+}  // namespace
+
+TEST_CASE("tracker: a worker's name goes with its last engine") {
+    Tracker t;
+    t.observe(Role::decode, report("0", 1), at_seconds(1.0));
+    for (int i = 1; i <= 1000; ++i) {
+        CHECK(number_of(
+                  t.observe(Role::decode, report(std::to_string(i), 1), at_seconds(1.0)).engine->worker) < 2);
+        t.leave(Role::decode, {std::to_string(i - 1), 0});
+    }
+    CHECK(stored(t).size() < 1000);
+    CHECK(t.workers(Role::decode) == 1);
+}
+
+TEST_CASE("tracker: a name stays while any rank or role has it, also across a checkpoint") {
+    Tracker before;
+    before.join(Role::decode, {"left", 0}, {});
+    before.join(Role::prefill, {"a", 0}, {});
+    const WorkerIndex a = before.observe(Role::decode, report("a", 1), at_seconds(1.0)).engine->worker;
+    before.leave(Role::decode, {"left", 0});
+    const std::string bytes = stored(before);
+    CHECK(bytes.find("left") == std::string::npos);
+    Tracker t;
+    StateReader in{bytes};
+    in(t);
+    REQUIRE(in.at_end());
+    t.leave(Role::decode, {"a", 0});
+    CHECK(number_of(t.observe(Role::decode, report("b", 1), at_seconds(2.0)).engine->worker) == 0);
+    CHECK(t.observe(Role::decode, report("c", 1), at_seconds(2.0)).engine->worker != a);
+    CHECK(t.observe(Role::decode, report("a", 1, 0.01, 1), at_seconds(2.0)).engine->worker == a);
+}
+
+TEST_CASE("tracker: the unused names in an earlier release's checkpoint are dropped") {
+    Tracker empty;
+    const std::string without_names = stored(empty);
+    StateWriter out;
+    out(std::vector<std::string>{"a", "b"});
+    const std::string bytes = out.take() + without_names.substr(sizeof(std::uint64_t));
+    Tracker t;
+    StateReader in{bytes};
+    in(t);
+    REQUIRE(in.at_end());
+    CHECK(stored(t) == without_names);
+}
+
+TEST_CASE("tracker: renumbered workers are stored alike, whichever indices they had") {
+    Tracker fresh;
+    Tracker used;
+    used.join(Role::prefill, {"b", 0}, {});
+    fresh.join(Role::prefill, {"a", 0}, {});
+    for (Tracker* t : {&fresh, &used}) {
+        for (const char* worker : {"a", "b"}) t->observe(Role::decode, report(worker, 1), at_seconds(1.0));
+        t->leave(Role::prefill, {t == &used ? "b" : "a", 0});
+    }
+    REQUIRE(stored(used) != stored(fresh));
+    used.renumber_workers();
+    CHECK(stored(used) == stored(fresh));
+    CHECK(used.workers(Role::decode) == 2);
+}
