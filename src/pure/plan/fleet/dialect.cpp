@@ -13,6 +13,9 @@ constexpr double shortest_pass_s = 1e-6;
 constexpr double longest_pass_s = 600.0;
 constexpr Seconds idle_after{5.0};  // heartbeats for this long are no longer one long pass
 constexpr double delivery_jitter_s = 2.0;
+constexpr double relay_memory_s =
+    2.0;                             // of reported passes; after that, a relay has stopped dropping reports
+constexpr double catching_up = 0.5;  // of its pass time; a report that follows sooner was waiting to be read
 constexpr double continuous_batch = 4.0;      // this many requests do not all finish in the same pass
 constexpr std::int64_t round_prompt = 128;    // a multiple of this is a benchmark prompt, not a remainder
 constexpr double most_chunks = 64.0;          // of one prompt
@@ -48,18 +51,37 @@ std::optional<double> growth_of(const model::PassShape& before, const model::Pas
     return (after.kv - before.kv) / after.batch;
 }
 
+// Reports that come faster than their passes ran are the late ones of a pause. Once a report does not, the
+// rest of the pause had reports that a relay dropped and did not count. Returns those seconds.
+double settle_pause(Dialect::Engine& e, double seconds, double elapsed) {
+    if (elapsed >= catching_up * seconds) return std::exchange(e.paused, 0.0);
+    const double made_up = std::min(e.paused, seconds - elapsed);
+    e.paused -= made_up;
+    e.unexplained += made_up;
+    return 0.0;
+}
+
 // Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
-// reports was busy throughout, even if a relay renumbered the reports that it let through.
-double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed,
-                 double overhead) {
-    if (facts.seconds <= 0.0 || !e.baseline) return 1.0;
+// reports was busy throughout. `adjacent`: no pass can lie between this report and the last.
+double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed, double overhead,
+                 bool adjacent) {
+    if (facts.seconds <= 0.0 || !e.baseline) {
+        e.paused = 0.0;
+        return 1.0;
+    }
+    const double dropped = settle_pause(e, facts.seconds, elapsed / overhead);
     e.unexplained += elapsed / overhead;
     const double fitting = e.unexplained / facts.seconds;
-    const bool thinned = stayed_busy(e, facts) && fitting >= 2.0;
-    double weight = std::max(1.0, thinned ? fitting : std::min(fitting, reports));
+    const bool thinned = stayed_busy(e, facts) && fitting >= 2.0 && !adjacent;
+    // A pause counts at once if the counter shows the loss, or if most reports have lately been dropped.
+    const bool lost = thinned && (reports > 1.0 || e.dropped_s + dropped > facts.seconds);
+    double weight = std::max(1.0, lost ? fitting : std::min(fitting, reports));
+    if (thinned && !lost) e.paused += e.unexplained - facts.seconds;
+    e.dropped_s =
+        std::clamp(e.dropped_s + dropped + (lost ? weight - 2.0 : -1.0) * facts.seconds, 0.0, relay_memory_s);
     if (fitting < 1.0) weight = std::clamp(fitting + 1.0 + delivery_jitter_s / facts.seconds, 0.0, 1.0);
     e.unexplained = std::min(e.unexplained - weight * facts.seconds, reports > 1.0 ? elapsed : 0.0);
-    return weight;
+    return (adjacent ? std::min(weight, 1.0) : weight) + dropped / facts.seconds;
 }
 
 PassFacts mean_pass(const PassTotals& t) {
@@ -128,6 +150,7 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
     PassFacts facts;
     facts.shape = model::PassShape::of(pass.scheduled);
     if (facts.shape.empty()) {
+        e.paused = 0.0;
         // After lost reports the old queue may well have been served.
         const bool heartbeat = pass.wall_time <= 0.0 && reports <= 1.0;
         if (heartbeat && queue.empty()) queue = e.queue;
@@ -139,24 +162,25 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         e.unexplained = std::min(e.unexplained + elapsed, e.missed > 0.0 ? silent_after_.count() : 0.0);
     } else {
         if (pass.wall_time > 0.0) facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass_s);
-        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed, overhead());
         const bool consecutive = e.baseline && reports <= 1.0;
         const std::optional<double> growth = consecutive ? growth_of(e.last, facts.shape) : std::nullopt;
         // These prove that no pass lies between two reports, even if a relay renumbers them.
         const bool next_chunk = consecutive && facts.shape.has_prefill() && e.last.has_prefill() &&
                                 static_cast<double>(pass.scheduled.sum_prefill_kv_tokens) == e.last_context &&
                                 is_full(e.last);
-        if (growth == 1.0 || next_chunk) facts.weight = std::min(facts.weight, 1.0);
+        const double paused_before = e.paused;
+        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed, overhead(),
+                                 growth == 1.0 || next_chunk);
+        const bool single = facts.weight <= 1.0 && e.paused <= paused_before;
         if (growth && elapsed < 2.0 * overhead() * facts.seconds && !e.last.has_prefill())
             count_accepted(*growth, 1.0);
         if (kind_ == EngineKind::decode) {
-            facts.counted = consecutive && facts.weight <= 1.0;
+            facts.counted = consecutive && single;
             facts.started = count_admissions(e.last, facts.shape);
         } else if (facts.shape.has_prefill()) {
             count_prompts(e, pass.scheduled, consecutive, facts);
         }
-        const bool speculated =
-            growth >= 1.0 && growth <= most_tokens_per_pass && accept_length() && facts.weight <= 1.0;
+        const bool speculated = growth >= 1.0 && growth <= most_tokens_per_pass && accept_length() && single;
         if (facts.seconds > 0.0 && (growth == 1.0 || next_chunk || speculated)) {
             const double kept = std::max(0.0, 1.0 - facts.seconds / overhead_window_s);
             spacing_s_ =

@@ -9,6 +9,7 @@
 // - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
 // - With speculative decoding, the KV tokens of a request grow by its accept length in each pass.
 // - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
+// - A pause without such a gap means late reports if they then catch up, and otherwise renumbered ones.
 // - A scraped engine reports totals, which stand for that many passes of the mean shape.
 #pragma once
 
@@ -80,10 +81,13 @@ public:
         model::PassShape last;  // the last pass; empty once the engine is idle
         double last_context = 0.0;
         Backlog queue;
+        double paused = 0.0;     // busy seconds whose reports may still come
+        double dropped_s = 0.0;  // by how much the dropped passes have lately exceeded the reported ones
         template <class Archive>
         void archive(Archive& a) {
             a(known, baseline, worker, counter, heard_at, passed_at, unexplained, missed, last, last_context,
               queue);
+            a.added(paused, dropped_s);
         }
     };
 

@@ -115,3 +115,30 @@ TEST_CASE("dialect: tokens accepted by speculative decoding are no admissions") 
     for (int i = 0; i < 1000; ++i) started += w.report(0.01, {0, 0, 0.0, 0, 10, 20'000 + 30 * i}).started;
     CHECK(started < 30.0);
 }
+
+TEST_CASE("dialect: a pause in the reports of a busy engine counts once") {
+    Worker w{EngineKind::decode};
+    int n = 0;
+    // A pass of 50 ms whose report comes `after` the previous one. Requests replace each other in each pass.
+    const auto pass = [&](double after) {
+        w.now += after - 0.05;
+        return w.report(0.05, {0, 0, 0.0, 0, 100, 150'000 + 1000 * (++n % 2)}).weight;
+    };
+    pass(0.05);
+    SUBCASE("if they are read late") {
+        for (int stall = 0; stall < 3; ++stall) {
+            CHECK(pass(3.0) == doctest::Approx(1.0));
+            for (int late = 1; late < 60; ++late) CHECK(pass(0.0) == doctest::Approx(1.0));
+            CHECK(pass(0.05) == doctest::Approx(1.0));
+        }
+    }
+    SUBCASE("if a relay has dropped and renumbered them") {
+        CHECK(pass(0.5) + pass(0.5) == doctest::Approx(20.0));
+        for (int i = 0; i < 20; ++i) CHECK(pass(0.5) == doctest::Approx(10.0));
+    }
+    SUBCASE("if some are late and the others lost") {
+        double passes = pass(3.0);
+        for (int late = 0; late < 20; ++late) passes += pass(0.0);
+        CHECK(passes + pass(0.05) == doctest::Approx(61.0));
+    }
+}
