@@ -28,6 +28,8 @@ constexpr double most_tokens_per_pass = 8.0;
 constexpr double speculating = 1.15;      // tokens per pass; less is noise
 constexpr double accept_window = 2000.0;  // passes
 constexpr double accept_evidence = 200.0;
+constexpr double limit_evidence =
+    10.0;  // limited passes in a period; fewer may be cancelled requests or cache hits
 constexpr double cache_in_use = 0.02;
 constexpr double assumed_pass_tokens = 2048.0;  // the smallest default of the scraped engines
 constexpr double full_mean_share = 0.5;  // of the token limit; many passes behind such a mean were full
@@ -173,7 +175,7 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
                                  growth == 1.0 || next_chunk);
         const bool single = facts.weight <= 1.0 && e.paused <= paused_before;
         if (growth && elapsed < 2.0 * overhead() * facts.seconds && !e.last.has_prefill())
-            count_accepted(*growth, 1.0);
+            count_accepted(*growth, 1.0, facts.shape.batch);
         if (kind_ == EngineKind::decode) {
             facts.counted = consecutive && single;
             facts.started = count_admissions(e.last, facts.shape);
@@ -207,7 +209,7 @@ PassFacts Dialect::read(const EngineObservation& report, const PassTotals& total
     // The load during a silence has already been inferred from the other engines.
     if (elapsed > silent_after_) facts.weight /= std::max(1.0, elapsed.count());
     if (facts.shape.batch > 0.0)
-        count_accepted(std::min(totals.accept_length, most_tokens_per_pass), facts.weight);
+        count_accepted(std::min(totals.accept_length, most_tokens_per_pass), facts.weight, facts.shape.batch);
     const double size = facts.shape.tokens + facts.shape.batch;
     largest_pass_ = pass_tokens > 0.0 ? pass_tokens : assumed_pass_tokens;
     facts.full = size >= full_mean_share * largest_pass_;
@@ -246,6 +248,8 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
     const double left_behind = e.last.has_prefill() ? e.last_context : 0.0;
     largest_pass_ = std::max(largest_pass_, size);
     largest_recent_ = std::max(largest_recent_, size);
+    const bool left_prompts = e.queue.prompts > static_cast<double>(s.num_prefill_requests);
+    if (consecutive && (left_prompts || (context > 0.0 && context == left_behind))) limited_passes_ += 1.0;
     reports_context_ = reports_context_ || context > 0.0;
     if (consecutive) cache_hit_share_ += smoothing * ((context > left_behind ? 1.0 : 0.0) - cache_hit_share_);
 
@@ -278,11 +282,14 @@ double Dialect::count_admissions(const model::PassShape& before, const model::Pa
 }
 
 // A request that replaces another one moves the growth either way. A range that is symmetric around 1 keeps
-// that from looking like speculation.
-void Dialect::count_accepted(double growth, double passes) {
+// that from looking like speculation. A pass with fewer requests than usual counts for less.
+void Dialect::count_accepted(double growth, double passes, double batch) {
     if (std::abs(growth - 1.0) >= most_tokens_per_pass) return;
-    accept_passes_ = std::min(accept_passes_ + passes, accept_window);
-    tokens_per_pass_ += (growth - tokens_per_pass_) / std::max(1.0, accept_passes_ / passes);
+    const double weight = passes * batch / std::max(batch, accept_batch_);
+    accept_passes_ = std::min(accept_passes_ + weight, accept_window);
+    const double samples = std::max(1.0, accept_passes_ / weight);
+    tokens_per_pass_ += (growth - tokens_per_pass_) / samples;
+    accept_batch_ += (batch - accept_batch_) / samples;
 }
 
 std::optional<double> Dialect::accept_length() const {
@@ -290,9 +297,10 @@ std::optional<double> Dialect::accept_length() const {
     return tokens_per_pass_;
 }
 
+// Passes that took all the work there was say nothing about the limit.
 void Dialect::expire() {
-    accept_passes_ /= 2.0;
-    if (largest_recent_ > 0.0) largest_pass_ = std::exchange(largest_recent_, 0.0);
+    if (limited_passes_ >= limit_evidence) largest_pass_ = largest_recent_;
+    limited_passes_ = largest_recent_ = 0.0;
 }
 
 void Dialect::drop_queue(EngineIndex index) {

@@ -121,16 +121,16 @@ public:
     [[nodiscard]] double overhead() const;
     // The tokens that a request gains in a pass, if the engines decode speculatively.
     [[nodiscard]] std::optional<double> accept_length() const;
-    // Ages the accept length, and forgets the largest pass unless it came after the previous call.
+    // Ends a period. If its passes often left prompts waiting, the largest of them replaces the largest pass.
     void expire();
-    // The largest recent pass with prefill, in tokens. Model cards often overstate it.
+    // The largest pass with prefill, in tokens. Model cards often overstate it.
     [[nodiscard]] double largest_pass() const { return largest_pass_; }
 
     template <class Archive>
     void archive(Archive& a) {
         a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_, spacing_s_,
           reported_s_, tokens_per_pass_);
-        a.added(accept_passes_, largest_recent_);
+        a.added(accept_passes_, largest_recent_, limited_passes_, accept_batch_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
                 if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
@@ -153,7 +153,7 @@ private:
     void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
     [[nodiscard]] double count_admissions(const model::PassShape& before,
                                           const model::PassShape& after) const;
-    void count_accepted(double growth, double passes);
+    void count_accepted(double growth, double passes, double batch);
     [[nodiscard]] bool is_full(const model::PassShape&) const;
 
     EngineKind kind_;
@@ -169,6 +169,8 @@ private:
     double tokens_per_pass_ = 1.0;  // per request; more with speculative decoding
     double accept_passes_ = 0.0;    // behind that mean
     double largest_recent_ = 0.0;
+    double limited_passes_ = 0.0;  // of this period: they could not take all prompt tokens that waited
+    double accept_batch_ = 0.0;    // mean batch of the passes behind tokens_per_pass_
 };
 
 }  // namespace dynaplan::plan

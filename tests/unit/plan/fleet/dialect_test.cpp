@@ -142,3 +142,38 @@ TEST_CASE("dialect: a pause in the reports of a busy engine counts once") {
         CHECK(passes + pass(0.05) == doctest::Approx(61.0));
     }
 }
+
+TEST_CASE("dialect: only passes that leave work behind lower the largest pass") {
+    Worker w{EngineKind::prefill};
+    w.prompt(8192, 0);
+    w.dialect.expire();
+    double expected = 2048.0;
+    SUBCASE("small requests") {
+        for (int i = 0; i < 1000; ++i) w.report(0.1, {1, 200}, {i % 2, 200 * (i % 2)});
+        expected = 8192.0;
+    }
+    SUBCASE("smaller chunks") {
+        for (int i = 0; i < 30; ++i) w.prompt(2048, 2048 * (i % 3));
+    }
+    SUBCASE("a queue") {
+        for (int i = 0; i < 30; ++i) w.report(0.1, {2, 2048}, {5, 5000});
+    }
+    w.dialect.expire();
+    CHECK(w.dialect.largest_pass() == expected);
+}
+
+TEST_CASE("dialect: the accept length follows the requests, not the time") {
+    Worker w{EngineKind::decode};
+    const auto decode = [&](std::int64_t passes, std::int64_t batch, std::int64_t accepted) {
+        for (std::int64_t i = 0; i < passes; ++i)
+            w.report(0.01, {0, 0, 0.0, 0, batch, batch * (100 + accepted * i)});
+    };
+    decode(3000, 50, 3);
+    for (int check = 0; check < 1000; ++check) {
+        decode(5, 1, 1);
+        w.dialect.expire();
+    }
+    CHECK(w.dialect.accept_length() > 2.8);
+    decode(6000, 50, 1);
+    CHECK_FALSE(w.dialect.accept_length());
+}
