@@ -179,6 +179,14 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         if (kind_ == EngineKind::decode) {
             facts.counted = consecutive && single;
             facts.started = count_admissions(e.last, facts.shape);
+            if (facts.counted && e.last.batch > 0.0 &&
+                growth != 0.0) {  // unchanged KV tokens show no balance
+                const bool balanced =
+                    growth && (tokens_per_pass_ > speculating ? facts.started <= 0.0 : growth == 1.0);
+                facts.started += hidden_.take(
+                    {facts.shape.batch, facts.shape.batch - e.last.batch, facts.started, balanced},
+                    static_cast<double>(engines_.size()));
+            }
         } else if (facts.shape.has_prefill()) {
             count_prompts(e, pass.scheduled, consecutive, facts);
         }

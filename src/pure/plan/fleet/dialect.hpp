@@ -20,6 +20,7 @@
 #include "core/pass_totals.hpp"
 #include "core/tick.hpp"
 #include "model/pass_fit.hpp"
+#include "plan/fleet/hidden_admissions.hpp"
 
 namespace dynaplan::plan {
 
@@ -130,7 +131,7 @@ public:
     void archive(Archive& a) {
         a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_, spacing_s_,
           reported_s_, tokens_per_pass_);
-        a.added(accept_passes_, largest_recent_, limited_passes_, accept_batch_);
+        a.added(accept_passes_, largest_recent_, limited_passes_, accept_batch_, hidden_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
                 if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
@@ -171,6 +172,7 @@ private:
     double largest_recent_ = 0.0;
     double limited_passes_ = 0.0;  // of this period: they could not take all prompt tokens that waited
     double accept_batch_ = 0.0;    // mean batch of the passes behind tokens_per_pass_
+    HiddenAdmissions hidden_;
 };
 
 }  // namespace dynaplan::plan

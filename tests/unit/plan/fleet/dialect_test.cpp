@@ -1,5 +1,10 @@
 #include "plan/fleet/dialect.hpp"
 
+#include <algorithm>
+#include <cmath>
+#include <random>
+#include <vector>
+
 #include <doctest/doctest.h>
 
 using namespace dynaplan;
@@ -176,4 +181,64 @@ TEST_CASE("dialect: the accept length follows the requests, not the time") {
     CHECK(w.dialect.accept_length() > 2.8);
     decode(6000, 50, 1);
     CHECK_FALSE(w.dialect.accept_length());
+}
+
+namespace {
+
+// The admissions that the dialect counts, over the true ones. Groups of requests arrive at random, and each
+// request goes to the engine with the fewest.
+double counted_share(double requests_per_pass, int group, std::uint32_t engines) {
+    struct Request {
+        std::int64_t tokens;
+        std::int64_t passes;
+    };
+    std::mt19937 random{1};
+    const auto between = [&](std::int64_t low, std::int64_t high) {
+        return low + static_cast<std::int64_t>(random()) % (high - low);
+    };
+    Worker w{EngineKind::decode};
+    std::vector<std::vector<Request>> batches(engines);
+    double next = 0.0;
+    double admitted = 0.0;
+    double counted = 0.0;
+    for (std::uint32_t pass = 0; pass < 6000 * engines; ++pass) {
+        for (; next < pass;
+             next -= std::log(static_cast<double>(between(1, 10'000)) / 1e4) * group / requests_per_pass) {
+            for (int i = 0; i < group; ++i)
+                std::ranges::min_element(batches, {}, &std::vector<Request>::size)
+                    ->push_back({between(50, 150), between(20, 60)});
+            admitted += group;
+        }
+        std::vector<Request>& batch = batches[pass % engines];
+        std::int64_t kv = 0;
+        for (Request& request : batch) kv += request.tokens++;
+        w.now -= 0.05 - 0.05 / engines;  // the engines run side by side
+        counted += w.report(0.05, {0, 0, 0.0, 0, std::ssize(batch), kv}, {}, pass % engines).started;
+        for (Request& request : batch) --request.passes;
+        std::erase_if(batch, [](const Request& request) { return request.passes == 0; });
+    }
+    return counted / admitted;
+}
+
+}  // namespace
+
+TEST_CASE("dialect: admissions are counted although they share a pass with completions") {
+    for (const double rate : {0.05, 0.5, 1.5, 4.0}) {
+        for (const auto& fleet : {std::pair{1, 1U}, {1, 4U}, {4, 1U}, {4, 4U}}) {
+            const int group = fleet.first;
+            const std::uint32_t engines = fleet.second;
+            const double share = counted_share(rate, group, engines);
+            INFO(rate << " per pass in groups of " << group << " on " << engines << " engines: " << share);
+            CHECK(share > (group == 1 ? 0.75 : 0.65));
+            CHECK(share < 1.1);
+        }
+    }
+}
+
+TEST_CASE("dialect: micro-batches of different sizes hide no admissions") {
+    Worker w{EngineKind::decode};
+    double started = 0.0;
+    for (int i = 0; i < 1000; ++i)
+        started = w.report(0.01, {0, 0, 0.0, 0, 70 - 10 * (i % 2), 100'000}).started;
+    CHECK(started == 0.0);
 }
