@@ -629,7 +629,8 @@ components:
         remove_workers:
           type: object
           description: |
-            The IDs of the workers to remove: those that already drain, then the least loaded. Fixed for a decision.
+            The IDs of the workers to remove: those that already drain, then those that are stuck, then the least loaded.
+            Fixed for a decision.
             Replicas that have not started are not named, so a list can be shorter than the reduction.
           additionalProperties: false
           required: [prefill, decode]

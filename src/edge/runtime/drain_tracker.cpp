@@ -38,6 +38,7 @@ struct DrainTracker::Candidate {
     bool draining = false;
     bool acknowledged = false;
     bool unknown = false;
+    bool stuck = false;  // a rank holds waiting requests and makes no progress
     std::size_t ranks_heard = 0;
     std::int64_t requests = 0;
     std::int64_t tokens = 0;
@@ -45,7 +46,7 @@ struct DrainTracker::Candidate {
     // Among equals, the highest id goes first, as in a StatefulSet.
     [[nodiscard]] bool goes_before(const Candidate& other) const {
         const auto load = [](const Candidate& c) {
-            return std::tuple{!c.draining, c.unknown, c.requests, c.tokens};
+            return std::tuple{!c.draining, !c.stuck, c.unknown, c.requests, c.tokens};
         };
         if (load(*this) != load(other)) return load(*this) < load(other);
         return id.size() != other.id.size() ? id.size() > other.id.size() : id > other.id;
@@ -66,6 +67,8 @@ std::vector<DrainTracker::Candidate> DrainTracker::candidates(Role role, TimePoi
             continue;
         }
         ++worker.ranks_heard;
+        if (const auto since = planner_.engines().stalled_since(role, report.engine))
+            worker.stuck = worker.stuck || now - *since >= planner_.config().policy.engine_stuck;
         std::optional<std::int64_t> scraped;
         if (const auto listed = state.listed.find(id);
             listed != state.listed.end() && listed->second.contains(report.dp_rank))

@@ -39,7 +39,7 @@ public:
         if (report == nullptr) return observe_discovery(event.body, event.at);
         if (report->totals || active()) observe_report(*report, event.at);
     }
-    // Workers that already drain come first, then the least loaded.
+    // Workers that already drain come first, then those that are stuck, then the least loaded.
     [[nodiscard]] Removals choose(const ScaleTo&, TimePoint now) const;
     // Call regularly, and when the newest decision (null: none) may have changed.
     void follow(const decision::DecisionRecord*, TimePoint now, std::int64_t wall_ms);

@@ -47,7 +47,7 @@ struct DrainRig {
                 FpmArrived report{Role::decode, {1, key.first, key.second, {}}};
                 report.fpm.pass.counter_id = counter;
                 report.fpm.pass.wall_time = load.running > 0 ? pass_s : 0.0;
-                report.fpm.pass.scheduled.num_decode_requests = scraped ? 7 : load.running;
+                report.fpm.pass.scheduled.num_decode_requests = scraped && pass_s > 0.0 ? 7 : load.running;
                 report.fpm.pass.queued.num_decode_requests = load.queued;
                 if (scraped) report.totals = PassTotals{.running = static_cast<double>(load.running)};
                 take(std::move(report));
@@ -95,6 +95,26 @@ TEST_CASE_FIXTURE(DrainRig, "drain: a worker's load covers its queue and all its
     SUBCASE("the higher id wins a tie") { engines[{"a", 0}] = {3}; }
     run(1);
     CHECK(decide(3, 1) == Ids{"b", "c"});
+}
+
+TEST_CASE("drain: a worker that holds waiting requests without progress goes first") {
+    for (const bool scraped : {false, true}) {
+        DrainRig rig{scraped};
+        rig.pass_s = 0.0;
+        rig.engines = {{{"a", 0}, {}}, {{"b", 0}, {}}, {{"c", 0}, {}}};
+        rig.run(100);
+        rig.engines[{"a", 0}] = {0, 3};
+        rig.run(10);
+        CHECK(rig.decide(3, 2) == Ids{"c"});  // it was idle before, not stuck
+        rig.settle(DecisionState::failed);
+        if (!scraped) rig.engines[{"a", 0}] = {};  // heartbeats carry no queue
+        rig.run(60);
+        CHECK(rig.decide(3, 1) == Ids{"a", "c"});
+        rig.settle(DecisionState::failed);
+        rig.engines[{"a", 0}] = {1, 3};
+        rig.run(1);
+        CHECK(rig.decide(3, 2) == Ids{"c"});
+    }
 }
 
 TEST_CASE_FIXTURE(DrainRig, "drain: a heartbeat right after a pass is not zero load") {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "plan/fleet/roster.hpp"
+
 namespace dynaplan::plan {
 
 namespace {
@@ -173,7 +175,13 @@ Tracker::Report Tracker::observe(Role role, const Fpm& fpm, TimePoint now) {
     EngineObservation& e = r.reported[entry.position];
     const bool repeated = e.pass.counter_id == fpm.pass.counter_id;
     e.heard_at = now;
-    if (!repeated && makes_progress(fpm.pass)) e.advanced_at = now;
+    const bool advanced = !repeated && makes_progress(fpm.pass);
+    if (advanced) e.advanced_at = now;
+    if (has_queued_work(fpm.pass)) {
+        if (advanced || !entry.stalled_since) entry.stalled_since = now;
+    } else if (advanced) {
+        entry.stalled_since.reset();
+    }
     e.pass = fpm.pass;
     return {&e, repeated, first};
 }

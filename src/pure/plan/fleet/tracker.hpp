@@ -63,6 +63,10 @@ public:
                    ? &r.reported[r.entries[i].position]
                    : nullptr;
     }
+    // Since when the engine has had waiting requests and no pass. A heartbeat does not empty its queue.
+    [[nodiscard]] std::optional<TimePoint> stalled_since(Role role, EngineIndex engine) const {
+        return roles_[role].entries[number_of(engine)].stalled_since;
+    }
     [[nodiscard]] EngineKey key_of(Role, std::size_t position) const;
     // Distinct workers that have reported and not been forgotten.
     [[nodiscard]] std::int64_t workers(Role role) const { return roles_[role].workers; }
@@ -96,6 +100,7 @@ private:
         WorkerIndex worker{};
         std::uint32_t position = not_reported;  // in `reported`
         Capabilities capabilities;
+        std::optional<TimePoint> stalled_since;  // not stored, since no step reads it
         template <class Archive>
         void archive(Archive& a) {
             a(known, joined, counts_from, key, worker, position, capabilities);
