@@ -67,6 +67,8 @@ private:
             const std::optional<RoleWhy>& why = report.why.role[role];
             if (!why || !why->stages) continue;
             said[role].reason = why->held.value_or(why->load_reason.value_or(Reason::no_change));
+            said[role].demand = why->stages->demand;
+            said[role].capacity = why->stages->capacity;
             said[role].trial = why->stages->trial;
             said[role].baselines = why->stages->baselines;
             said[role].loss_margin = why->stages->demand.margin_parts.value_or(MarginParts{}).losses;
@@ -101,12 +103,17 @@ std::string symptoms_of(const Step& step, double now_s) {
     text.precision(3);
     for (const Role role : all_roles) {
         const RoleStep& s = step.role[role];
+        if (s.demand.forecast)
+            text << "  " << to_string(role) << ' ' << s.demand.load.value_or(0.0) << " to "
+                 << *s.demand.forecast << ' ' << to_string(s.demand.basis) << ' '
+                 << to_string(s.capacity.bottleneck);
+        if (s.capacity.learned_limit) text << " limit " << *s.capacity.learned_limit;
         if (s.trial)
-            text << "  " << to_string(role) << " trial +" << s.trial->replicas.count() << ' '
-                 << to_string(s.trial->symptom) << ' ' << s.trial->level;
+            text << " trial +" << s.trial->replicas.count() << ' ' << to_string(s.trial->symptom) << ' '
+                 << s.trial->level;
         for (const BaselineResult& b : s.baselines)
-            text << "  " << to_string(role) << " baseline " << to_string(b.symptom) << ' ' << b.level
-                 << " retry in " << std::llround((seconds_of(b.retry_at) - now_s) / minute_s);
+            text << " baseline " << to_string(b.symptom) << ' ' << b.level << " retry in "
+                 << std::llround((seconds_of(b.retry_at) - now_s) / minute_s);
     }
     return text.str();
 }

@@ -23,6 +23,8 @@ struct RoleStep {
     std::optional<TrialResult> trial;
     std::vector<BaselineResult> baselines;
     double loss_margin = 0.0;
+    DemandResult demand;
+    CapacityResult capacity;
 };
 
 // The fleet and the planner's last report after one step. Step i is at i * step_s.

@@ -32,7 +32,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
         if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
-        c.capacity.usable_share = growth_.usable_share(role);
+        if (c.tick.rules.has(Rule::learned_limit)) c.capacity.usable_share = growth_.usable_share(role);
         apply_burst_floor(c.demand, c.capacity);
         c.tick.breach = s.recommend.observe(c.demand, c.tick);
     }
@@ -120,6 +120,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     RoleTick tick;
     tick.role = role;
     tick.now = in.now;
+    tick.rules = {config_.rules_left_out};
     tick.fleet = s.meter.summarize(in.fpm.value_or(FpmSnapshot{})[role], in.now,
                                    evidence_.waiting(role).value_or(0.0));
     // A replica whose engines make no progress is no capacity, although it is ready.
@@ -133,9 +134,10 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
-    tick.gain = config_.target_utilization ? 1.0 : s.capacity.budget().gain();
+    tick.gain = config_.target_utilization || !tick.rules.has(Rule::gain) ? 1.0 : s.capacity.budget().gain();
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
-    tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
+    if (tick.rules.has(Rule::late_acknowledgement))
+        tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
     if (const auto until = evidence_.readable_until(); until < in.now && until > in.now - idle_time(config_))
         tick.gateway_silent_since = until;
@@ -143,7 +145,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.request_load = (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) /
                         traffic_.advice(role).request_scale;
     // One tick may come too late, and the next covers a start that takes a little longer.
-    tick.lead = tick.startup + 2.0 * config_.load_adjustment_interval;
+    tick.lead =
+        std::min(in.startup_expected, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;
     tick.restraint = in.restraint[role];
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);

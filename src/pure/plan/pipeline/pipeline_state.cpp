@@ -30,7 +30,8 @@ Pipeline::Pipeline(const PlannerConfig& config)
 }
 
 void Pipeline::apply_targets() {
-    traffic_.set_engine_accept_length(decode_.meter.accept_length());
+    if (Rules{config_.rules_left_out}.has(Rule::engine_accept_length))
+        traffic_.set_engine_accept_length(decode_.meter.accept_length());
     const double correction = config_.no_correction ? 1.0 : traffic_.itl_correction();
     const Targets targets{Seconds{config_.ttft}.count(),
                           Seconds{config_.itl}.count() * traffic_.tokens_per_pass() / correction};

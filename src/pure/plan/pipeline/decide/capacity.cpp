@@ -14,12 +14,13 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
     Capacity c = initial_capacity(cost, demand.swing, config);
     // Preemption gives little warning, so a full KV cache keeps its headroom while nothing misses.
     c.gain = std::sqrt(std::max(tick.gain, cost.bottleneck == Bottleneck::kv_cache ? 1.0 : 0.0));
+    c.gain = tick.rules.part(Rule::headroom, c.gain);
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
     // The cached prompts of a removed engine are computed again, at most its whole cache within a minute.
     const double cached = cost.prompt_tokens * (ratio(1.0, cost.computed_share, 1.0) - 1.0) *
                           ratio(demand.load, tick.ready_engines() * cost.per_request);
     const double cache = cost.limits.kv_tokens > 0.0 ? cost.limits.kv_tokens / recompute_s : cached;
-    c.recompute = cost.per_token * std::min(cached, cache);
+    c.recompute = tick.rules.part(Rule::cache_recompute, cost.per_token * std::min(cached, cache));
     return c;
 }
 

@@ -10,6 +10,7 @@ constexpr double noise_deviations = 3.0;        // a level is tested at every ti
 constexpr double late_patience_s = 90.0;        // longer than one incident stays in the window
 constexpr double onset_window_s = 20.0;         // of the rates that size a trial
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
+constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
 constexpr double nearly_full_share = 0.85;      // a role this full is the likely cause
 constexpr double full_share = 0.95;             // such engines confirm the growth of a queue at once
 constexpr double least_growth_share = 0.15;     // a smaller trial drowns in the noise
@@ -95,7 +96,8 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
         }
     }
-    if (!config.enable_load_scaling || !uses(config, Rule::trials) || roles.front().demand->traffic.idle) {
+    if (!config.enable_load_scaling || !roles.front().tick->rules.has(Rule::trials) ||
+        roles.front().demand->traffic.idle) {
         trial_.reset();
         return false;
     }
@@ -139,26 +141,35 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
     return std::nullopt;
 }
 
-// A symptom is held against the role that it names. Otherwise a full role is the likely cause, and without
-// one, any role may have a limit that no report shows.
+// A limit in front of an engine leaves it no pause, so the busiest roles could be the cause. A full one is
+// the likely cause. Late requests and the engines' own symptoms name their role.
+PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try) {
+    PerRole<bool> chosen;
+    const auto choose = [&](const auto& test) {
+        for (const GrowthInput& r : roles) chosen[r.tick->role] = test(r);
+        return chosen.prefill || chosen.decode;
+    };
+    const auto busy = [](double share) {
+        return [share](const GrowthInput& r) {
+            return r.demand->busy_share >= share || r.tick->ready == Replicas{0};
+        };
+    };
+    const auto named = [&](const GrowthInput& r) {
+        return r.level[symptom] > 0.0 || (symptom == Symptom::late_requests && r.tick->breach);
+    };
+    const auto full = [](const GrowthInput& r) { return fullness(r) >= nearly_full_share; };
+    if (symptom != Symptom::queue && choose(named)) return chosen;
+    if (first_try && choose(full)) return chosen;
+    if (!choose(busy(no_pause_share))) choose(busy(busy_enough_share));
+    return chosen;
+}
+
 void GrowthCheck::begin(Symptom symptom, Roles roles) {
     Trial& trial = trial_.emplace();
     trial.symptom = symptom;
     trial.since = roles.front().tick->now;
+    trial.suspect = suspects(symptom, roles, baselines_[symptom] <= 0.0);
     const bool late = symptom == Symptom::late_requests;
-    const auto busy = [&](const GrowthInput& r) {
-        return late || r.demand->busy_share >= busy_enough_share || r.tick->ready == Replicas{0};
-    };
-    const auto choose = [&](const auto& test) {
-        for (const GrowthInput& r : roles) trial.suspect[r.tick->role] = busy(r) && test(r);
-        return trial.suspect.prefill || trial.suspect.decode;
-    };
-    const auto named = [&](const GrowthInput& r) {
-        return r.level[symptom] > 0.0 || (late && r.tick->breach);
-    };
-    const auto full = [](const GrowthInput& r) { return fullness(r) >= nearly_full_share; };
-    const bool first_try = baselines_[symptom] <= 0.0 || late;
-    if (!first_try || !(choose(named) || choose(full))) choose([](const GrowthInput&) { return true; });
     trial.seconds = late ? late_s_ : 0.0;
     order(roles);
 }

@@ -98,6 +98,7 @@ private:
     [[nodiscard]] double level_now(Symptom) const;
 
     [[nodiscard]] std::optional<Symptom> next_symptom(Roles) const;
+    [[nodiscard]] static PerRole<bool> suspects(Symptom, Roles, bool first_try);
     void begin(Symptom, Roles);
     void order(Roles);
     [[nodiscard]] double unserved_rps(Roles) const;

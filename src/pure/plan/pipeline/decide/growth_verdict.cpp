@@ -27,13 +27,13 @@ double noise_between(const Observation& before, const Observation& after) {
 bool GrowthCheck::before_growth(Roles roles) {
     const Trial& trial = *trial_;
     const Symptom symptom = trial.symptom;
-    const auto suspects = [&](const auto& test) {
+    const auto any_suspect = [&](const auto& test) {
         return std::ranges::any_of(
             roles, [&](const GrowthInput& r) { return trial.suspect[r.tick->role] && test(r); });
     };
-    const bool breach = suspects([](const GrowthInput& r) { return r.tick->fleet.breach; });
+    const bool breach = any_suspect([](const GrowthInput& r) { return r.tick->fleet.breach; });
     if (symptom == Symptom::late_requests &&
-        suspects([](const GrowthInput& r) { return r.need_explains(); })) {
+        any_suspect([](const GrowthInput& r) { return r.need_explains(); })) {
         trial_.reset();
         return false;
     }
@@ -46,7 +46,7 @@ bool GrowthCheck::before_growth(Roles roles) {
     }
     order(roles);
     const bool untestable =
-        roles.front().tick->now - trial.since >= refused_after && !suspects([](const GrowthInput& r) {
+        roles.front().tick->now - trial.since >= refused_after && !any_suspect([](const GrowthInput& r) {
             return !r.refused || r.capacity->engines_for(r.demand->forecast) >= r.tick->ready_engines();
         });
     if (!untestable && !returned_at_cured_load(roles)) return false;

@@ -14,9 +14,10 @@ public:
         constexpr double least_share = 0.02;  // a limit far below one request per engine is no limit
         constexpr double first_relax_s =
             1200.0;  // a limit of one half that was a coincidence goes in 17 minutes
-        constexpr double longest_relax_s =
-            4800.0;  // each return costs a few percent of one start-up's requests
-        relax_s_ = share() < 1.0 ? std::min(2.0 * relax_s_, longest_relax_s) : first_relax_s;
+        constexpr double confirmed_factor =
+            6.0;  // each return of the symptom costs a start-up time of misses
+        constexpr double longest_relax_s = 43200.0;  // the margin is then used up after about 4 hours
+        relax_s_ = share() < 1.0 ? std::min(confirmed_factor * relax_s_, longest_relax_s) : first_relax_s;
         share_ = std::clamp(utilization, least_share, 1.0);
         age_s_ = 0.0;
     }

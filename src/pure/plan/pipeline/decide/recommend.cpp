@@ -21,7 +21,7 @@ Replicas with_backlog(const Demand& demand, const Capacity& capacity, const Role
     const double backlog =
         tick.fleet.backlog.least * static_cast<double>(tick.fleet.engines) +
         (demand.measured ? (demand.load - tick.ready_engines()) * tick.startup.count() : 0.0);
-    if (backlog <= 0.0) return Replicas{0};
+    if (backlog <= 0.0 || !tick.rules.has(Rule::backlog_replicas)) return Replicas{0};
     const double base = std::max(tick.ready_engines(), capacity.engines_for(demand.load));
     const double drain_s = std::max(min_backlog_drain_s, tick.startup.count());
     const double extra = std::min({backlog / drain_s, max_backlog_share * base, tick.ready_engines()});
@@ -59,13 +59,15 @@ bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
 Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
                                     bool joining) const {
     const double engines = capacity.engines_for(demand.forecast);
-    const double tolerance =
-        capacity.utilization ? 0.0 : growth_tolerance_share * (engines - demand.forecast);
+    const double tolerance = capacity.utilization || !tick.rules.has(Rule::growth_tolerance)
+                                 ? 0.0
+                                 : growth_tolerance_share * (engines - demand.forecast);
     // The same demand is not ordered twice, and a fleet that copes with it gets no replica for headroom
     // alone.
     const bool within_capacity = tick.gain <= 1.0 && !capacity.utilization &&
                                  demand.load < capacity.usable_share * tick.ready_engines();
-    const bool covered = (tick.ready < tick.counted_replicas || within_capacity) &&
+    const bool covered = tick.rules.has(Rule::same_demand) &&
+                         (tick.ready < tick.counted_replicas || within_capacity) &&
                          same_demand_share * demand.forecast <= ordered_for_;
     const double order = capacity.engines_for(demand.load_until_next_order);
     if (covered || (joining ? order : engines) - tolerance <= tick.counted_engines())
@@ -90,7 +92,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
                   tick.fleet.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data};
     if (demand.measured) result.replicas = for_demand(demand, capacity, tick, joining);
 
-    if (demand.jumping && patient(tick) && !joining && !growth.symptom)
+    if (tick.rules.has(Rule::jump_wait) && demand.jumping && patient(tick) && !joining && !growth.symptom)
         result.replicas = std::min(result.replicas, tick.counted_replicas);
     if (r.needed) {
         result.reason = result.replicas > tick.counted_replicas                          ? Reason::scale_up

@@ -35,7 +35,8 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
     const double gap = std::min(keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
                        std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
-    const double load = (demand.forecast + gap) * std::max(1.0, usual / sensitivity);
+    const double load =
+        (demand.forecast + tick.rules.part(Rule::keep_gap, gap)) * std::max(1.0, usual / sensitivity);
     double engines = capacity.engines_for(load);
     engines +=
         std::max(0.0, tick.ready_engines() - engines) * capacity.recompute / (1.0 + capacity.recompute);
@@ -65,7 +66,8 @@ void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, b
         return;
     reversals_.push_back(tick.now);
     const double noise = LoadSeries::clear_deviations * demand.swing * std::sqrt(demand.load);
-    if (grew && demand.load < shrank_at_load_ / same_load_share + noise)
+    if (grew && tick.rules.has(Rule::failed_scale_down) &&
+        demand.load < shrank_at_load_ / same_load_share + noise)
         failed_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
 }
 
@@ -77,7 +79,8 @@ Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
     if (!demand.measured && demand.traffic.floor)
         seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
     const std::size_t roles = config.mode == Mode::disagg ? 2 : 1;
-    if (static_cast<double>(roles * reversals_.size()) >= max_reversals)
+    if (tick.rules.has(Rule::reversal_window) &&
+        static_cast<double>(roles * reversals_.size()) >= max_reversals)
         seconds = std::max(seconds, unsteady_window_s);
     return Seconds{std::min(max_window_s, seconds)};
 }

@@ -94,7 +94,8 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         served_ = cost.load(work) / work.elapsed;
         double load = served_ * work.elapsed + running_work_share * work.running * cost.per_waiting;
         // Clients with a fixed concurrency send faster as the fleet grows, so their rate says nothing.
-        if (fleet.in_flight.fixed_concurrency() && cost.batch > 0.0)
+        if (tick.rules.has(Rule::concurrency_sizing) && fleet.in_flight.fixed_concurrency() &&
+            cost.batch > 0.0)
             load = cost.share * work.decode_time / cost.batch;
         arrivals.requests = coverage * (work.requests + queued);
         arrivals.load = coverage * (load + queued * cost.per_waiting);
@@ -115,8 +116,10 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 && !only_health_checks(work, engines) ? 0.0 : idle_s_ + work.elapsed;
     shortage_.measure(fleet.breach || tick.uncovering, work.elapsed);
-    cycles_.add(load, work.elapsed);
-    days_.add(load, work.elapsed);
+    if (tick.rules.has(Rule::recurrence)) {
+        cycles_.add(load, work.elapsed);
+        days_.add(load, work.elapsed);
+    }
     for (std::size_t i = series_.steps_in(std::min(work.elapsed, LoadSeries::kept_s)); i > 0; --i) {
         series_.add(load);
         rises_.score(series_, expected(horizon_s(tick), tick), horizon_s(tick), shortage_.clients_retry(),
@@ -153,9 +156,10 @@ double DemandStage::swing(const RoleTick& tick) const {
 MarginParts DemandStage::margins(double load, const RoleTick& tick) const {
     const double randomness = std::min(1.0, ratio(swing(tick), paced_share * random_swing_));
     MarginParts parts;
-    parts.drift = load * drift_margin(horizon_s(tick), randomness, tick);
-    parts.rises = std::max(0.0, rises_.covered(load) - load - parts.drift);
-    parts.losses = (load + sum_of(parts)) * tick.caution * losses_.share;
+    parts.drift = tick.rules.part(Rule::drift_margin, load * drift_margin(horizon_s(tick), randomness, tick));
+    parts.rises =
+        tick.rules.part(Rule::rise_margin, std::max(0.0, rises_.covered(load) - load - parts.drift));
+    parts.losses = tick.rules.part(Rule::loss_margin, (load + sum_of(parts)) * tick.caution * losses_.share);
     return parts;
 }
 
@@ -166,7 +170,9 @@ std::optional<double> DemandStage::recurring(double seconds) const {
 // A known period says more than a trend. After a trial, the load rises only because the fleet has grown.
 double DemandStage::expected(double seconds, const RoleTick& tick) const {
     const double level = series_.level();
-    const double trend = cycles_.peak_ahead(0.0) || tick.uncovering ? level : series_.ahead(seconds);
+    const double trend = cycles_.peak_ahead(0.0) || tick.uncovering || !tick.rules.has(Rule::trend)
+                             ? level
+                             : series_.ahead(seconds);
     return std::max(std::min(trend, plausible(level)), recurring(seconds).value_or(0.0));
 }
 
@@ -203,7 +209,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     // A minimum of 0 says that the first requests after a pause may wait.
     if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
-        d.burst_floor = bursts_.load(allowed_misses(tick.role, config));
+        d.burst_floor = tick.rules.part(Rule::burst_floor, bursts_.load(allowed_misses(tick.role, config)));
     if ((d.traffic.idle || stopped) && !recurring(0.0) && d.burst_floor <= 0.0 &&
         traffic.predicted_load <= negligible_load) {
         d.rps = 0.0;
@@ -211,7 +217,8 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     }
     d.load = series_.level();
     // A shortage proves a change of level that noise would hide for a while.
-    if (shortage_.seconds > 0.0 && shortage_.seconds < level_window_s) {
+    if (tick.rules.has(Rule::shortage_level) && shortage_.seconds > 0.0 &&
+        shortage_.seconds < level_window_s) {
         const double span = std::max(shortage_.seconds, static_cast<double>(min_steps) * step_s_);
         d.load = std::max(d.load, series_.mean(series_.steps_in(span)));
     }
@@ -222,7 +229,8 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
     // The floor has the height of the bursts, so the rise of one is not extrapolated.
-    const bool in_burst = d.load <= d.burst_floor && bursts_.in_usual_burst(horizon);
+    const bool in_burst =
+        tick.rules.has(Rule::usual_burst) && d.load <= d.burst_floor && bursts_.in_usual_burst(horizon);
     const double likely = in_burst ? d.load : std::max(d.load, expected(horizon, tick));
     const double most = in_burst ? d.load : std::max(plausible(d.load), recurring(later).value_or(0.0));
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));

@@ -21,6 +21,7 @@ inline Seconds idle_time(const PlannerConfig& config) {
 struct RoleTick {
     Role role{};
     TimePoint now{};
+    Rules rules;
     Replicas ready{};
     std::optional<Replicas> expected;
     Replicas counted_replicas{};  // ready and starting

@@ -40,6 +40,7 @@ double Meter::Confirmed::add(double growth) {
 
 Meter::Meter(const PlannerConfig& c, Role role)
     : policy_{c.policy},
+      rules_{c.rules_left_out},
       model_{{c.max_num_fpm_samples, c.fpm_sample_bucket_size, c.load_min_observations,
               c.policy.warmup_outlier, c.policy.model_error_max}},
       dialect_{kind_of(c.mode, role), c.policy.engine_silent} {
@@ -210,6 +211,7 @@ void Meter::update_cost() {
         if (!e.working) continue;
         traits.push_back({e.batch.limits(e.card), e.slowdown,
                           std::min(e.share, e.skewed && !e.sticky ? max_skewed_share : 1.0)});
+        if (!rules_.has(Rule::unequal_engines)) traits.back() = {traits.back().limits};
         traits.back().limits.pass_tokens = cost_.limits.pass_tokens;
         cost_.limits.pass_prompts = std::max(cost_.limits.pass_prompts, traits.back().limits.pass_prompts);
     }

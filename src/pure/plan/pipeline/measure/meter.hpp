@@ -8,6 +8,7 @@
 #include "core/config.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
+#include "plan/pipeline/measure/rules.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -156,6 +157,7 @@ private:
     void update_cost();
 
     Policy policy_;
+    Rules rules_;
     model::FleetPassModel model_;
     Dialect dialect_;
     std::vector<Engine> engines_;

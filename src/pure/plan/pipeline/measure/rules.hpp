@@ -2,18 +2,67 @@
 #pragma once
 
 #include <array>
-#include <string_view>
-
-#include "core/config.hpp"
+#include <cstdint>
 
 namespace dynaplan::plan::pipeline {
 
 enum class Rule : std::uint8_t {
+    trend,
+    recurrence,
+    drift_margin,
+    rise_margin,
+    loss_margin,
+    burst_floor,
+    usual_burst,
+    shortage_level,
+    concurrency_sizing,
+    unequal_engines,
+    engine_accept_length,
+    gain,
+    headroom,
+    cache_recompute,
+    growth_tolerance,
+    same_demand,
+    jump_wait,
+    late_acknowledgement,
+    backlog_replicas,
     trials,
+    learned_limit,
+    keep_gap,
+    failed_scale_down,
+    reversal_window
 };
+inline constexpr std::array rule_names{"trend",
+                                       "recurrence",
+                                       "drift_margin",
+                                       "rise_margin",
+                                       "loss_margin",
+                                       "burst_floor",
+                                       "usual_burst",
+                                       "shortage_level",
+                                       "concurrency_sizing",
+                                       "unequal_engines",
+                                       "engine_accept_length",
+                                       "gain",
+                                       "headroom",
+                                       "cache_recompute",
+                                       "growth_tolerance",
+                                       "same_demand",
+                                       "jump_wait",
+                                       "late_acknowledgement",
+                                       "backlog_replicas",
+                                       "trials",
+                                       "learned_limit",
+                                       "keep_gap",
+                                       "failed_scale_down",
+                                       "reversal_window"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::reversal_window) + 1);
 
-inline bool uses(const PlannerConfig& config, Rule rule) {
-    return ((config.rules_left_out >> static_cast<unsigned>(rule)) & 1U) == 0;
-}
+struct Rules {
+    std::uint64_t left_out = 0;  // bits
+    [[nodiscard]] bool has(Rule rule) const { return ((left_out >> static_cast<unsigned>(rule)) & 1U) == 0; }
+    // `value`, or 0 without the rule.
+    [[nodiscard]] double part(Rule rule, double value) const { return has(rule) ? value : 0.0; }
+};
 
 }  // namespace dynaplan::plan::pipeline
