@@ -56,6 +56,9 @@ sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/len
 # Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
 decision_table = executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp',
   include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep], build_by_default: false)
+rule_table = executable('rule_table', 'tools/rule_table.cpp', include_directories: include_directories('.'),
+  dependencies: [trial_dep, cli_dep, fmt_dep])
+test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
 foreach name : ['serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
@@ -106,4 +109,4 @@ bus_bench = executable('bus_bench', bus_bench_units, build_by_default: false,
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
 endforeach
-alias_target('benchmarks', bench, bus_bench, decision_table, sizing_table)
+alias_target('benchmarks', bench, bus_bench, decision_table, rule_table, sizing_table)

@@ -8,37 +8,18 @@
 
 #include <doctest/doctest.h>
 
+#include "support/field_fleet.hpp"
 #include "trial/schedule.hpp"
 #include "trial/trial.hpp"
 
 using namespace dynaplan;
+using support::field_fleet;
 using trial::Outcome;
 using trial::Setup;
 
 namespace {
 
 constexpr std::uint64_t seeds[]{1, 2};
-
-// One aggregated replica serves about 2.3 requests/s. Long passes keep the number of FPMs small.
-Setup setup_of(const sim::Load& load, std::int64_t replicas, Mode mode = Mode::agg) {
-    Setup s{{}, config_of(Preset::dynaplan), {}, Seconds{2400}};
-    s.planner.mode = mode;
-    s.planner.ttft = Millis{1500};
-    s.planner.itl = Millis{150};
-    s.planner.max_gpu_budget = 64;
-    s.planner.enable_throughput_scaling = s.fleet.traffic_source = false;
-    s.fleet.routing = sim::Routing::least_requests;
-    s.fleet.traffic = {load, {}, {2000.0, 0.3, 8'000}, {100.0, 0.3, 1'000}};
-    for (const Role role : all_roles) {
-        sim::RoleConfig& config = s.fleet.role[role];
-        config.replicas = replicas;
-        config.startup.typical = s.planner.startup_time;
-        config.engine.max_num_batched_tokens = 4096;
-        config.engine.pass_time.affine = {Seconds{0.06}, Seconds{1e-4}, Seconds{1e-4}, Seconds{2.5e-7}};
-    }
-    trial::match(s);
-    return s;
-}
 
 sim::Load step(double rate, double peak) { return {sim::Shape::step, rate, peak, Seconds{400}}; }
 
@@ -106,11 +87,11 @@ void check_near_static(const Setup& s, Seconds from, double attainment, double p
 }  // namespace
 
 TEST_CASE("field: equal replicas are sized like the static fleet") {
-    check_near_static(setup_of(step(3.0, 10.0), 2), Seconds{1200}, 0.95);
+    check_near_static(field_fleet(step(3.0, 10.0), 2), Seconds{1200}, 0.95);
 }
 
 TEST_CASE("field: a pool whose new replicas have a smaller KV cache recovers from a step") {
-    Setup s = setup_of(step(2.5, 9.0), 2);
+    Setup s = field_fleet(step(2.5, 9.0), 2);
     auto& variants = s.fleet.role.decode.variants;
     variants.assign(1000, {1.0, 20'000});
     variants[0] = variants[1] = {1.0, 100'000};
@@ -118,20 +99,20 @@ TEST_CASE("field: a pool whose new replicas have a smaller KV cache recovers fro
 }
 
 TEST_CASE("field: behind round robin, a pool is sized for its slow replicas") {
-    Setup s = setup_of(step(3.0, 10.0), 3);
+    Setup s = field_fleet(step(3.0, 10.0), 3);
     s.fleet.routing = sim::Routing::round_robin;
     s.fleet.role.decode.variants = {{}, {}, {1.6}};
     check_near_static(s, Seconds{1200}, 0.9);
 }
 
 TEST_CASE("field: behind a least-requests router, a pool with slow replicas is sized like the static fleet") {
-    Setup s = setup_of(step(3.0, 10.0), 3);
+    Setup s = field_fleet(step(3.0, 10.0), 3);
     s.fleet.role.decode.variants = {{}, {}, {1.6}};
     check_near_static(s, Seconds{1200}, 0.9);
 }
 
 TEST_CASE("field: a pass time that is concave in the batch size does not inflate the fleet") {
-    Setup s = setup_of(step(3.0, 10.0), 3);
+    Setup s = field_fleet(step(3.0, 10.0), 3);
     s.fleet.traffic.isl.mean = 800.0;
     s.fleet.traffic.osl.mean = 300.0;
     sim::PassTime& time = s.fleet.role.decode.engine.pass_time;
@@ -145,7 +126,7 @@ TEST_CASE("field: a pass time that is concave in the batch size does not inflate
 }
 
 TEST_CASE("field: speculative decoding is sized by its accept length without a traffic source") {
-    Setup s = setup_of(step(3.0, 10.0), 3);
+    Setup s = field_fleet(step(3.0, 10.0), 3);
     s.fleet.itl = s.planner.itl = Millis{70};
     s.fleet.role.decode.engine.speculative_nextn = 3;
     s.fleet.role.decode.engine.accept_length = 2.5;
@@ -153,7 +134,7 @@ TEST_CASE("field: speculative decoding is sized by its accept length without a t
 }
 
 TEST_CASE("field: a fleet that keeps losing replicas holds a reserve for it") {
-    Setup s = setup_of({sim::Shape::constant, 25.0}, 13);
+    Setup s = field_fleet({sim::Shape::constant, 25.0}, 13);
     s.fleet.role.decode.startup.typical = s.planner.startup_time = Seconds{300};
     s.fleet.reclaims = {0.15, Seconds{600}};
     s.length = Seconds{5400};
@@ -161,7 +142,7 @@ TEST_CASE("field: a fleet that keeps losing replicas holds a reserve for it") {
 }
 
 TEST_CASE("field: the retries of clients that time out are not taken for a trend") {
-    Setup s = setup_of(step(3.0, 10.0), 2);
+    Setup s = field_fleet(step(3.0, 10.0), 2);
     s.fleet.role.decode.startup.typical = s.planner.startup_time = Seconds{180};
     s.fleet.clients = {Seconds{30}, 2};
     s.length = Seconds{1800};
@@ -170,7 +151,7 @@ TEST_CASE("field: the retries of clients that time out are not taken for a trend
 }
 
 TEST_CASE("field: the rising throughput of a fixed number of clients is not taken for a trend") {
-    Setup s = setup_of({sim::Shape::constant, 100.0}, 2);
+    Setup s = field_fleet({sim::Shape::constant, 100.0}, 2);
     // The shorter an empty pass, the more the clients speed up in a larger fleet.
     s.fleet.role.decode.engine.pass_time.affine.base = Seconds{0.02};
     s.fleet.clients.concurrency = sim::Load{sim::Shape::ramp, 40.0, 160.0, Seconds{400}, Seconds{120}};
@@ -181,7 +162,7 @@ TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 5 m
     for (const Mode mode : {Mode::agg, Mode::disagg}) {
         for (const std::uint64_t seed : seeds) {
             Setup s =
-                setup_of({sim::Shape::spike, 3.0, 20.0, Seconds{600}, Seconds{60}, Seconds{1e6}}, 2, mode);
+                field_fleet({sim::Shape::spike, 3.0, 20.0, Seconds{600}, Seconds{60}, Seconds{1e6}}, 2, mode);
             s.length = Seconds{1800};
             const Outcome outcome = trial::run(s, seed);
             const auto& stretches = outcome.course.stretches;  // of 10 s
@@ -199,7 +180,7 @@ TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 5 m
 TEST_CASE("field: after a 90-second peak, a low load brings the fleet back to its minimum") {
     for (const Seconds startup : {Seconds{15}, Seconds{120}}) {
         for (const std::uint64_t seed : seeds) {
-            Setup s = setup_of({sim::Shape::spike, 0.45, 6.0, Seconds{30}, Seconds{90}, Seconds{1e6}}, 1);
+            Setup s = field_fleet({sim::Shape::spike, 0.45, 6.0, Seconds{30}, Seconds{90}, Seconds{1e6}}, 1);
             s.fleet.role.decode.startup.typical = s.planner.startup_time = startup;
             s.length = Seconds{1200};
             const Outcome outcome = trial::run(s, seed);
@@ -217,7 +198,7 @@ TEST_CASE("field: a lower slo_attainment never costs more GPU time") {
     const sim::Load bursts{sim::Shape::spike, 6.0, 15.0, Seconds{300}, Seconds{120}, Seconds{700}};
     for (const sim::Load& load : {sim::Load{sim::Shape::constant, 12.0}, step(4.0, 14.0), sine, bursts}) {
         for (const std::uint64_t seed : seeds) {
-            Setup s = setup_of(load, 4);
+            Setup s = field_fleet(load, 4);
             double cheaper = 0.0;
             for (const double attainment : {90.0, 95.0, 99.0}) {
                 s.planner.slo_attainment = attainment;
@@ -229,5 +210,64 @@ TEST_CASE("field: a lower slo_attainment never costs more GPU time") {
                 cheaper = outcome.card.gpu_hours;
             }
         }
+    }
+}
+
+TEST_CASE("field: bursts that repeat get a floor, however short they are") {
+    for (const support::Range length_s : {support::Range{20.0, 40.0}, {60.0, 200.0}}) {
+        Setup s = field_fleet({}, 2);
+        s.length = Seconds{5400};
+        support::set_bursts(s, 7, 2.0, {11.0, 14.0}, length_s, {200.0, 700.0});
+        check_near_static(s, Seconds{2400}, 0.97);
+    }
+}
+
+TEST_CASE("field: the burst floor ends after the bursts") {
+    Setup s = field_fleet({}, 2);
+    support::set_bursts(s, 7, 2.0, {11.0, 14.0}, {30.0, 60.0}, {200.0, 400.0});
+    s.fleet.traffic.trace.entries.push_back({Seconds{2400}, Seconds{3600}, 2.0 * 3600, 2000.0, 100.0});
+    s.length = Seconds{6000};
+    const Outcome outcome = trial::run(s, 1);
+    INFO(changes_of(outcome));
+    CHECK(outcome.course.stretches.at(240).target.decode >= 6);
+    CHECK(since(Seconds{5400}, outcome).peak <= 3);
+}
+
+TEST_CASE(
+    "field: behind a limit per replica, the fleet is cured; behind one for the router, it stays small") {
+    for (const Mode mode : {Mode::agg, Mode::disagg}) {
+        Setup s = field_fleet({sim::Shape::constant, 8.0}, 5, mode);
+        s.fleet.frontend_metrics = true;
+        s.length = Seconds{3600};
+        s.fleet.gateway.replica_limit = 8;
+        const Outcome cured = trial::run(s, 1);
+        s.fleet.gateway = {};
+        s.fleet.gateway.router_limit = 30;
+        const Outcome bounded = trial::run(s, 1);
+        INFO(std::string{to_string(mode)}, ", ", changes_of(cured), ", ", changes_of(bounded));
+        CHECK(since(Seconds{1200}, cured).attainment >= 0.95);
+        CHECK(since(Seconds{1200}, bounded).replicas <= 6.0);
+    }
+}
+
+TEST_CASE("field: one loss of half the replicas leaves a small reserve") {
+    for (const std::uint64_t seed : seeds) {
+        Setup s = field_fleet({sim::Shape::constant, 10.0}, 6);
+        for (const std::int64_t replica : {0, 1, 2})
+            s.fleet.faults.push_back({Role::decode, replica, sim::Fault::Kind::crash, Seconds{900}});
+        const Outcome outcome = trial::run(s, seed);
+        INFO("seed ", seed, ", ", changes_of(outcome));
+        CHECK(since(Seconds{0}, outcome).peak <= 12);
+        CHECK(since(Seconds{1500}, outcome).peak <= 8);
+    }
+}
+
+TEST_CASE("field: a target that an idle replica just misses does not make the count go up and down") {
+    for (const double ttft_ms : {250.0, 258.0, 264.0, 270.0}) {
+        Setup s = field_fleet({sim::Shape::constant, 5.0}, 2, Mode::prefill);
+        s.fleet.ttft = s.planner.ttft = Millis{ttft_ms};
+        const Outcome outcome = trial::run(s, 1);
+        INFO(ttft_ms, " ms, ", changes_of(outcome));
+        CHECK(outcome.card.reversals_per_hour <= 2.0);
     }
 }

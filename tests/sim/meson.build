@@ -2,8 +2,9 @@ default_preset_test = executable('default_preset_test', 'default_preset_faults_t
   include_directories: include_directories('..'), dependencies: [trial_dep, wire_dep, test_dep])
 pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', 'schedule_test.cpp', include_directories: include_directories('..'),
   dependencies: [trial_dep, wire_dep, test_dep])
-field_test = executable('field_test', 'field_test.cpp', dependencies: [trial_dep, test_dep])
+field_test = executable('field_test', 'field_test.cpp', include_directories: include_directories('..'), dependencies: [trial_dep, test_dep])
 rules_test = executable('rules_test', 'rules/rules_test.cpp', 'rules/windup_test.cpp', 'rules/explanation_test.cpp',
+  'rules/trial_test.cpp', 'rules/memory_test.cpp',
   dependencies: [plan_dep, wire_dep, test_dep])
 # A sanitized build is about 30 times slower. It runs a sample of the closed loops, and all of them in suite long.
 sanitized = get_option('b_sanitize') != 'none'

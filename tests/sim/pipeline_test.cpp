@@ -113,13 +113,14 @@ TEST_CASE("pipeline: decode engines whose slots are all taken are scaled althoug
     check_recovers(s, 7);
 }
 
-TEST_CASE("pipeline: one hot engine does not buy replicas") {
+TEST_CASE("pipeline: one hot engine buys only trials") {
     Setup s = fpm_only(Mode::prefill, 20.0, 3);
     s.fleet.router_skew.prefill = {0.7, Seconds{400}};
     const Run r = run(s, 1);
     INFO(r.story());
     CHECK(r.last.attainment < 0.5);
-    CHECK(r.most(Role::prefill, Replicas{3}, Seconds{0}, s.length) <= Replicas{5});
+    CHECK(r.most(Role::prefill, Replicas{3}, Seconds{0}, s.length) <= Replicas{8});
+    CHECK(r.target.prefill <= Replicas{5});
 }
 
 TEST_CASE("pipeline: losing 9 FPMs in 10 does not change the size of the fleet") {
@@ -149,8 +150,9 @@ TEST_CASE("pipeline: constant load settles, whatever the target") {
             s.length = Seconds{3000};
             const Run r = run(s, 1);
             INFO(std::string{to_string(mode)} << ", ITL " << itl << r.story());
-            CHECK(std::ranges::count_if(r.targets,
-                                        [](const TargetChange& c) { return c.at > at_seconds(1800); }) <= 1);
+            CHECK(std::ranges::count_if(r.targets, [](const TargetChange& c) {
+                      return c.at > at_seconds(1800);
+                  }) <= 2);  // one trial, if requests are late at any size
             CHECK(r.whole.gpus_most < Gpus{32});
         }
     }
@@ -159,11 +161,12 @@ TEST_CASE("pipeline: constant load settles, whatever the target") {
 TEST_CASE("pipeline: a recurring burst finds its replicas ready") {
     Setup s = fpm_only(Mode::prefill, 5.0, 2);
     s.fleet.traffic.load = {Shape::spike, 5.0, 40.0, Seconds{900}, Seconds{120}, Seconds{1200}};
-    s.length = Seconds{4800};
+    s.length = Seconds{6000};
     const Run r = run(s, 1);
     INFO(r.story());
     CHECK(r.last.attainment > 0.95);
-    CHECK(r.in_force(Role::prefill, Replicas{2}, Seconds{4200}) <= Replicas{3});
+    // The floor ends once the period has predicted the bursts twice.
+    CHECK(r.in_force(Role::prefill, Replicas{2}, Seconds{5400}) <= Replicas{3});
 }
 
 TEST_CASE("pipeline: a higher attainment, percentile or quantile buys latency with GPUs") {

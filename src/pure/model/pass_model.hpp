@@ -35,7 +35,7 @@ public:
     // without prefill for that, and the mean passes of a scraped one nearly always have a share of a prompt.
     [[nodiscard]] const PassFit& for_decode() const {
         const bool enough = !prefill_.fit.ready() || 4 * decode_.store.size() >= prefill_.store.size();
-        return decode_.fit.ready() && enough ? decode_.fit : prefill_.fit;
+        return decode_.fit.ready() && enough && !only_from_quiet_times() ? decode_.fit : prefill_.fit;
     }
     [[nodiscard]] const PassFit& fit_for(const PassShape& s) const {
         return s.has_prefill() ? prefill_.fit : decode_.fit;
@@ -53,6 +53,7 @@ public:
     }
 
 private:
+    [[nodiscard]] bool only_from_quiet_times() const;
     struct Kind {
         explicit Kind(const PassModelSettings& s) : store{s.samples, s.buckets} {}
         std::uint64_t seen = 0;  // since the last drift

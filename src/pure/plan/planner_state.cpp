@@ -245,8 +245,9 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
         if (planner.pipeline_ && part == PolicySection::policy) in.repair_numbers();
         in.record([&, part = part] { planner.policy_->load(part, in); });
         if (in.repaired() > 0)
-            loaded.differences.push_back(std::to_string(in.repaired()) + " numbers of section " +
-                                         std::string{id.name} + " were not finite and start at 0");
+            loaded.differences.push_back("section " + std::string{id.name} +
+                                         ": numbers that were not finite start at 0 (" +
+                                         std::to_string(in.repaired()) + ")");
         if (!in.at_end()) return bad_section(id, "is corrupt");
     }
     return loaded;

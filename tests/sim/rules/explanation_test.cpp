@@ -88,7 +88,7 @@ TEST_CASE("explanations: the figures of a tick agree, or the text names their wi
             if (count >= 0.99 * need && count < 1.01 * need + 1.0) return;
             const std::string line = recommend.substr(0, recommend.find("Stabilize: "));
             CHECK((says(line, "because") || says(line, "shortfall") || says(line, "also covers") ||
-                   says(line, " > ")));
+                   says(line, " > ") || says(text, "on trial")));
         });
     }
     CHECK(equal_rates > 500);
@@ -157,7 +157,8 @@ TEST_CASE("explanations: the detail of a scale-up shows something above its limi
             if (std::exchange(before, fleet.target) >= fleet.target) return;
             const std::string detail = wire::change_detail(Role::decode, why, Replicas{fleet.target});
             INFO(detail);
-            CHECK((says(detail, " > ") || says(detail, "forecast load") || says(detail, "queued")));
+            CHECK((says(detail, " > ") || says(detail, "forecast load") || says(detail, "queued") ||
+                   says(detail, "on trial")));
         });
     }
     CHECK(breaches > 0);

@@ -106,7 +106,8 @@ TEST_CASE("wind-up: none from a share of requests that is late in a fleet of any
 }
 
 TEST_CASE("wind-up: none from an engine that the router overloads in a fleet of any size") {
-    check_no_windup(3, [](Fleet& fleet, Sample& s) {
+    // The engine's share may triple the need, and a trial adds half of that.
+    check_no_windup(4, [](Fleet& fleet, Sample& s) {
         fleet.sticky_load = s.between(1.2, 1.5);
         fleet.serve(usual_load(s), during_s);
         fleet.sticky_load = 0.0;

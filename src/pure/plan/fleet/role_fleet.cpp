@@ -28,8 +28,23 @@ void deduct(Replicas& pool, Replicas& count) {
 
 }  // namespace
 
+// Some schedulers set `rolling` whenever the counts differ. It then comes with an ordinary change of the
+// count.
+void RoleFleet::follow_rolling_flag(const InventoryRead& read) {
+    if (!read.ready || !read.expected) return;
+    if (read.rolling != (read.ready != read.expected)) {
+        rolling_is_any_change_ = false;
+    } else if (read.rolling && !inventory_.rolling && inventory_.expected &&
+               inventory_.expected != read.expected) {
+        rolling_is_any_change_ = true;
+    }
+}
+
 void RoleFleet::take(const InventoryRead& read, TimePoint now) {
-    if (!settings_.classic && (inventory_.rolling || read.rolling)) rolled_at_ = now;
+    if (!settings_.classic) {
+        follow_rolling_flag(read);
+        if ((inventory_.rolling || read.rolling) && !rolling_is_any_change_) rolled_at_ = now;
+    }
     inventory_ = {read.ready, read.expected, read.rolling, now};
     const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
     if (read.gpus || withdrawn) gpus_ = read.gpus;
@@ -185,7 +200,7 @@ bool RoleFleet::follow_ready(Replicas ready, TimePoint now) {
 // An inventory stops showing an update once the last old replica has gone, before the new ones are ready.
 // If the update makes no progress for a whole deadline, its missing replicas are lost after all.
 bool RoleFleet::awaits_replacements(TimePoint now) const {
-    if (settings_.classic) return false;
+    if (settings_.classic || rolling_is_any_change_) return false;
     if (inventory_.rolling || rolled_at_ >= replaced_at_ - inventory_lag)
         return now < replaced_at_ + deadline();
     const bool like_a_step = (replaced_.count() - 1) * rollout_steps < goal_.value_or(none).count();

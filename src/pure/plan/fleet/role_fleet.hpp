@@ -107,7 +107,7 @@ public:
         a(inventory_, gpus_, watts_, open_, open_confirmed_, accepted_, accepted_at_, goal_, goal_at_, ready_,
           starting_, lost_, lost_at_, draining_since_, rolling_since_, ready_peak_, served_, served_at_,
           startup_, watched_since_);
-        a.added(replaced_, replaced_at_, rolled_at_);
+        a.added(replaced_, replaced_at_, rolled_at_, rolling_is_any_change_);
     }
 
 private:
@@ -118,6 +118,7 @@ private:
     [[nodiscard]] Replicas unaccounted() const;
     void follow_goal(TimePoint at);
     bool follow_ready(Replicas ready, TimePoint now);
+    void follow_rolling_flag(const InventoryRead&);
     [[nodiscard]] bool awaits_replacements(TimePoint now) const;
 
     Settings settings_;
@@ -145,6 +146,7 @@ private:
     Replicas replaced_{};                 // the part of lost_ that a rolling update has taken away
     TimePoint replaced_at_{};             // when that update last made progress
     std::optional<TimePoint> rolled_at_;  // until when the inventory showed an update
+    bool rolling_is_any_change_ = false;
 };
 
 }  // namespace dynaplan::plan

@@ -87,8 +87,9 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
             RoleState& s = state(role);
             const double imbalance = s.meter.cost().imbalance;
             work[role] = s.meter.close(elapsed);
-            scale_load(role, s.meter.repriced() * s.meter.cost().imbalance /
-                                 imbalance);  // a higher price is not a trend
+            // A higher price is not a trend.
+            scale_load(role, s.meter.cost().imbalance / imbalance);
+            scale_load(role, s.meter.repriced(), true);
         }
         apply_targets();
         evidence_.close(work, in.now, config_);

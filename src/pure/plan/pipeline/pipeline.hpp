@@ -86,7 +86,7 @@ private:
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
     void find_misses(PerRole<RoleStages>&) const;
     void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);
-    void scale_load(Role, double factor);
+    void scale_load(Role, double factor, bool by_batch_limit = false);
     [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
     void feed_back(const PerRole<RoleStages>&);
     void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);

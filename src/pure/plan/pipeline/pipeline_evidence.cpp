@@ -49,7 +49,10 @@ void Pipeline::find_misses(PerRole<RoleStages>& stages) const {
     const Role slowest = estimated.decode.ttft > estimated[entry].ttft ? Role::decode : entry;
     for (const Role role : roles_) {
         Misses& misses = stages[role].misses = evidence_.corrected(estimated[role], stages[role].work);
-        if (role != slowest || config_.mode == Mode::decode) misses.ttft = estimated[role].ttft;
+        // Requests that are late by their wait in a queue are that symptom, and not a second one.
+        const bool queued =
+            growth_.seen(Symptom::queue) && !evidence_.sees_first_tokens(stages[role].tick.now);
+        if (role != slowest || config_.mode == Mode::decode || queued) misses.ttft = estimated[role].ttft;
         if (role == Role::prefill) misses.itl = 0.0;
         if (stages[role].capacity.unreachable) misses = {};
     }
@@ -64,8 +67,16 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
         const Role role = roles_[i];
         RoleStages& c = stages[role];
 
-        inputs[i] = {&c.tick, &c.demand, &c.capacity, symptoms_of(c), state(role).refused};
+        inputs[i] = {&c.tick, &c.demand, &c.capacity, symptoms_of(c), false, state(role).refused};
+        const Misses own = estimated_misses(c.work);
+        inputs[i].shows_late =
+            2.0 * (own.ttft + own.itl + ratio(c.work.unavoidable_requests, c.work.requests)) >
+                inputs[i].level[Symptom::late_requests] &&
+            inputs[i].level[Symptom::late_requests] > 0.0;
         inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
+        // A source that counts the waiting requests leaves nothing to guess.
+        if (evidence_.waiting(roles_.front()) && !growth_.seen(Symptom::queue))
+            inputs[i].level[Symptom::saturation] = 0.0;
         for (const Symptom s : all_symptoms) seen.level[s] = std::max(seen.level[s], inputs[i].level[s]);
         const bool empty = c.tick.ready == Replicas{0};
         seen.tokens_per_s[role] = empty ? 0.0 : c.demand.tokens_per_s;
@@ -77,6 +88,8 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
         seen.seconds = entry.elapsed;
         seen.served = entry.requests;
         seen.rejected = entry.rejected;
+        seen.steady_growth = evidence_.steady_growth();
+        for (const Role role : roles_) seen.queue_growth += ratio((*work)[role].held_back, entry.elapsed);
         seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
     }
     const bool failed =
@@ -102,7 +115,7 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         if (role == fullest) misses.ttft += ratio(entry.rejected, entry.requests + entry.rejected);
         if (c.tick.fleet.held_back) misses.ttft = 1.0;
         state(role).capacity.measure(c.work, growth_.misses_are_baseline() ? Misses{} : misses, c.demand,
-                                     c.tick, config_);
+                                     c.tick, c.growth.symptom.has_value(), config_);
         const Reason reason = c.limited.result.reason;
         state(role).refused = reason == Reason::budget_capped || reason == Reason::maximum_applied;
     }

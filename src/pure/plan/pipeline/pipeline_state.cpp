@@ -41,9 +41,9 @@ void Pipeline::apply_targets() {
     }
 }
 
-void Pipeline::scale_load(Role role, double factor) {
+void Pipeline::scale_load(Role role, double factor, bool by_batch_limit) {
     state(role).demand.scale(factor);
-    growth_.scale(role, factor);
+    growth_.scale(role, factor, by_batch_limit);
 }
 
 void Pipeline::reconfigure(const PlannerConfig& config) {

@@ -69,6 +69,15 @@ TEST_CASE("rolling update: other losses still count") {
     }
 }
 
+TEST_CASE("rolling update: a flag that comes with every change of the count hides no loss") {
+    RollingRole role;
+    role.lost_after(10, 13, false);
+    role.expected = 14;
+    role.lost_after(60, 13, true);
+    role.lost_after(60, 14, false);
+    CHECK(role.lost_after(5, 12, true) == 2);
+}
+
 TEST_CASE("rolling update: the classic policy counts its replicas as lost") {
     CHECK(RollingRole{true}.lost_after(5, 10, true) == 3);
 }

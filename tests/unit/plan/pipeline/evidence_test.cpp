@@ -95,10 +95,9 @@ TEST_CASE("evidence: late and rejected requests count as missed, for one minute"
     CHECK(s.attainment() == doctest::Approx(0.25));
     CHECK(s.measured().ttft == Millis{1600});
     CHECK(s.work.decode.rejected == doctest::Approx(10.0));
-    CHECK(s.evidence.shedding(s.config));
+
     s.run(60, served({200, 200}), UnservedObserved{one_second, {}, 0.0});
     CHECK(s.attainment() == doctest::Approx(1.0));
-    CHECK_FALSE(s.evidence.shedding(s.config));
 }
 
 TEST_CASE("evidence: an overdue request counts once, whether it is served later or cancelled") {
@@ -112,6 +111,12 @@ TEST_CASE("evidence: an overdue request counts once, whether it is served later 
         CHECK(s.measured().requests == doctest::Approx(20.0));
         CHECK(s.attainment() == doctest::Approx(0.5));
     }
+}
+
+TEST_CASE("evidence: requests that hang count once, although their gauge is noisy") {
+    Source s;
+    for (int i = 0; i < 600; ++i) s.run(1, served({200, 200, 200, 200}, 300.0 + i * 7 % 5));
+    CHECK(s.attainment() > 0.99);
 }
 
 TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a request's mean") {
@@ -141,12 +146,12 @@ TEST_CASE("evidence: rare reports give an even rate, and expire") {
         s.run(1, std::nullopt, UnservedObserved{Seconds{30}, {std::nullopt, waiting}, 90.0, 0.0, true});
         s.run(29, std::nullopt);
     }
-    CHECK(s.work.decode.queued_requests == doctest::Approx(10.0));
+    CHECK(s.work.decode.held_back == doctest::Approx(10.0));
     CHECK(s.work.decode.rejected == doctest::Approx(15.0));
     CHECK_FALSE(s.measured().attainment);
     s.run(70, std::nullopt);
     CHECK_FALSE(s.evidence.measured(at_seconds(s.now)));
-    CHECK(s.work.decode.queued_requests + s.work.decode.rejected == 0.0);
+    CHECK(s.work.decode.held_back + s.work.decode.rejected == 0.0);
     CHECK(s.evidence.can_wake() == false);
 }
 

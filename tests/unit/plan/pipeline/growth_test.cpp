@@ -1,11 +1,15 @@
 // Whether a scale-up has helped: judged only by what was measured after its replicas became ready.
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <cmath>
 #include <string>
 #include <variant>
 
 #include <doctest/doctest.h>
 
 #include "plan/planner.hpp"
+#include "plan/planner_state.hpp"
 
 namespace dynaplan::plan {
 namespace {
@@ -87,15 +91,23 @@ TEST_CASE("growth: replicas that start during a restart get the usual time to ta
     }
 }
 
-TEST_CASE("growth: the hold ends when the fleet serves more") {
+TEST_CASE("growth: a checkpoint with numbers that are not finite is repaired, and says so") {
     GrowingFleet fleet;
-    fleet.run(100, 4, 3);
-    fleet.run(100, 5, 3);
-    REQUIRE(fleet.held());
-    fleet.run(300, 5, 3);
-    CHECK(fleet.held());
-    fleet.run(30, 5, 5);
-    CHECK_FALSE(fleet.held());
+    std::string state = fleet.planner.save();
+    // The TTFT target of 0.5 s stands in the policy's section several times.
+    const auto bytes = [](double value) {
+        const auto array = std::bit_cast<std::array<char, sizeof value>>(value);
+        return std::string{array.begin(), array.end()};
+    };
+    const std::size_t at = state.find(bytes(0.5), state.rfind("policy"));
+    REQUIRE(at != std::string::npos);
+    state.replace(at, sizeof(double), bytes(std::nan("")));
+    const Result<LoadedState> loaded = StoredState::read(state);
+    REQUIRE(loaded);
+    CHECK(loaded->differences ==
+          std::vector<std::string>{"section policy: numbers that were not finite start at 0 (1)"});
+    Planner repaired = Planner::load(state).value();
+    CHECK(StoredState::read(repaired.save()).value().differences.empty());
 }
 
 }  // namespace

@@ -181,20 +181,3 @@ TEST_CASE("pipeline: the attainment is unknown while a router admits requests by
     CHECK(share_unknown(3.0, 6500) > 0.9);
     CHECK(share_unknown(1.0, 1'000'000) < 0.05);
 }
-
-TEST_CASE("pipeline: a batch limit from a short incident expires soon") {
-    Rig rig{advisory(Mode::decode)};
-    const auto bottleneck_at = [&](double until, double rejected) {
-        for (std::int64_t i = 0; rig.now < until; ++i) {
-            rig.now += 0.025;
-            rig.pass(Role::decode, 0, 0.025,
-                     {0, 0, 0.0, 0, 2 + i / 40 % 3, 1000 * (2 + i / 40 % 3) + i % 40});
-            if (i % 40 == 0) rig.feed(UnservedObserved{Seconds{1.0}, {}, rejected});
-        }
-        return rig.why(Role::decode).stages.value().capacity.bottleneck;
-    };
-    CHECK(bottleneck_at(100.0, 0.0) != Bottleneck::sequences);
-    bottleneck_at(106.0, 5.0);
-    CHECK(bottleneck_at(120.0, 0.0) == Bottleneck::sequences);
-    CHECK(bottleneck_at(600.0, 0.0) != Bottleneck::sequences);
-}

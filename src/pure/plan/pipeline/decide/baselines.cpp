@@ -17,7 +17,7 @@ void Baselines::follow(const Levels& now, const Levels& tolerated, TimePoint at)
     if (at - peak_since_ < peak_span) return;
     for (const Symptom s : all_symptoms)
         level_[s] = peak_[s] > tolerated[s] ? std::min(level_[s], peak_[s]) : 0.0;
-    if (std::ranges::max(level_.values) <= 0.0) wait_ = Seconds{0.0};
+    if (!any()) wait_ = Seconds{0.0};
     peak_ = {};
     peak_since_ = at;
 }

@@ -1,6 +1,8 @@
 // The levels of the symptoms that more replicas did not cure, and the time of the next try.
 #pragma once
 
+#include <algorithm>
+
 #include "plan/pipeline/measure/symptoms.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -12,8 +14,13 @@ public:
     void set(Symptom, double level);
     // Each wait is twice the last one, unless `short_wait`.
     void wait(TimePoint now, bool short_wait);
+    void retry_soon(TimePoint now) {
+        wait_ = Seconds{0.0};
+        retry_at_ = now;
+    }
 
     [[nodiscard]] double operator[](Symptom s) const { return level_[s]; }
+    [[nodiscard]] bool any() const { return std::ranges::max(level_.values) > 0.0; }
     [[nodiscard]] TimePoint retry_at() const { return retry_at_; }
     [[nodiscard]] TimePoint since() const { return retry_at_ - wait_; }
 

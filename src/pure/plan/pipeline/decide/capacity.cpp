@@ -41,7 +41,7 @@ Misses estimated_misses(const Work& work) {
 }
 
 void CapacityStage::measure(const Work& work, const Misses& late, const Demand& demand, const RoleTick& tick,
-                            const PlannerConfig& config) {
+                            bool on_trial, const PlannerConfig& config) {
     if (work.elapsed <= 0.0 || !demand.measured) return;
     Misses estimated = estimated_misses(work);
     const double waited = tick.fleet.held_back ? 1.0 : estimated.ttft;
@@ -53,7 +53,7 @@ void CapacityStage::measure(const Work& work, const Misses& late, const Demand& 
     const double kept = std::exp(-work.elapsed / attainment_window_s);
     missed_ = kept * missed_ + all * requests;
     requests_ = kept * requests_ + requests;
-    budget_.measure(work.elapsed, requests, late, config);
+    budget_.measure(work.elapsed, requests, late, on_trial, config);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -19,7 +19,8 @@ void apply_burst_floor(Demand&, Capacity&);
 class CapacityStage {
 public:
     // Takes one measuring interval. `misses` are those that more replicas might prevent.
-    void measure(const Work&, const Misses&, const Demand&, const RoleTick&, const PlannerConfig&);
+    void measure(const Work&, const Misses&, const Demand&, const RoleTick&, bool on_trial,
+                 const PlannerConfig&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
     [[nodiscard]] ErrorBudget& budget() { return budget_; }
 

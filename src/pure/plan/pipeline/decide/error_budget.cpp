@@ -15,18 +15,17 @@ constexpr double burn_window_s = 20.0;      // a shorter pause does not end an i
 constexpr double max_incident_share =
     0.5;  // of the budget; only incidents that repeat raise the gain above 1
 
-double prior(const ErrorBudget& b) { return ratio(b.budget, b.seconds, 1.0) * prior_s; }
-
 }  // namespace
 
 // The gain is 1 when half of the budget is spent, which leaves the rest for incidents. A young planner starts
 // there.
 double ErrorBudget::gain() const {
-    const double share = ratio(2.0 * spent + prior(*this), budget + prior(*this), 1.0);
+    const double prior = ratio(budget, seconds, 1.0) * prior_s;
+    const double share = ratio(2.0 * spent + prior, budget + prior, 1.0);
     return std::min(max_gain, min_gain + (1.0 - min_gain) * share);
 }
 
-void ErrorBudget::measure(double elapsed, double requests, const Misses& misses,
+void ErrorBudget::measure(double elapsed, double requests, const Misses& misses, bool on_trial,
                           const PlannerConfig& config) {
     // 1 means that the misses are exactly those allowed.
     const double now = std::min(max_burn, misses.ttft / allowed_misses(config.ttft_percentile, config) +
@@ -35,9 +34,8 @@ void ErrorBudget::measure(double elapsed, double requests, const Misses& misses,
     const double kept = std::exp(-elapsed / budget_window_s);
     budget = kept * budget + requests;
     seconds = kept * seconds + elapsed;
-    incident = burn > 1.0 ? kept * incident : 0.0;
-    const double more =
-        std::clamp(max_incident_share * (budget + prior(*this)) - incident, 0.0, requests * now);
+    incident = burn > 1.0 || on_trial ? kept * incident : 0.0;
+    const double more = std::clamp(max_incident_share * budget - incident, 0.0, requests * now);
     incident += more;
     spent = kept * spent + more;
 }

@@ -7,8 +7,9 @@
 namespace dynaplan::plan::pipeline {
 
 struct ErrorBudget {
-    // Takes one measuring interval, and its misses that more replicas might prevent.
-    void measure(double elapsed, double requests, const Misses&, const PlannerConfig&);
+    // Takes one measuring interval, and its misses that more replicas might prevent. An incident lasts at
+    // least as long as its trial.
+    void measure(double elapsed, double requests, const Misses&, bool on_trial, const PlannerConfig&);
     // A trial has shown that replicas do not prevent the current incident.
     void refund_incident();
     [[nodiscard]] double gain() const;

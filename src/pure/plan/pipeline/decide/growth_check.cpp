@@ -11,15 +11,17 @@ constexpr double late_patience_s = 90.0;        // longer than one incident stay
 constexpr double onset_window_s = 20.0;         // of the rates that size a trial
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
-constexpr double nearly_full_share = 0.85;      // a role this full is the likely cause
-constexpr double full_share = 0.95;             // such engines confirm the growth of a queue at once
+constexpr double full_share = 0.97;             // of its capacity; a role this full is the cause
+constexpr double nearly_full_share = 0.85;      // that is enough if the queue is in front of it
 constexpr double least_growth_share = 0.15;     // a smaller trial drowns in the noise
 constexpr double blind_growth_share = 0.5;      // where nothing shows how much is missing
+constexpr double max_headroom_factor = 1.15;    // the need adds the rest, once the replicas have helped
 constexpr double max_reading_share = 1.0;       // a count that the engines contradict at most doubles them
 constexpr double max_growth_factor = 4.0;       // retries and floods inflate a count more,
-constexpr Replicas small_trial{8};              // but so few replicas are cheap to order in vain
+constexpr Replicas small_trial{8};              // but a small role that is full may need this many more
 constexpr double min_queue_drain_s = 30.0;      // a faster drain orders replicas that come too late for it
-constexpr double cured_again_share = 0.95;      // of the limit; below it, the earlier cure is enough
+constexpr Seconds give_back_time{120.0};    // the default scale-down rate undoes the largest trial by then
+constexpr double cured_again_share = 0.95;  // of the limit; below it, the earlier cure is enough
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
@@ -31,7 +33,7 @@ bool in_unexplained_breach(const GrowthInput& r) {
     return r.tick->breach && settled(r) && !r.need_explains();
 }
 
-double fullness(const GrowthInput& r) { return ratio(r.demand->served, r.usable_engines(), 1.0); }
+bool is_full(const GrowthInput& r) { return r.demand->served >= full_share * r.usable_engines(); }
 
 Levels tolerated_levels(GrowthCheck::Roles roles, const Observation& recent, const PlannerConfig& config) {
     constexpr double disagreeing_share = 0.01;  // the reading has its own tolerance
@@ -88,10 +90,13 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         Levels levels;
         for (const Symptom s : all_symptoms) levels[s] = level_now(s);
         baselines_.follow(levels, tolerated_, now);
-        const bool explained = std::ranges::any_of(roles, [](const GrowthInput& r) {
-            return r.need_explains() || (r.level[Symptom::late_requests] > 0.0 && !settled(r));
-        });
-        late_s_ = seen(Symptom::late_requests) && !explained ? late_s_ + interval->seconds : 0.0;
+        const bool starting = std::ranges::any_of(
+            roles, [](const GrowthInput& r) { return r.level[Symptom::late_requests] > 0.0 && !settled(r); });
+        late_s_ = seen(Symptom::late_requests) ? late_s_ + interval->seconds : 0.0;
+        if (starting) late_s_ = std::min(late_s_, 0.0);
+        // The backlog of an overload takes about one more start-up time to go.
+        if (std::ranges::any_of(roles, &GrowthInput::need_explains))
+            late_s_ = -roles.front().tick->startup.count() - outcome_window_s;
         for (const GrowthInput& r : roles) {
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
         }
@@ -123,6 +128,9 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
 }
 
 std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
+    // A trial must not build on the replicas of one that has just failed.
+    if (roles.front().tick->now < baselines_.since() + give_back_time && baselines_.any())
+        return std::nullopt;
     const Observation last = window_.mean(0.0);
     const bool retry = roles.front().tick->now >= baselines_.retry_at();
     const bool could_hold_back = std::ranges::any_of(roles, [](const GrowthInput& r) {
@@ -133,16 +141,17 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
         if (s == Symptom::late_requests ? late_s_ < late_patience_s : !could_hold_back) continue;
         if (last.level[s] <= tolerated_[s]) continue;
         // A queue that will be gone before a replica can start needs none.
-        const double ahead = window_.queue_growth(onset_window_s, true) * roles.front().tick->startup.count();
+        const double ahead = window_.mean(onset_window_s).queue_growth * roles.front().tick->startup.count();
         if (s != Symptom::queue || last.level[s] + ahead > tolerated_[s]) return s;
     }
-    if (baselines_[Symptom::late_requests] <= 0.0 && std::ranges::any_of(roles, in_unexplained_breach))
+    if (baselines_[Symptom::late_requests] <= 0.0 && late_s_ >= 0.0 &&
+        std::ranges::any_of(roles, in_unexplained_breach))
         return Symptom::late_requests;
     return std::nullopt;
 }
 
 // A limit in front of an engine leaves it no pause, so the busiest roles could be the cause. A full one is
-// the likely cause. Late requests and the engines' own symptoms name their role.
+// the likely cause. The engines' own symptoms name their role, and requests can be late at any role.
 PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try) {
     PerRole<bool> chosen;
     const auto choose = [&](const auto& test) {
@@ -155,11 +164,18 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
         };
     };
     const auto named = [&](const GrowthInput& r) {
-        return r.level[symptom] > 0.0 || (symptom == Symptom::late_requests && r.tick->breach);
+        return symptom == Symptom::late_requests ? r.shows_late || r.tick->breach : r.level[symptom] > 0.0;
     };
-    const auto full = [](const GrowthInput& r) { return fullness(r) >= nearly_full_share; };
+
     if (symptom != Symptom::queue && choose(named)) return chosen;
-    if (first_try && choose(full)) return chosen;
+    if (symptom == Symptom::late_requests) {
+        choose([](const GrowthInput&) { return true; });
+        return chosen;
+    }
+    const auto named_and_nearly_full = [&](const GrowthInput& r) {
+        return named(r) && r.demand->served >= nearly_full_share * r.usable_engines();
+    };
+    if (first_try && (choose(is_full) || choose(named_and_nearly_full))) return chosen;
     if (!choose(busy(no_pause_share))) choose(busy(busy_enough_share));
     return chosen;
 }
@@ -175,16 +191,14 @@ void GrowthCheck::begin(Symptom symptom, Roles roles) {
 }
 
 // Requests per second that do not reach the engines, beyond the baselines.
-double GrowthCheck::unserved_rps(Roles roles) const {
+double GrowthCheck::unserved_rps() const {
     const Observation last = window_.mean(0.0);
     const double span = std::min(onset_window_s, trial_->seconds + last.seconds);
     const Observation recent = window_.mean(span);
     const double rejected =
         std::max(0.0, recent.rejected - baselines_[Symptom::rejections] * recent.requests());
     if (!present(Symptom::queue)) return ratio(rejected, recent.seconds);
-    const bool full = std::ranges::any_of(
-        roles, [](const GrowthInput& r) { return r.tick->ready > Replicas{0} && fullness(r) >= full_share; });
-    return ratio(rejected, recent.seconds) + std::max(0.0, window_.queue_growth(span, full));
+    return ratio(rejected, recent.seconds) + std::max(0.0, window_.steady_queue_growth(span));
 }
 
 // The work that is missing, over the work that is served.
@@ -195,7 +209,7 @@ double GrowthCheck::shortfall(Roles roles) const {
         std::max(ratio(recent.served, recent.seconds), ratio(last.served, last.seconds));
     const auto excess = [&](Symptom s) { return present(s) ? level_now(s) - baselines_[s] : 0.0; };
     const double drain_s = std::max(min_queue_drain_s, roles.front().tick->startup.count());
-    const double counted = ratio(unserved_rps(roles), served_rps) +
+    const double counted = ratio(unserved_rps(), served_rps) +
                            std::min(ratio(excess(Symptom::queue) / drain_s, served_rps), blind_growth_share);
     const double unread = excess(Symptom::traffic_count);
     const double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
@@ -209,6 +223,7 @@ void GrowthCheck::order(Roles roles) {
     Trial& trial = *trial_;
     const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
     const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
+    trial.before_peak = window_.peak(span);
     const double missing = shortfall(roles);
     const bool empty =
         std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->ready == Replicas{0}; });
@@ -223,8 +238,13 @@ void GrowthCheck::order(Roles roles) {
         // The other role gets the same requests, unless they are only late.
         if (!trial.suspect[role] && trial.symptom == Symptom::late_requests) continue;
         double load = (trial.suspect[role] ? r.usable_engines() : r.demand->served) * (1.0 + missing);
-        if (empty) load = unserved_rps(roles) * tick.request_load;
+        if (empty) load = unserved_rps() * tick.request_load;
         double engines = r.capacity->engines_for(load);
+        if (trial.suspect[role])
+            engines =
+                std::min(engines, (trial.symptom == Symptom::late_requests ? 1.0 : max_headroom_factor) *
+                                      load / r.capacity->usable_share);
+        engines = std::max(engines, tick.ready_engines());
         if (trial.suspect[role]) {
             const double used = trial.before.utilization[role];
             if (missing <= 0.0 && !empty) engines = 0.0;
@@ -235,8 +255,8 @@ void GrowthCheck::order(Roles roles) {
                     std::min(engines, ratio(used * tick.ready_engines(), ended_->utilization[role], engines));
             engines = std::max({engines, tick.ranks, tick.ready_engines() * (1.0 + least_growth_share)});
         }
-        const Replicas most =
-            std::max(tick.replicas_for(max_growth_factor * tick.ready_engines()), tick.ready + small_trial);
+        const Replicas most = std::max(tick.replicas_for(max_growth_factor * tick.ready_engines()),
+                                       tick.ready + (is_full(r) ? small_trial : Replicas{1}));
         trial.target[role] = std::max(trial.target[role], std::min(tick.replicas_for(engines), most));
     }
 }
@@ -269,10 +289,10 @@ void GrowthCheck::resume() {
     if (trial_) trial_->settled_s = 0.0;
 }
 
-void GrowthCheck::scale(Role role, double factor) {
+void GrowthCheck::scale(Role role, double factor, bool by_batch_limit) {
     if (factor == 1.0) return;
     window_.scale_utilization(role, factor);
-    limit_[role].scale(factor);
+    limit_[role].scale(factor, by_batch_limit);
     if (trial_) trial_->before.utilization[role] *= factor;
     if (ended_) ended_->utilization[role] *= factor;
 }

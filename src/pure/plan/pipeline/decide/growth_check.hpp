@@ -20,8 +20,9 @@ struct GrowthInput {
     const RoleTick* tick = nullptr;
     const Demand* demand = nullptr;
     const Capacity* capacity = nullptr;
-    Levels level;          // of the symptoms that name this role, in the last interval
-    bool refused = false;  // a budget or the maximum stopped the last order
+    Levels level;             // of the symptoms that name this role, in the last interval
+    bool shows_late = false;  // its own engines account for most of the late requests
+    bool refused = false;     // a budget or the maximum stopped the last order
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
     [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
@@ -46,8 +47,8 @@ public:
     [[nodiscard]] Growth of(const GrowthInput&) const;
     // A restart interrupts the measurements, but not the trial.
     void resume();
-    // The unit of load has changed.
-    void scale(Role, double factor);
+    // The unit of load has changed, possibly because a batch limit came or went.
+    void scale(Role, double factor, bool by_batch_limit);
 
     [[nodiscard]] double usable_share(Role role) const { return limit_[role].share(); }
     // The symptom is above what the targets allow.
@@ -78,10 +79,11 @@ private:
         PerRole<Replicas> ready;  // before the fleet grew
         PerRole<Replicas> target;
         Observation before;
+        Levels before_peak;
         double settled_s = 0.0;  // since all ordered replicas were ready
         template <class Archive>
         void archive(Archive& a) {
-            a(symptom, since, seconds, suspect, ready, target, before, settled_s);
+            a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
         }
     };
     // The last trial whose symptom went away.
@@ -101,7 +103,7 @@ private:
     [[nodiscard]] static PerRole<bool> suspects(Symptom, Roles, bool first_try);
     void begin(Symptom, Roles);
     void order(Roles);
-    [[nodiscard]] double unserved_rps(Roles) const;
+    [[nodiscard]] double unserved_rps() const;
     [[nodiscard]] double shortfall(Roles) const;
     [[nodiscard]] bool before_growth(Roles);
     [[nodiscard]] bool returned_at_cured_load(Roles) const;
@@ -117,7 +119,8 @@ private:
     PerRole<LearnedLimit> limit_;
     std::optional<Trial> trial_;
     std::optional<Ended> ended_;
-    double late_s_ = 0.0;  // for how long requests have been late without an explanation
+    double late_s_ =
+        0.0;  // for how long requests have been late without an explanation; below 0 while one lasts
 };
 
 }  // namespace dynaplan::plan::pipeline

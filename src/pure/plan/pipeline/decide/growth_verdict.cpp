@@ -9,9 +9,11 @@ constexpr double spread_s = 10.0;           // a router needs this long to use n
 constexpr double least_evidence_s = 15.0;   // 3 intervals
 constexpr double max_request_s = 180.0;     // old engines stay full until their requests end
 constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
-constexpr double verdict_deviations = 2.0;  // from the noise of the two windows
+constexpr double verdict_deviations = 3.0;  // from the noise of two windows, which are compared at every tick
+constexpr double token_noise_factor = 1.5;  // tokens vary more than requests, because lengths differ
 constexpr double same_load_factor = 1.05;   // a smaller difference of utilization is noise
 constexpr double same_load_share = 0.8;     // of the work before; less is a fall of the load
+constexpr double as_full_share = 0.15;      // utilization varies this much at one limit
 constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have changed
 constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
 
@@ -100,10 +102,13 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         fail(roles, after);
         return true;
     }
+    const bool continued = ended_ && trial.since - ended_->at < Seconds{outcome_window_s};
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        if (trial.suspect[role] && trial.ready[role] > Replicas{0} && r.tick->ready > trial.ready[role])
-            limit_[role].learn(trial.before.utilization[role]);
+        // Saturated engines have shown their limit themselves.
+        if (trial.symptom != Symptom::saturation && trial.suspect[role] && trial.ready[role] > Replicas{0} &&
+            r.tick->ready > trial.ready[role])
+            limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]), !continued);
     }
     end(roles, after);
     return false;
@@ -112,7 +117,9 @@ bool GrowthCheck::judge(Roles roles, double growth) {
 // A shorter queue per engine, or faster passes, is no proof. Levels are shares of all requests, or totals.
 bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const {
     const double before = trial_->before.level[s];
-    const double drop = before - after.level[s];
+    // A symptom that swings must fall at its peaks too.
+    const double drop =
+        std::min(before - after.level[s], trial_->before_peak[s] - window_.peak(after.seconds)[s]);
     if (s == Symptom::queue || s == Symptom::saturation) return drop > expected_share * before;
     if (after.level[s] < std::min(before, tolerated_[s]) * expected_share) return true;
     const double expected = std::min(before, growth * std::max(1.0 - before, before));
@@ -120,11 +127,19 @@ bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const
            std::max(expected_share * expected, std::sqrt(before) * noise_between(trial_->before, after));
 }
 
+// While a limit per replica holds requests back, the new replicas are as full as the old ones were. A load
+// that rises by itself is no proof.
 bool GrowthCheck::serves_more(Roles roles, const Observation& after, double growth) const {
-    const double factor = 1.0 + std::max(expected_share * growth, noise_between(trial_->before, after));
+    const Observation& before = trial_->before;
+    const double factor =
+        1.0 + std::max(expected_share * growth, token_noise_factor * noise_between(before, after));
     return std::ranges::any_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
-        return trial_->suspect[role] && after.tokens_per_s[role] > factor * trial_->before.tokens_per_s[role];
+        const double fullness =
+            ratio(std::min(1.0, after.utilization[role]), std::min(1.0, before.utilization[role]));
+        const bool as_full = std::abs(fullness - 1.0) <= as_full_share || trial_->ready[role] == Replicas{0};
+        return trial_->suspect[role] && as_full &&
+               after.tokens_per_s[role] > factor * before.tokens_per_s[role];
     });
 }
 
@@ -142,12 +157,22 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 }
 
 void GrowthCheck::fail(Roles roles, const Observation& after) {
+    const Levels peak = window_.peak(after.seconds);
+    const bool first_try = baselines_[trial_->symptom] <= 0.0;
     for (const Symptom s : all_symptoms) {
-        const double level = std::max({after.level[s], trial_->before.level[s], level_now(s)});
-        if (s == trial_->symptom || std::min(after.level[s], trial_->before.level[s]) > tolerated_[s])
-            baselines_.set(s, level);
+        const double level = std::max({after.level[s], trial_->before_peak[s], peak[s], level_now(s)});
+        if (s == trial_->symptom || after.level[s] > tolerated_[s]) baselines_.set(s, level);
     }
-    baselines_.wait(roles.front().tick->now, std::ranges::any_of(roles, &GrowthInput::refused));
+    // The other role may be the cause, and a refused order proves little.
+    const PerRole<bool> possible = suspects(trial_->symptom, roles, false);
+    const bool untried =
+        std::ranges::any_of(all_roles, [&](Role role) { return possible[role] && !trial_->suspect[role]; });
+    const TimePoint now = roles.front().tick->now;
+    if (untried && first_try) {
+        baselines_.retry_soon(now);
+    } else {
+        baselines_.wait(now, std::ranges::any_of(roles, &GrowthInput::refused));
+    }
     trial_.reset();
     ended_.reset();
     late_s_ = 0.0;

@@ -31,19 +31,21 @@ Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTi
     if (const std::optional<Hold> missing = missing_data(demand, tick, config)) {
         holds.push_back(*missing);
         blind = missing->reason;
-        if (in.replicas == tick.counted_replicas && missing->reason == Reason::engines_stuck)
+        const bool waits = tick.gateway_silent_since && in.reason == Reason::scale_down_stabilizing;
+        if (in.replicas == tick.counted_replicas && (missing->reason == Reason::engines_stuck || waits))
             in.reason = missing->reason;
     }
     if (config.mode == Mode::agg && tick.fleet.ttft.count <= 0.0 && demand.measured &&
         demand.basis != DemandBasis::idle)
         blind = Reason::insufficient_data;  // the cost of prefill is unknown
 
-    // A scale-down removes the replicas that are not ready first. Any other count comes on top of them.
+    // A scale-down removes the replicas that are not ready first. Any other count comes on top of them. Stuck
+    // replicas are named first, but a scheduler may not heed that, so every count comes on top of those.
     const Replicas desired = tick.desired();
-    if (in.replicas > tick.ready || in.replicas >= tick.counted_replicas)
-        in.replicas = in.replicas + tick.unavailable;
+    const bool keeps_all = in.replicas > tick.ready || in.replicas >= tick.counted_replicas;
+    in.replicas = in.replicas + (keeps_all ? tick.unavailable : std::min(tick.stuck, tick.unavailable));
     if (restraint.overdue > Replicas{0} && ready_suffice && config.load_scaling_down_sensitivity > 0)
-        in = {std::min(in.replicas, tick.ready + restraint.lost), Reason::scale_down};
+        in = {std::min(in.replicas, tick.ready + restraint.lost + tick.stuck), Reason::scale_down};
 
     if (restraint.closed) {
         const Held held{{desired, *restraint.closed}, restraint.frozen};

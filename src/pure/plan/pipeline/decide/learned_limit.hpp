@@ -9,26 +9,26 @@ namespace dynaplan::plan::pipeline {
 
 class LearnedLimit {
 public:
-    // The symptom was present at this utilization.
-    void learn(double utilization) {
+    // The symptom was present at this utilization. `confirms`: it had gone with more replicas, and returned.
+    void learn(double utilization, bool confirms) {
         constexpr double least_share = 0.02;  // a limit far below one request per engine is no limit
-        constexpr double first_relax_s =
-            1200.0;  // a limit of one half that was a coincidence goes in 17 minutes
         constexpr double confirmed_factor =
             6.0;  // each return of the symptom costs a start-up time of misses
-        constexpr double longest_relax_s = 43200.0;  // the margin is then used up after about 4 hours
-        relax_s_ = share() < 1.0 ? std::min(confirmed_factor * relax_s_, longest_relax_s) : first_relax_s;
+        constexpr double longest_relax_s = 43200.0;  // the margin is then used up after about 3 hours
+        if (share() >= 1.0) *this = {};
+        if (confirms && share_ < 1.0) relax_s_ = std::min(confirmed_factor * relax_s_, longest_relax_s);
         share_ = std::clamp(utilization, least_share, 1.0);
         age_s_ = 0.0;
     }
     // Time counts only while the load could reach the limit of one engine.
     void age(double seconds, double load) {
-        age_s_ += seconds * std::min(1.0, load / share());
+        if (share_ < 1.0) age_s_ += seconds * std::min(1.0, load / share());
         if (share() >= 1.0) *this = {};
     }
-    // The unit of load has changed.
-    void scale(double factor) {
-        if (share_ < 1.0 && factor > 0.0) share_ *= factor;
+    // The same work has become a load that is `factor` times as high. If that is because a batch limit has
+    // expired, this limit takes over, so that the role does not drop to the new size at once.
+    void scale(double factor, bool takes_over) {
+        if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
     }
     [[nodiscard]] double share() const {
         if (!(share_ > 0.0 && relax_s_ > 0.0)) return 1.0;
@@ -43,7 +43,7 @@ public:
 private:
     double share_ = 1.0;
     double age_s_ = 0.0;
-    double relax_s_ = 0.0;
+    double relax_s_ = 1200.0;  // a limit of one half that was a coincidence is gone after 17 minutes
 };
 
 }  // namespace dynaplan::plan::pipeline

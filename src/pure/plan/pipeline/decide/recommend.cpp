@@ -12,9 +12,6 @@ constexpr double mild_breach_s = 20.0;        // queues and batches absorb anyth
 constexpr double min_backlog_drain_s = 30.0;  // a faster drain orders replicas that come too late for it
 constexpr double max_backlog_share = 0.5;     // of the need; the backlog is gone before more could help
 
-// An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
-bool patient(const RoleTick& tick) { return tick.blocked.count() > 2.0 * max_step_s; }
-
 // An order includes the engines that work off the backlog within one more start-up time. Queued requests
 // cannot move, so only what every engine has counts.
 Replicas with_backlog(const Demand& demand, const Capacity& capacity, const RoleTick& tick) {
@@ -52,7 +49,7 @@ bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
         breach_since_ = tick.now;
         sudden_ = tick.fleet.severe;
     }
-    return sudden_ || !demand.measured || (tick.fleet.severe && !patient(tick)) ||
+    return sudden_ || !demand.measured || (tick.fleet.severe && !tick.blocks_next_order()) ||
            tick.now - *breach_since_ >= Seconds{mild_breach_s};
 }
 
@@ -92,7 +89,9 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
                   tick.fleet.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data};
     if (demand.measured) result.replicas = for_demand(demand, capacity, tick, joining);
 
-    if (tick.rules.has(Rule::jump_wait) && demand.jumping && patient(tick) && !joining && !growth.symptom)
+    // An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
+    if (tick.rules.has(Rule::jump_wait) && demand.jumping && tick.blocks_next_order() && !joining &&
+        !growth.symptom)
         result.replicas = std::min(result.replicas, tick.counted_replicas);
     if (r.needed) {
         result.reason = result.replicas > tick.counted_replicas                          ? Reason::scale_up
@@ -117,7 +116,9 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         raise(ordered > tick.counted_replicas ? count : std::min(count, tick.counted_replicas),
               Reason::backlog);
     }
-    if (tick.stuck > Replicas{0}) raise(Replicas{1}, Reason::engines_stuck);
+    // Stuck engines may only have lost their clients, until a deadline or a request says otherwise.
+    if (tick.stuck > Replicas{0} && (!tick.fleet.stalled_since || demand.traffic.arrivals))
+        raise(Replicas{1}, Reason::engines_stuck);
     if (const auto& floor = demand.traffic.floor)
         r.from_traffic = raise(*floor, config.enable_load_scaling ? Reason::floor_applied : Reason::scale);
     r.scheduled = find_scheduled(capacity, tick, joining);

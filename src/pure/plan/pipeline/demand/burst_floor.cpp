@@ -19,18 +19,24 @@ constexpr double outlier_factor = 3.0;       // a burst this much higher than al
 
 }  // namespace
 
-void BurstFloor::add(double load, double foreseen, double noise, double seconds) {
+void BurstFloor::add(double load, double level, double foreseen, double noise, double seconds) {
     work_ = work_ * std::exp(-seconds / burst_memory_s) + load * seconds;
-    for (Burst& burst : bursts_) burst.age_s += seconds;
+    for (Burst& burst : bursts_) {
+        burst.age_s += seconds;
+        burst.passed = burst.passed || burst_factor * std::max(load, level) < burst.peak;
+    }
     std::erase_if(bursts_, [](const Burst& burst) { return burst.age_s > burst_memory_s; });
     if (load <= burst_factor * foreseen + burst_deviations * noise) return;
     if (bursts_.empty() || bursts_.back().age_s > burst_gap_s) bursts_.emplace_back();
     Burst& burst = bursts_.back();
-    burst = {std::max(burst.peak, load), burst.work + load * seconds, 0.0};
+    burst = {std::max(burst.peak, load), burst.work + load * seconds, 0.0, burst.passed};
 }
 
 void BurstFloor::scale(double factor) {
-    for (Burst& burst : bursts_) burst = {factor * burst.peak, factor * burst.work, burst.age_s};
+    for (Burst& burst : bursts_) {
+        burst.peak *= factor;
+        burst.work *= factor;
+    }
     work_ *= factor;
 }
 
@@ -45,7 +51,7 @@ bool BurstFloor::in_usual_burst(double seconds) const {
 }
 
 double BurstFloor::load(double allowed_misses) const {
-    if (bursts_.size() < 2) return 0.0;
+    if (std::ranges::count_if(bursts_, &Burst::passed) < 2) return 0.0;
     double pause_s = 0.0;
     for (std::size_t i = 1; i < bursts_.size(); ++i)
         pause_s = std::max(pause_s, bursts_[i - 1].age_s - bursts_[i].age_s);

@@ -13,7 +13,6 @@ constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred 
 constexpr std::size_t min_steps = 3;        // the fewest that show noise
 constexpr double mean_window_s = 600.0;     // enough intervals to compare two loads within 10%
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
-constexpr double flat_out_share = 0.95;     // of the engines' time; the rest is jitter
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
@@ -27,6 +26,13 @@ bool only_health_checks(const Work& work, double engines) {
     const double checks = std::max(1.0, work.requests);
     return work.tokens + work.kv <= check_tokens * checks && work.passes <= check_tokens * checks &&
            checks <= engines * std::max(1.0, work.elapsed / check_every_s);
+}
+
+// Of the engines' time. The rest is jitter, and must be less than the headroom that a large fleet plans for.
+double flat_out_share(double engines) {
+    constexpr double most_jitter = 0.05;
+    constexpr double least_headroom = 0.2;  // engines, per square root of their number
+    return 1.0 - std::min(most_jitter, least_headroom / std::sqrt(engines));
 }
 
 double sum_of(const MarginParts& parts) { return parts.drift + parts.rises + parts.losses; }
@@ -103,7 +109,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.
         const bool flat_out =
-            !fleet.hot && cost.throughput_load(work) >= flat_out_share * engines * work.elapsed;
+            !fleet.hot && cost.throughput_load(work) >= flat_out_share(engines) * engines * work.elapsed;
         saturated_s_ = flat_out && fleet.backlog.most <= 0.0 ? saturated_s_ + work.elapsed : 0.0;
         if (fleet.in_flight.pinned()) saturated_s_ = std::max(saturated_s_, min_saturated_s);
         hidden_for_s_ =
@@ -126,8 +132,10 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
                      tick, config);
         if (rises_.errors.empty()) continue;
         const auto [error, actual] = rises_.errors.back();
-        const double foreseen = actual - error;
-        bursts_.add(actual, foreseen, random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_);
+        // The usual load is no burst, even if the end of a backlog has hidden it from the forecast.
+        const double foreseen = std::max(actual - error, series_.mean(series_.steps_in(LoadSeries::kept_s)));
+        bursts_.add(actual, series_.mean(series_.steps_in(level_window_s)), foreseen,
+                    random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_);
     }
     forget_load_of_overdue_order(tick, config);
     losses_.measure(work.elapsed, horizon_s(tick), tick, config);

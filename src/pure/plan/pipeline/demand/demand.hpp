@@ -66,7 +66,7 @@ public:
           ever_measured_, unheard_since_, silent_);
         a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
                 rises_.peak, tokens_per_s_, busy_share_, request_s_, request_cost_.load,
-                request_cost_.evidence, losses_.ongoing, bursts_);
+                request_cost_.evidence, losses_.ongoing, losses_.largest, bursts_);
     }
 
 private:

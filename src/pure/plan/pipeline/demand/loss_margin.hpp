@@ -15,14 +15,17 @@ struct LossMargin {
         const double lost =
             ratio(static_cast<double>(tick.restraint.lost.count()) * tick.ranks, tick.ready_engines());
         const double fade_s = std::min(horizon_s / allowed_misses(tick.role, config) / 2.0, max_fade_s);
-        share *= std::exp(-elapsed / fade_s);
+        const double kept = std::exp(-elapsed / fade_s);
         const double wanted = next_loss_factor * std::min(lost, max_lost_share);
+        share *= kept;
+        largest = std::max(kept * largest, wanted);
         const double counted = lost > 0.0 ? std::min(wanted, max_step_share) : 0.0;
-        share = std::max(share, std::min(wanted, share + counted - ongoing));
+        share = std::max(share, std::min(largest, share + counted - ongoing));
         ongoing = lost > 0.0 ? std::max(ongoing, counted) : 0.0;
     }
 
     double share = 0.0;    // of the load
+    double largest = 0.0;  // that would cover each recent loss
     double ongoing = 0.0;  // the step for the replicas that are missing now
 };
 

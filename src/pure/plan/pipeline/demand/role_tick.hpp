@@ -45,6 +45,7 @@ struct RoleTick {
 
     Seconds lead{0.0};  // how long before a range its replicas are ordered
 
+    [[nodiscard]] bool blocks_next_order() const { return blocked.count() > 2.0 * max_step_s; }
     [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
     [[nodiscard]] double counted_engines() const {

@@ -15,6 +15,7 @@ constexpr double max_report_s = 1.0;      // of that time may come from one repo
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
+constexpr double idle_batch = 1.0;             // health checks; such time does not age a limit
 constexpr double max_card_error_factor = 1.5;  // a card that is exceeded by more describes another engine
 constexpr double mean_limit_window_s = 20.0;   // covers several changes of the batch
 constexpr double max_peak_over_mean = 2.0;     // smaller batches are no evidence of a limit
@@ -66,7 +67,10 @@ void BatchLimits::learn(double EngineLimits::*which, double limit, double second
     valid_s_ = validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
 }
 
+void BatchLimits::cap(double sequences) { learn(&EngineLimits::sequences, sequences, max_evidence_s); }
+
 void BatchLimits::close(double elapsed, bool expire) {
+    if (peak_.sequences <= idle_batch) elapsed = 0.0;
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     if (valid_s_ <= 0.0) learned_ = {};
     mean_valid_s_ = mean_limit_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;

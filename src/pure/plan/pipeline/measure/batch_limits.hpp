@@ -9,8 +9,9 @@ namespace dynaplan::plan::pipeline {
 class BatchLimits {
 public:
     void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
-    // The batch has stood still at `sequences`, which is worth `seconds` of evidence.
-    void cap(double sequences, double seconds) { learn(&EngineLimits::sequences, sequences, seconds); }
+    // The batch has stood still at `sequences`. That takes long to see again, so it is the strongest
+    // evidence.
+    void cap(double sequences);
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
         learned_ = other.learned_;

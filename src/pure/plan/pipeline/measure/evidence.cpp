@@ -75,6 +75,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
     if (mode == Mode::agg && waiting.prefill)
         waiting = {std::nullopt, *waiting.prefill + waiting.decode.value_or(0.0)};
     double seen = e.rejected.value_or(0.0) + e.unrouted.value_or(0.0);
+    const double growth_before = growth_.prefill + growth_.decode;
     for (const Role role : all_roles) {
         std::optional<double> count;
         if (waiting[role] && has_role(mode, role)) count = bounded_count(*waiting[role]);
@@ -84,6 +85,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
         seen += count.value_or(0.0);
         waited_s_ += count.value_or(0.0) * std::min(e.window.count(), outcome_window_s);
     }
+    largest_step_ = std::max(largest_step_, growth_.prefill + growth_.decode - growth_before);
     if (seen > 0.0) unserved_at_ = now;
     open_.rejected += bounded_count(e.rejected.value_or(0.0));
     rejected_rps_ = e.rejected ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
@@ -107,6 +109,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     if (engine_s_ > 0.0) engine_rejected_rps_ = engine_rejected_ / std::exchange(engine_s_, 0.0);
     if (engines_until_ < now) engine_rejected_rps_.reset();
     open_.rejected = std::max(open_.rejected, std::exchange(engine_rejected_, 0.0));
+    steady_growth_ = ratio(growth_.prefill + growth_.decode - std::exchange(largest_step_, 0.0), unserved_s_);
     growth_ = {};
     unserved_s_ = 0.0;
     if (latency_until_ < now) {

@@ -30,9 +30,13 @@ public:
 
     [[nodiscard]] std::optional<MeasuredOutcomes> measured(TimePoint now) const;
     [[nodiscard]] std::optional<double> waiting(Role role) const { return waiting_[role]; }
+    // The growth of the queues in the last interval, per second and without its largest step.
+    [[nodiscard]] double steady_growth() const { return steady_growth_; }
     [[nodiscard]] std::optional<double> rejected_rps() const {
         return std::max(rejected_rps_, engine_rejected_rps_);
     }
+    // Whether the TTFT is measured in front of the engines, and not completed from the length of a queue.
+    [[nodiscard]] bool sees_first_tokens(TimePoint now) const { return frontend_until_ >= now; }
     // Whether anything reports what happens to requests before they reach an engine.
     [[nodiscard]] bool sees_entry(TimePoint now) const {
         return frontend_until_ >= now || waiting_.prefill || waiting_.decode || rejected_rps_;
@@ -52,7 +56,7 @@ public:
         a(open_, closed_, arrived_, first_tokens_, overdue_, latency_until_, unserved_until_, waiting_,
           growth_, unserved_s_, growth_per_s_, rejected_rps_, unserved_at_, can_wake_, can_wake_since_);
         a.added(frontend_until_, engines_until_, engine_rejected_, engine_s_, engine_rejected_rps_, waited_s_,
-                readable_until_);
+                readable_until_, largest_step_, steady_growth_);
     }
 
 private:
@@ -100,6 +104,8 @@ private:
     double engine_s_ = 0.0;                    // and the time that those events cover
     std::optional<double> engine_rejected_rps_;
     std::optional<TimePoint> readable_until_;
+    double largest_step_ = 0.0;  // of `growth_` between two events
+    double steady_growth_ = 0.0;
     double waited_s_ = 0.0;  // in front of the engines, summed over the requests that have no first token yet
 };
 

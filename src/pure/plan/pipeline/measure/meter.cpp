@@ -10,14 +10,13 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double stall_factor = 4.0;             // times the prediction; noise stays well below this
-constexpr double stall_least_s = 0.25;           // shorter delays are ordinary jitter
-constexpr double assumed_output = 256.0;         // tokens, until a request has been counted
-constexpr double pinned_evidence_factor = 24.0;  // a pinned batch takes long to see again
-constexpr double peak_expiry_s = 240.0;          // a stray batch is forgotten within twice this time
-constexpr double distinct_pace_factor = 1.15;    // engines of one kind, and errors of the model, differ less
-constexpr double least_slowdown = 0.5;           // bounds what an engine that seems fast is trusted with
-constexpr double skewed_share = 1.15;            // of an even share of the requests; more than chance gives
+constexpr double stall_factor = 4.0;           // times the prediction; noise stays well below this
+constexpr double stall_least_s = 0.25;         // shorter delays are ordinary jitter
+constexpr double assumed_output = 256.0;       // tokens, until a request has been counted
+constexpr double peak_expiry_s = 240.0;        // a stray batch is forgotten within twice this time
+constexpr double distinct_pace_factor = 1.15;  // engines of one kind, and errors of the model, differ less
+constexpr double least_slowdown = 0.5;         // bounds what an engine that seems fast is trusted with
+constexpr double skewed_share = 1.15;          // of an even share of the requests; more than chance gives
 constexpr double max_skewed_share = 1.5;  // a router that prefers an engine moves on when it is this busy
 constexpr double sticky_share = 2.0;      // more is traffic that sticks to the engine
 
@@ -186,8 +185,7 @@ void Meter::close_engines(const Work& work) {
         e.decodes *= kept;
         e.busy_s = e.held_s = 0.0;
         e.batch.close(work.elapsed, expire);
-        if (e.working && in_flight_.pinned())
-            e.batch.cap(in_flight_.held(), pinned_evidence_factor * work.elapsed);
+        if (e.working && in_flight_.pinned()) e.batch.cap(in_flight_.held());
 
         e.pace += gain * (ratio(slowdown_of(EngineIndex{i}), typical) - e.pace);
         e.slowdown = e.working && std::max(e.pace, 1.0 / e.pace) > distinct_pace_factor

@@ -27,12 +27,28 @@ std::size_t SymptomWindow::first_within(double seconds) const {
 }
 
 Observation SymptomWindow::mean(double seconds) const {
+    return mean_of(first_within(seconds), intervals_.size());
+}
+
+Levels SymptomWindow::peak(double seconds) const {
+    const std::size_t first = first_within(seconds);
+    const std::size_t block = intervals_.size() - std::max(first, first_within(swing_window_s));
+    Levels highest;
+    for (std::size_t i = first; block > 0 && i + block <= intervals_.size(); ++i) {
+        const Levels level = mean_of(i, i + block).level;
+        for (const Symptom s : all_symptoms) highest[s] = std::max(highest[s], level[s]);
+    }
+    return highest;
+}
+
+Observation SymptomWindow::mean_of(std::size_t first, std::size_t end) const {
     Observation sum;
-    for (std::size_t i = first_within(seconds); i < intervals_.size(); ++i) {
+    for (std::size_t i = first; i < end; ++i) {
         const Observation& interval = intervals_[i];
         sum.seconds += interval.seconds;
         sum.served += interval.served;
         sum.rejected += interval.rejected;
+        sum.queue_growth += interval.queue_growth * interval.seconds;
         for (const Symptom s : all_symptoms)
             sum.level[s] +=
                 interval.level[s] * (s == Symptom::late_requests ? interval.served : interval.seconds);
@@ -43,6 +59,7 @@ Observation SymptomWindow::mean(double seconds) const {
     }
     for (const Symptom s : all_symptoms)
         sum.level[s] = ratio(sum.level[s], s == Symptom::late_requests ? sum.served : sum.seconds);
+    sum.queue_growth = ratio(sum.queue_growth, sum.seconds);
     sum.level[Symptom::rejections] = ratio(sum.rejected, sum.requests());
     for (const Role role : all_roles) {
         sum.tokens_per_s[role] = ratio(sum.tokens_per_s[role], sum.seconds);
@@ -61,17 +78,13 @@ double SymptomWindow::utilization_with(Symptom symptom, Role role, double second
     return ratio(sum, weight, mean(seconds).utilization[role]);
 }
 
-double SymptomWindow::queue_growth(double seconds, bool at_once) const {
-    double growth = 0.0;
-    double time = 0.0;
-    std::pair<double, double> largest;
-    for (std::size_t i = std::max<std::size_t>(1, first_within(seconds)); i < intervals_.size(); ++i) {
-        const double step = intervals_[i].level[Symptom::queue] - intervals_[i - 1].level[Symptom::queue];
-        growth += step;
-        time += intervals_[i].seconds;
-        largest = std::max(largest, std::pair{step, intervals_[i].seconds});
-    }
-    return at_once ? ratio(growth, time) : ratio(growth - largest.first, time - largest.second);
+double SymptomWindow::steady_queue_growth(double seconds) const {
+    std::vector<double> rates;
+    for (std::size_t i = first_within(seconds); i < intervals_.size(); ++i)
+        rates.push_back(intervals_[i].queue_growth);
+    if (rates.size() < 2) return intervals_.empty() ? 0.0 : intervals_.back().steady_growth;
+    std::ranges::sort(rates);
+    return std::min(rates[(rates.size() - 1) / 2], mean(seconds).queue_growth);
 }
 
 }  // namespace dynaplan::plan::pipeline

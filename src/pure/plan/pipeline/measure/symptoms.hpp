@@ -25,8 +25,10 @@ struct Levels {
 // One measuring interval, or the mean of several.
 struct Observation {
     double seconds = 0.0;
-    double served = 0.0;    // requests, summed
-    double rejected = 0.0;  // the same
+    double served = 0.0;         // requests, summed
+    double rejected = 0.0;       // the same
+    double queue_growth = 0.0;   // requests per second
+    double steady_growth = 0.0;  // the part of it that several reports of one interval show
     Levels level;
     PerRole<double> tokens_per_s;  // unlike the load, this does not depend on learned limits
     PerRole<double> utilization;   // served load per ready engine
@@ -34,7 +36,7 @@ struct Observation {
     [[nodiscard]] double requests() const { return served + rejected; }
     template <class Archive>
     void archive(Archive& a) {
-        a(seconds, served, rejected, level, tokens_per_s, utilization);
+        a(seconds, served, rejected, queue_growth, steady_growth, level, tokens_per_s, utilization);
     }
 };
 
@@ -47,11 +49,13 @@ public:
 
     // The mean over the last `seconds`, and at least over the last interval. Shares are weighted by requests.
     [[nodiscard]] Observation mean(double seconds) const;
+    // The highest levels within that time, as means over swing_window_s.
+    [[nodiscard]] Levels peak(double seconds) const;
     // The utilization within the last `seconds`, weighted by the level of the symptom.
     [[nodiscard]] double utilization_with(Symptom, Role, double seconds) const;
-    // The recent growth of the queue in requests per second. Unless `at_once`, it leaves out the largest
-    // step, which may be a gauge that has jumped.
-    [[nodiscard]] double queue_growth(double seconds, bool at_once) const;
+    // The growth of the queue that most of the last `seconds` show, and at least 2 reports. A gauge that
+    // has jumped shows none.
+    [[nodiscard]] double steady_queue_growth(double seconds) const;
 
     template <class Archive>
     void archive(Archive& a) {
@@ -61,6 +65,8 @@ public:
 private:
     // The position of the oldest interval within the last `seconds`.
     [[nodiscard]] std::size_t first_within(double seconds) const;
+
+    [[nodiscard]] Observation mean_of(std::size_t first, std::size_t end) const;
 
     std::vector<Observation> intervals_;  // oldest first
 };

@@ -1,0 +1,166 @@
+// Trials: replicas for a symptom stay only if they cure it.
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <functional>
+
+#include <doctest/doctest.h>
+
+#include "fluid_fleet.hpp"
+
+using namespace dynaplan;
+using namespace dynaplan::fluid;
+
+namespace {
+
+constexpr double one_hour_s = 3600.0;
+
+Sample aggregated_sample(std::uint64_t seed, std::int64_t replicas) {
+    Sample s{seed, replicas};
+    s.mode = Mode::agg;
+    return s;
+}
+
+void reject_share(Fleet& fleet, double share) {
+    fleet.feed(UnservedObserved{Seconds{tick_s}, {std::nullopt, 0.0}, fleet.arrived * share / (1.0 - share)});
+}
+
+void report_late(Fleet& fleet, double share) {
+    const double ms = fleet.sample.config().ttft.count();
+    const double late = share * fleet.arrived;
+    const double in_time = fleet.arrived - late;
+    fleet.feed(LatencyObserved{
+        Seconds{tick_s},
+        LatencyHistogram{{ms, HUGE_VAL}, {in_time, late}, ms * (0.1 * in_time + 2.0 * late)}});
+}
+
+double mean_target(const Fleet& fleet, double from) {
+    double sum = 0.0;
+    double count = 0.0;
+    for (const Rig::Tick& tick : fleet.ticks) {
+        sum += tick.at >= from ? static_cast<double>(tick.target) : 0.0;
+        count += tick.at >= from ? 1.0 : 0.0;
+    }
+    return sum / count;
+}
+
+std::vector<double> trial_starts(const Fleet& fleet) {
+    std::vector<double> starts;
+    for (std::size_t i = 1; i < fleet.ticks.size(); ++i) {
+        if (fleet.ticks[i].stages.trial && !fleet.ticks[i - 1].stages.trial)
+            starts.push_back(fleet.ticks[i].at);
+    }
+    return starts;
+}
+
+}  // namespace
+
+TEST_CASE("trial: a quota gets one trial at a time, after waits that double, and is still reported") {
+    for (const double share : {0.02, 0.3}) {
+        Fleet fleet{aggregated_sample(1, 10)};
+        fleet.serve(8.0, 600.0);
+        const auto usual = static_cast<double>(fleet.target);
+        fleet.serve(8.0, 6.0 * one_hour_s, [&] { reject_share(fleet, share); });
+        INFO(share, ", ", fleet.history());
+        CHECK(mean_target(fleet, 600.0) <= 1.1 * usual);
+        CHECK(static_cast<double>(fleet.peak(600.0)) <= 1.15 * usual / (1.0 - share) + 2.0);
+        const std::vector<double> starts = trial_starts(fleet);
+        REQUIRE(starts.size() >= 4);
+        for (std::size_t i = 2; i < starts.size(); ++i)
+            CHECK(starts[i] - starts[i - 1] > 1.5 * (starts[i - 1] - starts[i - 2]));
+        const Stages& last = fleet.ticks.back().stages;
+        REQUIRE(last.baselines.size() == 1);
+        CHECK(last.baselines[0].symptom == Symptom::rejections);
+        CHECK(last.baselines[0].level == doctest::Approx(share).epsilon(0.01));
+        CHECK(last.capacity.attainment < 1.0 - share / 2.0);
+        CHECK(last.capacity.gain < 1.0);
+        CHECK(fleet.gave(Reason::growth_ineffective));
+    }
+}
+
+TEST_CASE("trial: a level clearly above the baseline is tried at once") {
+    Fleet fleet{aggregated_sample(2, 10)};
+    fleet.serve(8.0, one_hour_s, [&] { reject_share(fleet, 0.02); });
+    REQUIRE_FALSE(fleet.ticks.back().stages.trial);
+    const std::int64_t before = fleet.target;
+    fleet.serve(8.0, 10.0, [&] { reject_share(fleet, 0.5); });
+    CHECK(static_cast<double>(fleet.target) >= 1.8 * static_cast<double>(before));
+}
+
+TEST_CASE("trial: rejections teach no batch limit, and leave nothing behind") {
+    const Sample s = aggregated_sample(3, 4);
+    PlannerConfig config = s.config();
+    config.min_endpoint = 4;
+    Fleet fleet{s, config};
+    fleet.serve(1.0, 600.0);
+    fleet.serve(1.0, 600.0, [&] { reject_share(fleet, 0.03); });
+    CHECK(fleet.peak(0.0) == 5);
+    const Stages& last = fleet.ticks.back().stages;
+    CHECK(last.capacity.bottleneck != Bottleneck::sequences);
+    CHECK_FALSE(last.capacity.learned_limit);
+    CHECK(last.demand.load < 1.3);
+    CHECK(fleet.target == 4);
+}
+
+TEST_CASE("trial: late requests that replicas prevent are cured, also after a maximum has refused them") {
+    Fleet fleet{aggregated_sample(4, 22)};
+    const auto late_below_25 = [&] { report_late(fleet, fleet.ready() < 25 ? 0.05 : 0.0); };
+    fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{21}}}});
+    fleet.serve(20.0, 120.0, late_below_25);
+    fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1000}}}});
+    fleet.serve(20.0, 1.5 * one_hour_s, late_below_25);
+    INFO(fleet.history());
+    const auto too_few = std::ranges::count_if(
+        fleet.ticks, [](const Rig::Tick& tick) { return tick.at > 900.0 && tick.target < 25; });
+    CHECK(0.05 * static_cast<double>(too_few) < 0.01 * static_cast<double>(fleet.ticks.size()));
+    CHECK(mean_target(fleet, 900.0) < 28.0);
+}
+
+TEST_CASE("trial: a wait in front of idle engines that replicas cure is found") {
+    Fleet fleet{aggregated_sample(5, 2)};
+    fleet.serve(1.2, one_hour_s,
+                [&] { report_late(fleet, std::max(0.0, 1.0 - 0.25 * static_cast<double>(fleet.ready()))); });
+    INFO(fleet.history());
+    CHECK(fleet.target >= 4);
+    CHECK(fleet.peak(0.0) <= 6);
+    CHECK(fleet.ticks.back().stages.capacity.learned_limit < 0.6);
+}
+
+TEST_CASE("trial: a symptom that comes and goes by itself keeps no replicas, whatever its period") {
+    for (const double period_s : {20.0, 90.0, 240.0, 400.0, 600.0, 1500.0}) {
+        for (const std::uint64_t seed : {6U, 7U}) {
+            Fleet fleet{aggregated_sample(seed, 18)};
+            fleet.serve(16.0, 600.0);
+            const auto usual = static_cast<double>(fleet.target);
+            fleet.serve(16.0, 4.0 * one_hour_s, [&] {
+                reject_share(fleet, std::fmod(fleet.now, period_s) < period_s / 2.0 ? 0.1 : 0.0);
+            });
+            INFO(period_s, " s, ", fleet.sample, ", ", fleet.history());
+            CHECK(mean_target(fleet, 600.0) <= 1.1 * usual + 1.0);
+            CHECK(static_cast<double>(fleet.peak(600.0)) <= 1.5 * usual + 2.0);
+        }
+    }
+}
+
+TEST_CASE("trial: the example of the manual") {
+    Sample s{8, 12};
+    s.startup_s = 120.0;
+    Fleet fleet{s};
+    fleet.serve(7.7, one_hour_s);
+    const Stages calm = fleet.ticks.back().stages;
+    REQUIRE(
+        (calm.demand.load && calm.demand.margin_parts && calm.capacity.gain && calm.capacity.utilization));
+    const auto near = [](double value, double stated, double by) { return std::abs(value - stated) <= by; };
+    INFO(fleet.history());
+    CHECK(near(*calm.demand.load, 7.7, 0.15));
+    CHECK(near(*calm.capacity.gain, 0.4, 0.05));
+    CHECK(near(calm.demand.margin.value_or(0.0), 0.3, 0.05));
+    CHECK(near(calm.demand.forecast.value_or(0.0) * (1.0 / *calm.capacity.utilization - 1.0), 0.2, 0.05));
+    CHECK(fleet.target == 9);
+
+    fleet.serve(7.7, 60.0, [&] { reject_share(fleet, 0.02); });
+    CHECK(fleet.target == 11);
+    fleet.serve(7.7, 420.0, [&] { reject_share(fleet, 0.02); });
+    CHECK(fleet.target == 9);
+    CHECK(fleet.ticks.back().reason == Reason::growth_ineffective);
+}
