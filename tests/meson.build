@@ -78,7 +78,7 @@ subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
 bench_units = custom_target(command: unify, build_by_default: true, output: units.format('bench').split(),
-  input: files('bench/fleet.cpp', 'bench/forecast_rows.cpp', 'bench/main.cpp', 'bench/measure.cpp', 'bench/model_rows.cpp',
+  input: files('bench/fleet.cpp', 'bench/fleet_run.cpp', 'bench/forecast_rows.cpp', 'bench/main.cpp', 'bench/measure.cpp', 'bench/model_rows.cpp',
     'bench/planner_rows.cpp', 'bench/profile_rows.cpp', 'bench/samples.cpp', 'bench/scenario_rows.cpp', 'bench/search_rows.cpp',
     'bench/stream_rows.cpp', 'bench/tick_rows.cpp', 'bench/wire_rows.cpp'))
 bench = executable('bench', bench_units, build_by_default: false,
@@ -105,8 +105,11 @@ bus_bench_units = custom_target(command: unify, build_by_default: true, output: 
     'bench/fleet.cpp', 'bench/samples.cpp', 'support/server_process.cpp'))
 bus_bench = executable('bus_bench', bus_bench_units, build_by_default: false,
   include_directories: include_directories('.'), dependencies: [bus_dep, plan_dep, fmt_dep, doctest_dep])
+# bench/tick_ratio.py compiles the same files. This target keeps them building.
+tick_bench = executable('tick_bench', build_by_default: false, include_directories: include_directories('.'), dependencies: [plan_dep],
+  sources: files('bench/fleet.cpp', 'bench/fleet_run.cpp', 'bench/measure.cpp', 'bench/samples.cpp', 'bench/tick_bench.cpp'))
 # Only tools/test --long builds these. A test names them by path, because Meson builds the dependencies of all tests by default.
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
 endforeach
-alias_target('benchmarks', bench, bus_bench, decision_table, rule_table, sizing_table)
+alias_target('benchmarks', bench, bus_bench, tick_bench, decision_table, rule_table, sizing_table)

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <memory>
 
-#include "bench/fleet.hpp"
+#include "bench/fleet_run.hpp"
 #include "bench/row.hpp"
 #include "core/assert.hpp"
 #include "wire/step/explanation.hpp"
@@ -22,69 +22,13 @@ PlannerConfig config_with(Algorithm algorithm) {
     return config;
 }
 
-struct FleetRun {
-    explicit FleetRun(std::int64_t engines, const PlannerConfig& config = tick_config(Preset::dynaplan),
-                      std::int64_t windows_before = 0)
-        : fleet{engines}, planner{config}, draws{99} {
-        std::vector<Traffic> before;
-        for (std::int64_t i = 0; i < windows_before; ++i) before.push_back(traffic(draws));
-        planner.warm(before);
-        settle_in(planner, fleet);
-    }
-    ReportingFleet fleet;
-    plan::Planner planner;
-    Draws draws;
-    LengthBuckets lengths{};  // how they are spread, where the traffic tells
-};
-
-// The next due tick, with one report of every engine before it: only the steps of the tick are timed. A
-// throughput tick has two, the one that asks for traffic and the one that brings it.
-struct TimedTick {
-    bool throughput = false;
-    double seconds = 0.0;
-};
-
-TimedTick run_tick(FleetRun& run) {
-    const TimePoint due = run.planner.next_wake();
-    std::vector<Event> events;
-    run.fleet.report(due - Seconds{0.5}, events);
-    for (const Event& e : events) static_cast<void>(run.planner.step(e));
-    TimedTick tick;
-    Effects effects;
-    const TimePoint at = run.planner.next_wake();
-    tick.seconds += seconds_taken([&] { effects = run.planner.step({at, TickDue{}}); });
-    bool wanted = false;
-    for (const Effect& e : effects) wanted = wanted || std::holds_alternative<TrafficWanted>(e.body);
-    if (wanted) {
-        tick.throughput = true;
-        Traffic seen = traffic(run.draws);
-        seen.isl_buckets = seen.osl_buckets = run.lengths;
-        const Event arrived{at, TrafficObserved{Seconds{60.0}, Reading<Traffic>::known(seen)}};
-        tick.seconds += seconds_taken([&] { effects = run.planner.step(arrived); });
-    }
-    bool ran = false;
-    for (const Effect& e : effects) ran = ran || std::holds_alternative<DiagnosticsReport>(e.body);
-    DYNAPLAN_ASSERT(ran);
-    answer(run.planner, effects, at, run.draws);
-    return tick;
-}
-
 void add_ticks(std::vector<Row>& rows, std::string name, bool throughput, std::int64_t count,
                std::optional<double> target, Algorithm algorithm = Algorithm::choose) {
     rows.push_back(
         {std::move(name), Unit::time, std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
              constexpr std::int64_t engines = 1'000;
              const auto run = std::make_shared<FleetRun>(engines, config_with(algorithm));
-             return [=, n = quick ? std::int64_t{1} : count] {
-                 double seconds = 0.0;
-                 for (std::int64_t done = 0; done < n;) {
-                     const TimedTick tick = run_tick(*run);
-                     if (tick.throughput != throughput) continue;
-                     seconds += tick.seconds;
-                     ++done;
-                 }
-                 return Pass{seconds / static_cast<double>(n), std::nullopt};
-             };
+             return [=, n = quick ? std::int64_t{1} : count] { return timed_ticks(*run, throughput, n); };
          }});
 }
 
