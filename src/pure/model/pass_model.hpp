@@ -83,9 +83,11 @@ class FleetPassModel {
 public:
     struct Engine {
         explicit Engine(const PassModelSettings&);
-        double slowdown = 1.0;  // recent pass time over that of a typical engine
         std::int64_t warmup_left = 0;
         PassModel model;
+        // Recent pass time over that of a typical engine. A tick reads only this, so it comes last, in the
+        // cache line of the optional's flag.
+        double slowdown = 1.0;
         template <class Archive>
         void archive(Archive& a) {
             a(slowdown, warmup_left, model);

@@ -244,11 +244,15 @@ EngineKey Tracker::key_of(Role role, std::size_t position) const {
 }
 
 std::int64_t Tracker::workers_heard(Role role, TimePoint now, Seconds age) const {
+    const RoleEngines& r = roles_[role];
+    const auto heard = [=](const EngineObservation& e) { return now - e.heard_at < age; };
+    if (r.workers == std::ssize(r.reported))
+        return std::ranges::count_if(r.reported, heard);  // one rank each
     std::vector<bool> seen(worker_names_.size());
     std::int64_t n = 0;
-    for (const EngineObservation& e : roles_[role].reported) {
+    for (const EngineObservation& e : r.reported) {
         const std::size_t worker = number_of(e.worker);
-        if (now - e.heard_at >= age || seen[worker]) continue;
+        if (!heard(e) || seen[worker]) continue;
         seen[worker] = true;
         ++n;
     }

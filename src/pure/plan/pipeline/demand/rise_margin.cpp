@@ -1,5 +1,7 @@
 #include "plan/pipeline/demand/rise_margin.hpp"
 
+#include "plan/pipeline/measure/selection.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -13,6 +15,21 @@ template <class T>
 void keep_last(std::vector<T>& values, std::size_t count) {
     if (values.size() > count)
         values.erase(values.begin(), values.end() - static_cast<std::ptrdiff_t>(count));
+}
+
+using Rise = std::pair<double, double>;  // a share of the forecast, and its weight
+
+// The largest rise that, together with the larger ones, weighs more than `allowed`; 0 if there is none. The
+// result does not depend on `guess`, but a good one saves sorting the smaller rises.
+double quantile_of(std::span<Rise> rises, double allowed, double guess) {
+    const std::size_t large = move_to_front(rises, [=](const Rise& r) { return r.first >= guess; });
+    for (const std::span<Rise> part : {rises.first(large), rises.subspan(large)}) {
+        std::ranges::sort(part, std::greater{});
+        for (const auto& [rise, weight] : part) {
+            if ((allowed -= weight) < 0.0) return rise;
+        }
+    }
+    return 0.0;
 }
 
 }  // namespace
@@ -33,22 +50,24 @@ void RiseMargin::score(const LoadSeries& series, double next_forecast, double ho
     const double tail =
         1.0 - config.forecast_quantile.value_or(std::min(0.5 + tick.caution * (error_quantile - 0.5), 1.0));
     double total = 0.0;
-    std::vector<std::pair<double, double>> rises;
-    peak = 0.0;
+    double highest = 0.0;
+    std::vector<Rise> rises(errors.size());
+    std::size_t count = 0;
     for (const auto& [error, actual] : errors) {
         const double forecast = actual - error;
         const double rise = std::min(ratio(error, forecast, HUGE_VAL), max_rise_share);
         const double weight = std::min(actual, (1.0 + rise) * forecast);
         total += weight;
-        peak = std::max(peak, actual);
-        if (error > 0.0) rises.emplace_back(rise, weight);
+        highest = std::max(highest, actual);
+        rises[count] = {rise, weight};
+        count += error > 0.0 ? 1 : 0;
     }
+    rises.resize(count);
+    peak = highest;
     const double seen = static_cast<double>(errors.size());
-    double allowed =
+    const double allowed =
         tail * (total + std::max(series.level(), ratio(total, seen)) * (static_cast<double>(window) - seen));
-    std::ranges::sort(rises, std::greater{});
-    const auto at = std::ranges::find_if(rises, [&](const auto& e) { return (allowed -= e.second) < 0.0; });
-    share = at == rises.end() ? 0.0 : at->first;
+    share = quantile_of(rises, allowed, share);
 }
 
 void RiseMargin::scale(double factor) {

@@ -7,7 +7,6 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double in_transit_share = 0.15;      // of a batch may be queued only because it has just arrived
-constexpr double at_limit_share = 0.95;        // block granularity keeps a full engine below its limit
 constexpr double full_cache_tolerance = 0.15;  // of the card's KV tokens; room that no request fits into
 constexpr double roomy_cache_factor = 2.0;     // a cache this much larger than its use is not the limit
 constexpr double min_blocked_s = 3.0;     // a queue that lasts this long is no chance cluster of arrivals
@@ -15,12 +14,10 @@ constexpr double max_report_s = 1.0;      // of that time may come from one repo
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
-constexpr double idle_batch = 1.0;             // health checks; such time does not age a limit
-constexpr double max_card_error_factor = 1.5;  // a card that is exceeded by more describes another engine
-constexpr double mean_limit_window_s = 20.0;   // covers several changes of the batch
-constexpr double max_peak_over_mean = 2.0;     // smaller batches are no evidence of a limit
+constexpr double idle_batch = 1.0;            // health checks; such time does not age a limit
+constexpr double mean_limit_window_s = 20.0;  // covers several changes of the batch
+constexpr double max_peak_over_mean = 2.0;    // smaller batches are no evidence of a limit
 constexpr double refuting_factor = 2.0;  // a batch this far above the mean limit, without a queue, ends it
-constexpr double clearly_lower_factor = 1.15;  // a mean limit closer to the slot limit is that limit
 
 }  // namespace
 
@@ -76,20 +73,6 @@ void BatchLimits::close(double elapsed, bool expire) {
     mean_valid_s_ = mean_limit_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
     if (mean_valid_s_ <= 0.0) mean_limit_ = mean_valid_s_ = 0.0;
     if (expire) peak_ = std::exchange(recent_, {});
-}
-
-// A limit that a recent pass has exceeded is wrong. A model card that is off by a little still shows that the
-// engine was full, so the largest pass replaces it.
-EngineLimits BatchLimits::limits(const EngineLimits& card) const {
-    const auto limit = [&](double EngineLimits::*which) {
-        const double least = at_limit_share * peak_.*which;
-        if (learned_.*which > 0.0 && learned_.*which >= least) return std::max(learned_.*which, peak_.*which);
-        return max_card_error_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
-    };
-    const double slots = limit(&EngineLimits::sequences);
-    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clearly_lower_factor * mean_limit_ < slots);
-    return {card.pass_tokens, by_mean ? mean_limit_ : slots, limit(&EngineLimits::kv_tokens),
-            peak_.pass_prompts};
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -36,6 +36,12 @@ public:
     }
 
 private:
+    static constexpr double at_limit_share = 0.95;  // block granularity keeps a full engine below its limit
+    static constexpr double max_card_error_factor =
+        1.5;  // a card that is exceeded by more describes another engine
+    static constexpr double clearly_lower_factor =
+        1.15;  // a mean limit closer to the slot limit is that limit
+
     void learn(double EngineLimits::*which, double limit, double seconds);
 
     EngineLimits peak_;     // the largest batch that has not expired
@@ -48,5 +54,19 @@ private:
         0.0;  // the mean batch while requests waited below those limits; single passes exceed it
     double mean_valid_s_ = 0.0;
 };
+
+// A limit that a recent pass has exceeded is wrong. A model card that is off by a little still shows that the
+// engine was full, so the largest pass replaces it.
+inline EngineLimits BatchLimits::limits(const EngineLimits& card) const {
+    const auto limit = [&](double EngineLimits::*which) {
+        const double least = at_limit_share * peak_.*which;
+        if (learned_.*which > 0.0 && learned_.*which >= least) return std::max(learned_.*which, peak_.*which);
+        return max_card_error_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
+    };
+    const double slots = limit(&EngineLimits::sequences);
+    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clearly_lower_factor * mean_limit_ < slots);
+    return {card.pass_tokens, by_mean ? mean_limit_ : slots, limit(&EngineLimits::kv_tokens),
+            peak_.pass_prompts};
+}
 
 }  // namespace dynaplan::plan::pipeline

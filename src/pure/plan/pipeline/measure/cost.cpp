@@ -30,6 +30,11 @@ double prompt_time(const model::PassFit& fit, double tokens, double context, dou
     return chunks * fit({tokens / chunks, tokens / chunks * context});
 }
 
+bool same_price(const EngineTraits& a, const EngineTraits& b) {
+    return a.slowdown == b.slowdown && a.limits.sequences == b.limits.sequences &&
+           a.limits.kv_tokens == b.limits.kv_tokens;
+}
+
 }  // namespace
 
 void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate,
@@ -75,19 +80,17 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
         const EngineTraits* engine;
     };
     if (engines.empty()) return;
-    std::vector<Priced> priced;
-    priced.reserve(engines.size());
+    std::vector<Priced> priced(engines.size());
     double rate = 0.0;  // at which all engines together serve the mix
-    for (const EngineTraits& e : engines) {
-        const EngineTraits* last = priced.empty() ? nullptr : priced.back().engine;
-        const bool same = last != nullptr && e.slowdown == last->slowdown &&
-                          e.limits.sequences == last->limits.sequences &&
-                          e.limits.kv_tokens == last->limits.kv_tokens;
-        const double own = same ? priced.back().own : limited(mix, e.limits, e.slowdown, true).seconds;
+    for (std::size_t i = 0; i < engines.size();) {
+        const EngineTraits& e = engines[i];
+        const double own = limited(mix, e.limits, e.slowdown, true).seconds;
         const bool reachable =
             e.slowdown * best.pass <= planned.pass && e.slowdown * best.ttft <= planned.ttft;
-        priced.push_back({reachable ? own * e.share : 0.0, own, &e});
-        rate += ratio(1.0, own);
+        do {
+            priced[i] = {reachable ? own * engines[i].share : 0.0, own, &engines[i]};
+            rate += ratio(1.0, own);
+        } while (++i < engines.size() && same_price(engines[i], e));
     }
     const auto size = static_cast<double>(engines.size());
     const auto first = priced.begin() + static_cast<std::ptrdiff_t>(spared_share * size);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "plan/pipeline/measure/scales.hpp"
+#include "plan/pipeline/measure/selection.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -158,6 +159,8 @@ void Meter::close_engines(const Work& work) {
         dialect_.expire();
     }
     std::vector<double> slowdowns;
+    slowdowns.reserve(engines_.size());
+    const double engine_s = work.elapsed / cost_.overhead;
     double arrivals = 0.0;
     double known_cap = 0.0;
     double lowest_peak = HUGE_VAL;
@@ -165,7 +168,7 @@ void Meter::close_engines(const Work& work) {
     for (std::uint32_t i = 0; i < engines_.size(); ++i) {
         const Engine& e = engines_[i];
         if (e.working) slowdowns.push_back(slowdown_of(EngineIndex{i}));
-        clients += ratio(e.held_s, std::max(e.busy_s, work.elapsed / cost_.overhead - 2.0 * e.last_s));
+        clients += ratio(e.held_s, std::max(e.busy_s, engine_s - 2.0 * e.last_s));
         arrivals += std::max(0.0, e.arrivals);
         known_cap = std::max(known_cap, e.batch.learned_sequences());
         if (e.working) lowest_peak = std::min(lowest_peak, e.batch.peak_sequences());
@@ -174,25 +177,24 @@ void Meter::close_engines(const Work& work) {
     if (slowdowns.empty()) return;
     const double even = arrivals / static_cast<double>(slowdowns.size());
     // The lower quartile stays with one GPU type while the mix of types varies.
-    const auto quartile = slowdowns.begin() + std::ssize(slowdowns) / 4;
-    std::ranges::nth_element(slowdowns, quartile);
-    const double typical = *quartile;
+    const double typical = nth_smallest(slowdowns, slowdowns.size() / 4);
     const double kept = retained(work.elapsed, policy_.averages_window.count(), worked_s_);
     const double gain = 1.0 - std::exp(-work.elapsed / policy_.averages_window.count());
+    const double share_gain = gain / 2.0 * std::min(1.0, even);
+    const bool pinned = in_flight_.pinned();
     for (std::uint32_t i = 0; i < engines_.size(); ++i) {
         Engine& e = engines_[i];
         e.decode_time *= kept;
         e.decodes *= kept;
         e.busy_s = e.held_s = 0.0;
         e.batch.close(work.elapsed, expire);
-        if (e.working && in_flight_.pinned()) e.batch.cap(in_flight_.held());
+        if (e.working && pinned) e.batch.cap(in_flight_.held());
 
         e.pace += gain * (ratio(slowdown_of(EngineIndex{i}), typical) - e.pace);
-        e.slowdown = e.working && std::max(e.pace, 1.0 / e.pace) > distinct_pace_factor
-                         ? std::max(e.pace, least_slowdown)
-                         : 1.0;
+        const bool distinct = e.pace > distinct_pace_factor || e.pace < 1.0 / distinct_pace_factor;
+        e.slowdown = e.working && distinct ? std::max(e.pace, least_slowdown) : 1.0;
         const double own = std::max(0.0, std::exchange(e.arrivals, 0.0));
-        if (e.working) e.share += gain / 2.0 * std::min(1.0, even) * (ratio(own, even) - e.share);
+        if (e.working) e.share += share_gain * (ratio(own, even) - e.share);
         e.skewed = (e.hot || e.skewed) && e.share > skewed_share;
         e.sticky = e.skewed && (e.sticky || e.share > sticky_share);
     }
@@ -204,15 +206,19 @@ void Meter::update_cost() {
     std::vector<EngineTraits> traits;
     traits.reserve(engines_.size());
     cost_.limits.pass_tokens = dialect_.largest_pass();
-    cost_.limits.pass_prompts = 0.0;
+    double pass_prompts = 0.0;
+    const bool unequal = rules_.has(Rule::unequal_engines);
     for (const Engine& e : engines_) {
         if (!e.working) continue;
-        traits.push_back({e.batch.limits(e.card), e.slowdown,
-                          std::min(e.share, e.skewed && !e.sticky ? max_skewed_share : 1.0)});
-        if (!rules_.has(Rule::unequal_engines)) traits.back() = {traits.back().limits};
-        traits.back().limits.pass_tokens = cost_.limits.pass_tokens;
-        cost_.limits.pass_prompts = std::max(cost_.limits.pass_prompts, traits.back().limits.pass_prompts);
+        EngineTraits& own = traits.emplace_back();
+        own.limits = e.batch.limits(e.card);
+        own.limits.pass_tokens = cost_.limits.pass_tokens;
+        pass_prompts = std::max(pass_prompts, own.limits.pass_prompts);
+        if (!unequal) continue;
+        own.slowdown = e.slowdown;
+        own.share = std::min(e.share, e.skewed && !e.sticky ? max_skewed_share : 1.0);
     }
+    cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
     cost_.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_,
                  {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead}, hit_rate_, traits);

@@ -141,10 +141,15 @@ private:
         double ttft = 0.0;
         double pass = 0.0;
         double backlog = 0.0;
-        std::optional<EngineBreach> breach;
+        double recent_pass = 0.0;  // is held against the target, while `pass` is reported
+        double queued = 0.0;       // requests that wait for a decode slot
+        double max_queued = 0.0;
+        bool late = false;  // the queue makes the TTFT miss its target
+        bool breach = false;
         bool severe = false;
     };
     [[nodiscard]] Latency latency(const Dialect::Engine&, const Engine&) const;
+    [[nodiscard]] EngineBreach cause_of(const Latency&) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
     void add_work(Engine&, const PassFacts&, double seconds, double predicted);
     void close_engines(const Work&);

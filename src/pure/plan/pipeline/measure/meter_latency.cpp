@@ -88,7 +88,7 @@ void Meter::track_first_tokens(Engine& e, const PassFacts& facts, double seconds
                ratio(queue.tokens, queue.prompts) * cost_.computed_share * cost_.per_token);
 }
 
-double Meter::wait(const Backlog& queue, const Engine& e) const {
+inline double Meter::wait(const Backlog& queue, const Engine& e) const {
     const double for_slots =
         (queue.requests > 0.0 && e.at_limit) || e.batch.blocked_s() > cost_.planned.ttft / 2.0
             ? queue.prompts + queue.requests - 1.0
@@ -97,38 +97,44 @@ double Meter::wait(const Backlog& queue, const Engine& e) const {
                     for_slots * cost_.per_waiting);
 }
 
-Meter::Latency Meter::latency(const Dialect::Engine& facts, const Engine& e) const {
+[[gnu::always_inline]] inline Meter::Latency Meter::latency(const Dialect::Engine& facts,
+                                                            const Engine& e) const {
     Latency l;
     l.ttft = cost_.best.ttft;
     l.pass = cost_.best.pass;
-    double pass = 0.0;
     if (facts.last.batch > 0.0 && cost_.kind != EngineKind::prefill) {
         const bool mixed = cost_.kind == EngineKind::aggregated || e.pass_now <= 0.0;
-        pass = mixed ? std::max(e.pass_now, e.pass_recent) : e.pass_now;
+        l.recent_pass = mixed ? std::max(e.pass_now, e.pass_recent) : e.pass_now;
         l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
     }
     if (e.paused_s > 0.0 && !facts.last.empty()) l.pass = std::max(l.pass, ratio(e.decode_time, e.decodes));
-    l.severe = pass > severe_pass_factor * cost_.planned.pass;
+    l.severe = l.recent_pass > severe_pass_factor * cost_.planned.pass;
+    l.breach = l.recent_pass > cost_.planned.pass;
     if (const Backlog queue = dialect_.queue_of(facts); !queue.empty()) {
         const double waiting = wait(queue, e);
-        const double max_queue = std::max(facts.last.batch, least_overflow);
-        const bool overflowing = queue.requests > max_queue;
+        l.queued = queue.requests;
+        l.max_queued = std::max(facts.last.batch, least_overflow);
+        const bool overflowing = l.queued > l.max_queued;
         l.ttft += waiting;
         l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_waiting;
-        if (overflowing) l.breach = EngineBreach{BreachKind::queue, queue.requests, max_queue};
-        if (l.ttft > cost_.planned.ttft)
-            l.breach = EngineBreach{BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
+        l.late = l.ttft > cost_.planned.ttft;
+        l.breach = l.breach || overflowing || l.late;
         l.severe = l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, severe_wait_s);
     }
-    if (pass > cost_.planned.pass)
-        l.breach = EngineBreach{BreachKind::itl, 1e3 * pass, 1e3 * cost_.planned.pass};
     return l;
+}
+
+EngineBreach Meter::cause_of(const Latency& l) const {
+    if (l.recent_pass > cost_.planned.pass)
+        return {BreachKind::itl, 1e3 * l.recent_pass, 1e3 * cost_.planned.pass};
+    if (l.late) return {BreachKind::ttft, 1e3 * l.ttft, 1e3 * cost_.planned.ttft};
+    return {BreachKind::queue, l.queued, l.max_queued};
 }
 
 bool Meter::in_breach(EngineIndex index) const {
     const Dialect::Engine* facts = dialect_.find(index);
     return cost_.known && facts != nullptr && number_of(index) < engines_.size() &&
-           latency(*facts, engines_[number_of(index)]).breach.has_value();
+           latency(*facts, engines_[number_of(index)]).breach;
 }
 
 FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePoint now, double waiting) {
@@ -170,9 +176,9 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy + in_front) * cost_.overhead);
         if (cost_.kind != EngineKind::prefill) s.pass.add(l.pass * cost_.overhead);
         s.backlog.add(l.backlog);
-        e.breach = l.breach.has_value();
-        s.cause = l.breach;
+        e.breach = l.breach;
         breaching += l.breach ? 1 : 0;
+        if (breaching == s.engines) s.cause = cause_of(l);
         severe += l.severe ? 1 : 0;
         outliers = outliers || l.breach || e.alone_since || slowdown_of(report.engine) > slow_engine_factor;
     }
@@ -186,14 +192,19 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
 
 void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64_t breaching, TimePoint now,
                           FleetSummary& s) {
+    const bool minority = 2 * breaching <= s.engines;
     double slowest = slow_engine_factor;
     for (std::size_t i = 0; i < reports.size(); ++i) {
         if (number_of(reports[i].engine) >= engines_.size()) continue;
         Engine& e = engines_[number_of(reports[i].engine)];
-        const bool alone = e.breach && 2 * breaching <= s.engines;
-        e.alone_since = alone ? std::optional{e.alone_since.value_or(now)} : std::nullopt;
-        e.hot = e.alone_since && now - *e.alone_since >= Seconds{min_hot_s};
-        if (e.hot && !s.hot) s.hot = i;
+        if (minority && e.breach) {
+            if (!e.alone_since) e.alone_since = now;
+            e.hot = now - *e.alone_since >= Seconds{min_hot_s};
+        } else {
+            e.alone_since.reset();
+            e.hot = false;
+        }
+        if (!s.hot && e.hot) s.hot = i;
         const double slowdown = slowdown_of(reports[i].engine);
         if (slowdown > slowest && s.engines > 1 && now - reports[i].heard_at < policy_.engine_silent) {
             slowest = slowdown;
