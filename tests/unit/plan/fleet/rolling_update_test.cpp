@@ -17,13 +17,15 @@ public:
     std::int64_t lost_after(int seconds, std::int64_t ready, bool rolling) {
         for (int passed = 0; passed < seconds; passed += 5) {
             now_ += Seconds{5.0};
-            fleet_.take({Role::decode, Replicas{ready}, Replicas{13}, rolling}, now_);
+            fleet_.take({Role::decode, Replicas{ready}, Replicas{expected}, rolling}, now_);
             fleet_.reconcile(Replicas{ready}, true, now_);
         }
         return fleet_.lost().count();
     }
     void hear_new_engine() { fleet_.heard_new_engine(now_); }
     [[nodiscard]] std::int64_t starting() const { return fleet_.starting(now_).count(); }
+
+    std::int64_t expected = 13;
 
 private:
     RoleFleet fleet_;
