@@ -27,11 +27,14 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
 void apply_burst_floor(Demand& demand, Capacity& capacity) {
     Capacity full = capacity;
     full.utilization = capacity.utilization.value_or(1.0);
-    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
+    // The floor has the height of the bursts, so their rises are not extrapolated.
+    const bool covers = demand.usual_bursts && demand.margin_parts.losses <= 0.0 &&
+                        demand.basis != DemandBasis::predictor && demand.basis != DemandBasis::recurrence;
+    if (!covers && full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
     capacity = full;
     demand.basis = DemandBasis::bursts;
     demand.forecast = demand.burst_floor;
-    demand.load_until_next_order = std::max(demand.load_until_next_order, demand.burst_floor);
+    demand.load_until_next_order = std::max(covers ? 0.0 : demand.load_until_next_order, demand.burst_floor);
     demand.margin = demand.swing = 0.0;
     demand.margin_parts = {};
 }

@@ -212,7 +212,11 @@ double GrowthCheck::shortfall(Roles roles) const {
     const double counted = ratio(unserved_rps(), served_rps) +
                            std::min(ratio(excess(Symptom::queue) / drain_s, served_rps), blind_growth_share);
     const double unread = excess(Symptom::traffic_count);
-    const double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
+    // A router that overloads one engine moves only a share of its requests to new replicas.
+    const bool hot =
+        std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
+    double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
+    if (hot && late > 0.0) late = blind_growth_share;
     const double guessed = trial_->symptom == Symptom::late_requests ? late : excess(Symptom::saturation);
     return std::max({counted, std::min(guessed, blind_growth_share),
                      std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});

@@ -40,14 +40,14 @@ void BurstFloor::scale(double factor) {
     work_ *= factor;
 }
 
-bool BurstFloor::in_usual_burst(double seconds) const {
+bool BurstFloor::growing() const {
     double earlier = 0.0;
     double recent = 0.0;
     for (const Burst& burst : bursts_) {
         double& peak = burst.age_s > recent_s ? earlier : recent;
         peak = std::max(peak, burst.peak);
     }
-    return !bursts_.empty() && bursts_.back().age_s < seconds && recent <= growing_factor * earlier;
+    return recent > growing_factor * earlier;
 }
 
 double BurstFloor::load(double allowed_misses) const {

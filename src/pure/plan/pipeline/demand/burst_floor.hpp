@@ -16,8 +16,8 @@ public:
     // 0 unless bursts repeat.
     [[nodiscard]] double load(double allowed_misses) const;
 
-    // A burst has shown within the last `seconds`, and recent bursts are no higher than earlier ones.
-    [[nodiscard]] bool in_usual_burst(double seconds) const;
+    // Recent bursts are higher than the earlier ones.
+    [[nodiscard]] bool growing() const;
 
     template <class Archive>
     void archive(Archive& a) {

@@ -14,6 +14,7 @@ constexpr std::size_t min_steps = 3;        // the fewest that show noise
 constexpr double mean_window_s = 600.0;     // enough intervals to compare two loads within 10%
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
+constexpr double bursty_mean_share = 0.7;   // of the burst floor; a higher mean load may be rising past it
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
@@ -167,7 +168,8 @@ MarginParts DemandStage::margins(double load, const RoleTick& tick) const {
     parts.drift = tick.rules.part(Rule::drift_margin, load * drift_margin(horizon_s(tick), randomness, tick));
     parts.rises =
         tick.rules.part(Rule::rise_margin, std::max(0.0, rises_.covered(load) - load - parts.drift));
-    parts.losses = tick.rules.part(Rule::loss_margin, (load + sum_of(parts)) * tick.caution * losses_.share);
+    parts.losses =
+        tick.rules.part(Rule::loss_margin, (load + sum_of(parts)) * tick.caution * losses_.share());
     return parts;
 }
 
@@ -236,14 +238,13 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    // The floor has the height of the bursts, so the rise of one is not extrapolated.
-    const bool in_burst =
-        tick.rules.has(Rule::usual_burst) && d.load <= d.burst_floor && bursts_.in_usual_burst(horizon);
-    const double likely = in_burst ? d.load : std::max(d.load, expected(horizon, tick));
-    const double most = in_burst ? d.load : std::max(plausible(d.load), recurring(later).value_or(0.0));
+    d.usual_bursts = tick.rules.has(Rule::usual_burst) && d.load <= d.burst_floor &&
+                     d.mean <= bursty_mean_share * d.burst_floor && !bursts_.growing();
+    const double likely = std::max(d.load, expected(horizon, tick));
+    const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));
     d.margin_parts = margins(likely, tick);
-    if (in_burst) d.margin_parts.rises = 0.0;
+
     d.forecast =
         std::min(likely + sum_of(d.margin_parts), std::max(most, known + sum_of(margins(known, tick))));
     d.margin = std::max(0.0, d.forecast - likely);

@@ -35,6 +35,7 @@ struct Demand {
     double margin = 0.0;      // the part of `forecast` for rises and losses that nothing predicts
     MarginParts margin_parts;
     double burst_floor = 0.0;
+    bool usual_bursts = false;           // the floor covers the load, and whatever rise is to be expected
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
@@ -64,9 +65,9 @@ public:
         a(series_, cycles_, days_, rises_.forecasts, rises_.errors, gone, served_, random_swing_,
           hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_,
           ever_measured_, unheard_since_, silent_);
-        a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.share,
+        a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.largest,
                 rises_.peak, tokens_per_s_, busy_share_, request_s_, request_cost_.load,
-                request_cost_.evidence, losses_.ongoing, losses_.largest, bursts_);
+                request_cost_.evidence, losses_.ongoing, losses_.repeated, bursts_);
     }
 
 private:
