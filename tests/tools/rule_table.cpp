@@ -49,7 +49,8 @@ std::vector<Load> all_loads() {
     add("level, small", {constant, 3.6}, 2);
     add("level, disagg", level, 3, Mode::disagg);
     add("sine", sine, 3);
-    late_acknowledgement(add("sine, late acknowledgement", {diurnal, 3.0, 20.0, {}, {}, Seconds{1200}}, 2));
+    late_acknowledgement(
+        add("sine, late acknowledgement", {diurnal, 3.0, 20.0, {}, Seconds{600}, Seconds{1200}}, 2));
     add("step", jump, 2);
     late_acknowledgement(add("step, late acknowledgement", jump, 2));
     add("small step", {step, 8.0, 12.0, Seconds{1200}}, 5);

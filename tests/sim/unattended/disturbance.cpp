@@ -108,6 +108,7 @@ private:
         } else if (d.kind == Kind::replica_limit) {
             d.size = std::round(p_.batch_at_rate(p_.capacity(Role::decode) / draw(1.2, 2.2)));
             d.need = p_.capacity(Role::decode) / p_.rate_at_batch(d.size);
+            d.trial = backlog_order;  // at first it admits nothing, until the batches have shrunk
         } else if (d.kind == Kind::rate_limit) {
             d.size = draw(0.4, 0.9) * lowest_rate(d);
             d.trial = trial_for(d.size / p_.peak_rate);

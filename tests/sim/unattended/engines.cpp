@@ -156,6 +156,7 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
         // The gauge shows one moment, unless a limit holds the batch.
         const double moment = std::min(std::sqrt(t.running), spare * batch_) * (2.0 * noise_.uniform() - 1.0);
         t.running = std::floor(std::max(0.0, t.running + moment) + 1e-6 + 0.999 * noise_.uniform());
+        if (role_ == Role::decode) t.running = std::min(t.running, std::ceil(std::max(limit_, batch_)));
         if (t.decodes > 0.0) {
             const double pass_s = t.seconds / t.passes;
             sim::observe(itl, Seconds{pass_s}, t.decodes);

@@ -151,7 +151,7 @@ TEST_CASE("rules: trials with waits that double pass, and each way to do worse i
         });
     };
     CHECK(with(30.0, 20.0, 5.0, true).empty());
-    CHECK(with(33.0, 20.0, 5.0, true) == "bounded peak");
+    CHECK(with(37.0, 20.0, 5.0, true) == "bounded peak");
     CHECK(with(30.0, 24.0, 5.0, true) == "bounded mean");
     CHECK(with(30.0, 24.0, 8.0, true) == "bounded mean, forgets");
     CHECK(with(30.0, 20.0, 5.0, false) == "baseline");

@@ -16,7 +16,7 @@ constexpr double mean_extra = 1.0;
 // On the twin's highest count, plus peak_extra.
 constexpr double usual_trial_factor = 1.5;
 constexpr double largest_trial_factor = 4.0;
-constexpr double peak_extra = 2.0;
+constexpr double peak_extra = 3.0;         // a few requests size the trial of a small fleet
 constexpr double trial_time_share = 0.15;  // of a lasting symptom, with waits that double
 constexpr double jump_factor = 3.0;        // the order for a sudden rise also covers its backlog
 constexpr double limit_headroom = 1.25;    // a gateway's limit rejects where an engine would only get slower
@@ -120,7 +120,9 @@ public:
             if (!d.incurable())
                 factor += (d.kind == Kind::maximum && d.active(at_s) ? usual_trial_factor : d.trial) - 1.0;
         }
-        return std::max(factor, usual_trial_factor) * load * needed(role, at_s, twin_count) + peak_extra;
+        // A trial begins from the fleet, which may be a little above its twin.
+        return mean_factor * std::max(factor, usual_trial_factor) * load * needed(role, at_s, twin_count) +
+               peak_extra;
     }
 
 private:

@@ -32,7 +32,8 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
         if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
-        if (c.tick.rules.has(Rule::learned_limit)) c.capacity.usable_share = growth_.usable_share(role);
+        if (c.tick.rules.has(Rule::learned_limit))
+            c.capacity.usable_share = growth_.usable_share(role, c.demand.load);
         apply_burst_floor(c.demand, c.capacity);
         c.tick.breach = s.recommend.observe(c.demand, c.tick);
     }

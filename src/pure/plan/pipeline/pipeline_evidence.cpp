@@ -97,7 +97,8 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
     for (std::size_t i = 0; i < roles_.size(); ++i) {
         RoleStages& c = stages[roles_[i]];
         if (failed) state(roles_[i]).capacity.budget().refund_incident();
-        if (c.tick.rules.has(Rule::learned_limit)) c.capacity.usable_share = growth_.usable_share(roles_[i]);
+        if (c.tick.rules.has(Rule::learned_limit))
+            c.capacity.usable_share = growth_.usable_share(roles_[i], c.demand.load);
         c.growth = growth_.of(inputs[i]);
         if (c.growth.breach_is_baseline) c.tick.breach = c.tick.fleet.breach = false;
     }

@@ -15,6 +15,7 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
     // Preemption gives little warning, so a full KV cache keeps its headroom while nothing misses.
     c.gain = std::sqrt(std::max(tick.gain, cost.bottleneck == Bottleneck::kv_cache ? 1.0 : 0.0));
     c.gain = tick.rules.part(Rule::headroom, c.gain);
+    c.missing = budget_.burn > 1.0;
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
     // The cached prompts of a removed engine are computed again, at most its whole cache within a minute.
     const double cached = cost.prompt_tokens * (ratio(1.0, cost.computed_share, 1.0) - 1.0) *
@@ -28,7 +29,7 @@ void apply_burst_floor(Demand& demand, Capacity& capacity) {
     Capacity full = capacity;
     full.utilization = capacity.utilization.value_or(1.0);
     // The floor has the height of the bursts, so their rises are not extrapolated.
-    const bool covers = demand.usual_bursts && demand.margin_parts.losses <= 0.0 &&
+    const bool covers = demand.usual_bursts && !capacity.missing && demand.margin_parts.losses <= 0.0 &&
                         demand.basis != DemandBasis::predictor && demand.basis != DemandBasis::recurrence;
     if (!covers && full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
     capacity = full;

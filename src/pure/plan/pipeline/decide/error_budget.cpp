@@ -6,13 +6,13 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double budget_window_s = 3600.0;   // the error budget covers the requests of about this time
-constexpr double prior_s = 600.0;            // of evidence outweigh the initial gain
-constexpr double min_gain = 0.2;             // while nothing misses; misses begin abruptly near the limit
-constexpr double max_gain = 3.0;             // misses that remain with this much are not for lack of margin
-constexpr double max_burn = 20.0;            // times the allowed misses; one bad interval is no incident
-constexpr double burn_window_s = 20.0;       // a shorter pause does not end an incident
-constexpr double max_incident_share = 0.75;  // of the budget; the gain of one incident is gone within an hour
+constexpr double budget_window_s = 2400.0;  // of the decay; most of the weight lies in the last hour
+constexpr double prior_s = 600.0;           // of evidence outweigh the initial gain
+constexpr double min_gain = 0.2;            // while nothing misses; misses begin abruptly near the limit
+constexpr double max_gain = 3.0;            // misses that remain with this much are not for lack of margin
+constexpr double max_burn = 20.0;           // times the allowed misses; one bad interval is no incident
+constexpr double burn_window_s = 20.0;      // a shorter pause does not end an incident
+constexpr double max_incident_share = 0.8;  // of the budget; the gain of one incident is gone within an hour
 
 }  // namespace
 

@@ -201,16 +201,21 @@ double GrowthCheck::unserved_rps() const {
     return ratio(rejected, recent.seconds) + std::max(0.0, window_.steady_queue_growth(span));
 }
 
+// Works the queue off within one start-up time.
+double GrowthCheck::queue_drain_rps(const RoleTick& tick) const {
+    return excess(Symptom::queue) / std::max(min_queue_drain_s, tick.startup.count());
+}
+
 // The work that is missing, over the work that is served.
 double GrowthCheck::shortfall(Roles roles) const {
     const Observation recent = window_.mean(onset_window_s);
     const Observation last = window_.mean(0.0);
     const double served_rps =
         std::max(ratio(recent.served, recent.seconds), ratio(last.served, last.seconds));
-    const auto excess = [&](Symptom s) { return present(s) ? level_now(s) - baselines_[s] : 0.0; };
-    const double drain_s = std::max(min_queue_drain_s, roles.front().tick->startup.count());
-    const double counted = ratio(unserved_rps(), served_rps) +
-                           std::min(ratio(excess(Symptom::queue) / drain_s, served_rps), blind_growth_share);
+
+    const double counted =
+        ratio(unserved_rps(), served_rps) +
+        std::min(ratio(queue_drain_rps(*roles.front().tick), served_rps), blind_growth_share);
     const double unread = excess(Symptom::traffic_count);
     // A router that overloads one engine moves only a share of its requests to new replicas.
     const bool hot =
@@ -227,6 +232,7 @@ void GrowthCheck::order(Roles roles) {
     Trial& trial = *trial_;
     const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
     const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
+    trial.before.steady_growth = window_.steady_queue_growth(span);
     trial.before_peak = window_.peak(span);
     const double missing = shortfall(roles);
     const bool empty =
@@ -242,7 +248,10 @@ void GrowthCheck::order(Roles roles) {
         // The other role gets the same requests, unless they are only late.
         if (!trial.suspect[role] && trial.symptom == Symptom::late_requests) continue;
         double load = (trial.suspect[role] ? r.usable_engines() : r.demand->served) * (1.0 + missing);
-        if (empty) load = unserved_rps() * tick.request_load;
+        if (empty) {
+            const double rps = unserved_rps();
+            load = (rps + std::min(queue_drain_rps(tick), blind_growth_share * rps)) * tick.request_load;
+        }
         double engines = r.capacity->engines_for(load);
         if (trial.suspect[role])
             engines =

@@ -50,7 +50,7 @@ public:
     // The unit of load has changed, possibly because a batch limit came or went.
     void scale(Role, double factor, bool by_batch_limit);
 
-    [[nodiscard]] double usable_share(Role role) const { return limit_[role].share(); }
+    [[nodiscard]] double usable_share(Role role, double load) const { return limit_[role].share_at(load); }
     // The symptom is above what the targets allow.
     [[nodiscard]] bool seen(Symptom s) const { return level_now(s) > tolerated_[s]; }
     // The symptom is clearly above its baseline.
@@ -104,6 +104,8 @@ private:
     void begin(Symptom, Roles);
     void order(Roles);
     [[nodiscard]] double unserved_rps() const;
+    [[nodiscard]] double excess(Symptom s) const { return present(s) ? level_now(s) - baselines_[s] : 0.0; }
+    [[nodiscard]] double queue_drain_rps(const RoleTick&) const;
     [[nodiscard]] double shortfall(Roles) const;
     [[nodiscard]] bool before_growth(Roles);
     [[nodiscard]] bool returned_at_cured_load(Roles) const;

@@ -18,9 +18,8 @@ constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have 
 constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
 
 // The relative noise of a difference between two counts of random arrivals.
-double noise_between(const Observation& before, const Observation& after) {
-    return verdict_deviations *
-           std::sqrt(1.0 / std::max(1.0, before.requests()) + 1.0 / std::max(1.0, after.requests()));
+double noise_between(double before, double after) {
+    return verdict_deviations * std::sqrt(1.0 / std::max(1.0, before) + 1.0 / std::max(1.0, after));
 }
 
 }  // namespace
@@ -46,12 +45,15 @@ bool GrowthCheck::before_growth(Roles roles) {
         end(roles, recent);
         return false;
     }
+    // The first interval may have shown only the beginning.
+    if (trial.seconds <= least_evidence_s)
+        trial_->suspect = suspects(symptom, roles, baselines_[symptom] <= 0.0);
     order(roles);
     const bool untestable =
         roles.front().tick->now - trial.since >= refused_after && !any_suspect([](const GrowthInput& r) {
             return !r.refused || r.capacity->engines_for(r.demand->forecast) >= r.tick->ready_engines();
         });
-    if (!untestable && !returned_at_cured_load(roles)) return false;
+    if (!untestable && !(seen(symptom) && returned_at_cured_load(roles))) return false;
     fail(roles, trial.before);
     return true;
 }
@@ -61,7 +63,7 @@ bool GrowthCheck::before_growth(Roles roles) {
 bool GrowthCheck::returned_at_cured_load(Roles roles) const {
     const Trial& trial = *trial_;
     if (!ended_ || ended_->symptom != trial.symptom || trial.since - ended_->at > cure_memory ||
-        trial.seconds < least_evidence_s || trial.symptom == Symptom::saturation || !seen(trial.symptom))
+        trial.seconds < least_evidence_s || trial.symptom == Symptom::saturation)
         return false;
     return std::ranges::all_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
@@ -84,12 +86,21 @@ bool GrowthCheck::judge(Roles roles, double growth) {
     window_.keep_last(evidence_s);
     late_s_ = 0.0;
     // There is nothing to judge if the symptom had gone before the replicas came, or if the load went with
-    // it.
+    // it. Nor is there for a queue that stood still, and whose requests never reached the engines.
+    const Observation& before = trial.before;
     const Role last = roles.back().tick->role;
-    const bool load_fell = after.tokens_per_s[last] < same_load_share * trial.before.tokens_per_s[last];
-    if (!seen(trial.symptom) &&
-        (load_fell || trial.before.level[trial.symptom] <= tolerated_[trial.symptom])) {
-        end(roles, load_fell ? after : trial.before);
+    const double served = ratio(after.tokens_per_s[last], before.tokens_per_s[last], HUGE_VAL);
+    const bool unreal = trial.symptom == Symptom::queue && before.steady_growth <= 0.0 &&
+                        before.rejected <= 0.0 && served <= 1.0 + noise_between(before.served, after.served);
+    const bool absent = before.level[trial.symptom] <= tolerated_[trial.symptom];
+    if (!more && !absent && returned_at_cured_load(roles)) {
+        fail(roles, after);
+        return true;
+    }
+    if (!seen(trial.symptom) && (served < same_load_share || absent || unreal)) {
+        Observation without = served < same_load_share ? after : before;
+        without.level = after.level;
+        end(roles, without);
         return false;
     }
     bool helped = more;
@@ -108,7 +119,8 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         // Saturated engines have shown their limit themselves.
         if (trial.symptom != Symptom::saturation && trial.suspect[role] && trial.ready[role] > Replicas{0} &&
             r.tick->ready > trial.ready[role])
-            limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]), !continued);
+            limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]),
+                               r.demand->served, !continued);
     }
     end(roles, after);
     return false;
@@ -123,16 +135,16 @@ bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const
     if (s == Symptom::queue || s == Symptom::saturation) return drop > expected_share * before;
     if (after.level[s] < std::min(before, tolerated_[s]) * expected_share) return true;
     const double expected = std::min(before, growth * std::max(1.0 - before, before));
-    return drop >
-           std::max(expected_share * expected, std::sqrt(before) * noise_between(trial_->before, after));
+    return drop > std::max(expected_share * expected,
+                           std::sqrt(before) * noise_between(trial_->before.requests(), after.requests()));
 }
 
 // While a limit per replica holds requests back, the new replicas are as full as the old ones were. A load
 // that rises by itself is no proof.
 bool GrowthCheck::serves_more(Roles roles, const Observation& after, double growth) const {
     const Observation& before = trial_->before;
-    const double factor =
-        1.0 + std::max(expected_share * growth, token_noise_factor * noise_between(before, after));
+    const double factor = 1.0 + std::max(expected_share * growth,
+                                         token_noise_factor * noise_between(before.served, after.served));
     return std::ranges::any_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
         const double fullness =
@@ -157,6 +169,9 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 }
 
 void GrowthCheck::fail(Roles roles, const Observation& after) {
+    if (returned_at_cured_load(roles)) {
+        for (const Role role : all_roles) limit_[role].doubt();
+    }
     const Levels peak = window_.peak(after.seconds);
     const bool first_try = baselines_[trial_->symptom] <= 0.0;
     for (const Symptom s : all_symptoms) {

@@ -10,7 +10,7 @@ namespace dynaplan::plan::pipeline {
 class LearnedLimit {
 public:
     // The symptom was present at this utilization. `confirms`: it had gone with more replicas, and returned.
-    void learn(double utilization, bool confirms) {
+    void learn(double utilization, double load, bool confirms) {
         constexpr double least_share = 0.02;  // a limit far below one request per engine is no limit
         constexpr double confirmed_factor =
             6.0;  // each return of the symptom costs a start-up time of misses
@@ -19,7 +19,10 @@ public:
         if (confirms && share_ < 1.0) relax_s_ = std::min(confirmed_factor * relax_s_, longest_relax_s);
         share_ = std::clamp(utilization, least_share, 1.0);
         age_s_ = 0.0;
+        load_ = std::max(load_, load);
     }
+    // The symptom has shown that it comes and goes by itself.
+    void doubt() { relax_s_ = LearnedLimit{}.relax_s_; }
     // Time counts only while the load could reach the limit of one engine.
     void age(double seconds, double load) {
         if (share_ < 1.0) age_s_ += seconds * std::min(1.0, load / share());
@@ -29,19 +32,28 @@ public:
     // expired, this limit takes over, so that the role does not drop to the new size at once.
     void scale(double factor, bool takes_over) {
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
+        load_ *= factor;
     }
     [[nodiscard]] double share() const {
         if (!(share_ > 0.0 && relax_s_ > 0.0)) return 1.0;
         return std::min(1.0, share_ * std::exp(std::pow(age_s_ / relax_s_, 2.0)));
     }
 
+    // The replicas have proved themselves only at about the load of their trial.
+    [[nodiscard]] double share_at(double load) const {
+        constexpr double proved_factor = 2.0;  // covers a usual daily swing
+        const double proved = proved_factor * load_;
+        return load <= proved || proved <= 0.0 ? share() : load / (load - proved + proved / share());
+    }
+
     template <class Archive>
     void archive(Archive& a) {
-        a(share_, age_s_, relax_s_);
+        a(share_, age_s_, relax_s_, load_);
     }
 
 private:
     double share_ = 1.0;
+    double load_ = 0.0;  // the highest that a trial has served
     double age_s_ = 0.0;
     double relax_s_ = 1200.0;  // a limit of one half that was a coincidence is gone after 17 minutes
 };

@@ -91,10 +91,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
 
     Arrivals arrivals{work};
     if (cost.known) {
-        // Requests that waited in front of the engines are no new demand when a trial lets them in.
-        const double let_in = tick.uncovering ? std::clamp(-work.held_back, 0.0, work.requests / 2.0) : 0.0;
-        const double queued =
-            cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests - let_in;
+        const double queued = cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests;
         tokens_per_s_ = (cost.kind == EngineKind::prefill ? work.tokens : work.decodes) / work.elapsed;
         busy_share_ = cost.overhead * work.busy / work.elapsed / engines;
         request_s_ = cost.decode_passes * ratio(work.decode_time, work.decodes);
@@ -106,6 +103,10 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
             load = cost.share * work.decode_time / cost.batch;
         arrivals.requests = coverage * (work.requests + queued);
         arrivals.load = coverage * (load + queued * cost.per_waiting);
+        // Requests that waited in front of the engines are no rise of the load when a trial lets them in.
+        const double rise = arrivals.load - series_.mean(series_.steps_in(level_window_s)) * work.elapsed;
+        if (tick.uncovering)
+            arrivals.load -= std::max(0.0, std::min(rise, -work.held_back * cost.per_waiting));
         random_swing_ = cost.random_swing();
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.

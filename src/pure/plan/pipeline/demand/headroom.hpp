@@ -18,6 +18,7 @@ struct Capacity {
     double gain = 1.0;                  // from the error budget
     double recompute = 0.0;     // load that the lost prefix cache of each removed engine adds for a while
     double usable_share = 1.0;  // of an engine; less where a trial has shown a limit
+    bool missing = false;       // more requests miss now than the error budget allows
     bool unreachable = false;
     std::optional<double> attainment;  // estimated
 

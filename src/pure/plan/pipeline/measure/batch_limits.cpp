@@ -14,9 +14,10 @@ constexpr double max_report_s = 1.0;      // of that time may come from one repo
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
-constexpr double idle_batch = 1.0;            // health checks; such time does not age a limit
-constexpr double mean_limit_window_s = 20.0;  // covers several changes of the batch
-constexpr double max_peak_over_mean = 2.0;    // smaller batches are no evidence of a limit
+constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
+constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
+constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
+constexpr double max_peak_over_mean = 2.0;      // smaller batches are no evidence of a limit
 constexpr double refuting_factor = 2.0;  // a batch this far above the mean limit, without a queue, ends it
 
 }  // namespace
@@ -27,8 +28,11 @@ constexpr double refuting_factor = 2.0;  // a batch this far above the mean limi
 void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const EngineLimits& card) {
     const model::PassShape& shape = facts.shape;
     const bool growing = facts.running > peak_.sequences;
+    // A mean above 1 shows that prompts share passes, and busy moments have far more of them.
+    const double prompts =
+        facts.prompts + (facts.averaged ? peak_over_mean_sharing * std::max(0.0, facts.prompts - 1.0) : 0.0);
     for (EngineLimits* peak : {&peak_, &recent_}) {
-        peak->pass_prompts = std::max(peak->pass_prompts, facts.prompts + queue.prompts);
+        peak->pass_prompts = std::max(peak->pass_prompts, prompts + queue.prompts);
         peak->sequences = std::max(peak->sequences, shape.batch > 0.0 ? facts.running : 0.0);
         peak->kv_tokens = std::max(peak->kv_tokens, shape.kv);
     }

@@ -170,7 +170,9 @@ void Meter::close_engines(const Work& work) {
         if (e.working) slowdowns.push_back(slowdown_of(EngineIndex{i}));
         clients += ratio(e.held_s, std::max(e.busy_s, engine_s - 2.0 * e.last_s));
         arrivals += std::max(0.0, e.arrivals);
-        known_cap = std::max(known_cap, e.batch.learned_sequences());
+        // The engine's own slots say nothing about a router in front of it.
+        if (e.batch.learned_sequences() != e.card.sequences)
+            known_cap = std::max(known_cap, e.batch.learned_sequences());
         if (e.working) lowest_peak = std::min(lowest_peak, e.batch.peak_sequences());
     }
     in_flight_.close(work, cost_, clients, std::max(known_cap, lowest_peak));
