@@ -19,8 +19,9 @@ plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand
   'pipeline/demand/load_series.cpp', 'pipeline/demand/recurrence.cpp', 'pipeline/demand/rise_margin.cpp',
   'pipeline/demand/traffic.cpp')
 plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/error_budget.cpp',
-  'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_verdict.cpp', 'pipeline/decide/hold.cpp',
-  'pipeline/decide/limit.cpp', 'pipeline/decide/recommend.cpp', 'pipeline/decide/scheduled.cpp', 'pipeline/decide/stabilize.cpp')
+  'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_verdict.cpp',
+  'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/recommend.cpp', 'pipeline/decide/scheduled.cpp',
+  'pipeline/decide/stabilize.cpp')
 plan_sources += files('pipeline/explain/outcome.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),

@@ -1,4 +1,4 @@
-// When a trial begins, and what it orders.
+// When a trial begins, and which role it suspects.
 #include "plan/pipeline/decide/growth_check.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -8,20 +8,11 @@ namespace {
 constexpr double above_baseline_factor = 1.25;  // a quota's share varies this much with the load
 constexpr double noise_deviations = 3.0;        // a level is tested at every tick
 constexpr double late_patience_s = 90.0;        // longer than one incident stays in the window
-constexpr double onset_window_s = 20.0;         // of the rates that size a trial
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
-constexpr double full_share = 0.97;             // of its capacity; a role this full is the cause
-constexpr double nearly_full_share = 0.85;      // that is enough if the queue is in front of it
-constexpr double least_growth_share = 0.15;     // a smaller trial drowns in the noise
-constexpr double blind_growth_share = 0.5;      // where nothing shows how much is missing
-constexpr double max_headroom_factor = 1.15;    // the need adds the rest, once the replicas have helped
-constexpr double max_reading_share = 1.0;       // a count that the engines contradict at most doubles them
-constexpr double max_growth_factor = 4.0;       // retries and floods inflate a count more,
-constexpr Replicas small_trial{8};              // but a small role that is full may need this many more
-constexpr double min_queue_drain_s = 30.0;      // a faster drain orders replicas that come too late for it
-constexpr Seconds give_back_time{120.0};    // the default scale-down rate undoes the largest trial by then
-constexpr double cured_again_share = 0.95;  // of the limit; below it, the earlier cure is enough
+constexpr double nearly_full_share =
+    0.85;  // of its capacity; enough to suspect the role that the queue is in front of
+constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes the largest trial by then
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
@@ -32,8 +23,6 @@ bool settled(const GrowthInput& r) {
 bool in_unexplained_breach(const GrowthInput& r) {
     return r.tick->breach && settled(r) && !r.need_explains();
 }
-
-bool is_full(const GrowthInput& r) { return r.demand->served >= full_share * r.usable_engines(); }
 
 Levels tolerated_levels(GrowthCheck::Roles roles, const Observation& recent, const PlannerConfig& config) {
     constexpr double disagreeing_share = 0.01;  // the reading has its own tolerance
@@ -175,7 +164,8 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
     const auto named_and_nearly_full = [&](const GrowthInput& r) {
         return named(r) && r.demand->served >= nearly_full_share * r.usable_engines();
     };
-    if (first_try && (choose(is_full) || choose(named_and_nearly_full))) return chosen;
+    if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_nearly_full)))
+        return chosen;
     if (!choose(busy(no_pause_share))) choose(busy(busy_enough_share));
     return chosen;
 }
@@ -188,90 +178,6 @@ void GrowthCheck::begin(Symptom symptom, Roles roles) {
     const bool late = symptom == Symptom::late_requests;
     trial.seconds = late ? late_s_ : 0.0;
     order(roles);
-}
-
-// Requests per second that do not reach the engines, beyond the baselines.
-double GrowthCheck::unserved_rps() const {
-    const Observation last = window_.mean(0.0);
-    const double span = std::min(onset_window_s, trial_->seconds + last.seconds);
-    const Observation recent = window_.mean(span);
-    const double rejected =
-        std::max(0.0, recent.rejected - baselines_[Symptom::rejections] * recent.requests());
-    if (!present(Symptom::queue)) return ratio(rejected, recent.seconds);
-    return ratio(rejected, recent.seconds) + std::max(0.0, window_.steady_queue_growth(span));
-}
-
-// Works the queue off within one start-up time.
-double GrowthCheck::queue_drain_rps(const RoleTick& tick) const {
-    return excess(Symptom::queue) / std::max(min_queue_drain_s, tick.startup.count());
-}
-
-// The work that is missing, over the work that is served.
-double GrowthCheck::shortfall(Roles roles) const {
-    const Observation recent = window_.mean(onset_window_s);
-    const Observation last = window_.mean(0.0);
-    const double served_rps =
-        std::max(ratio(recent.served, recent.seconds), ratio(last.served, last.seconds));
-
-    const double counted =
-        ratio(unserved_rps(), served_rps) +
-        std::min(ratio(queue_drain_rps(*roles.front().tick), served_rps), blind_growth_share);
-    const double unread = excess(Symptom::traffic_count);
-    // A router that overloads one engine moves only a share of its requests to new replicas.
-    const bool hot =
-        std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
-    double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
-    if (hot && late > 0.0) late = blind_growth_share;
-    const double guessed = trial_->symptom == Symptom::late_requests ? late : excess(Symptom::saturation);
-    return std::max({counted, std::min(guessed, blind_growth_share),
-                     std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
-}
-
-// Until the first new replica is ready, the order grows with the symptom.
-void GrowthCheck::order(Roles roles) {
-    Trial& trial = *trial_;
-    const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
-    const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
-    trial.before.steady_growth = window_.steady_queue_growth(span);
-    trial.before_peak = window_.peak(span);
-    const double missing = shortfall(roles);
-    const bool empty =
-        std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->ready == Replicas{0}; });
-    for (const GrowthInput& r : roles) {
-        const RoleTick& tick = *r.tick;
-        const Role role = tick.role;
-        trial.ready[role] = tick.ready;
-        trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
-        // Requests stay late for a while after the load that delayed them has gone.
-        if (trial.symptom == Symptom::late_requests && seen(trial.symptom))
-            trial.before.utilization[role] = std::max(trial.before.utilization[role], earlier[role]);
-        // The other role gets the same requests, unless they are only late.
-        if (!trial.suspect[role] && trial.symptom == Symptom::late_requests) continue;
-        double load = (trial.suspect[role] ? r.usable_engines() : r.demand->served) * (1.0 + missing);
-        if (empty) {
-            const double rps = unserved_rps();
-            load = (rps + std::min(queue_drain_rps(tick), blind_growth_share * rps)) * tick.request_load;
-        }
-        double engines = r.capacity->engines_for(load);
-        if (trial.suspect[role])
-            engines =
-                std::min(engines, (trial.symptom == Symptom::late_requests ? 1.0 : max_headroom_factor) *
-                                      load / r.capacity->usable_share);
-        engines = std::max(engines, tick.ready_engines());
-        if (trial.suspect[role]) {
-            const double used = trial.before.utilization[role];
-            if (missing <= 0.0 && !empty) engines = 0.0;
-            // A symptom that returns below the learned limit needs only the replicas that cured it before.
-            if (ended_ && ended_->symptom == trial.symptom && r.capacity->usable_share < 1.0 &&
-                used < cured_again_share * r.capacity->usable_share)
-                engines =
-                    std::min(engines, ratio(used * tick.ready_engines(), ended_->utilization[role], engines));
-            engines = std::max({engines, tick.ranks, tick.ready_engines() * (1.0 + least_growth_share)});
-        }
-        const Replicas most = std::max(tick.replicas_for(max_growth_factor * tick.ready_engines()),
-                                       tick.ready + (is_full(r) ? small_trial : Replicas{1}));
-        trial.target[role] = std::max(trial.target[role], std::min(tick.replicas_for(engines), most));
-    }
 }
 
 Growth GrowthCheck::of(const GrowthInput& r) const {

@@ -25,6 +25,10 @@ struct GrowthInput {
     bool refused = false;     // a budget or the maximum stopped the last order
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
+    [[nodiscard]] bool full() const {
+        constexpr double full_share = 0.97;  // of its capacity; the rest is jitter
+        return demand->served >= full_share * usable_engines();
+    }
     [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
 };
 
@@ -71,6 +75,8 @@ public:
     }
 
 private:
+    static constexpr double onset_window_s = 20.0;  // of the rates that size a trial
+
     struct Trial {
         Symptom symptom{};
         TimePoint since{};
@@ -103,6 +109,7 @@ private:
     [[nodiscard]] static PerRole<bool> suspects(Symptom, Roles, bool first_try);
     void begin(Symptom, Roles);
     void order(Roles);
+    [[nodiscard]] double engines_to_cure(const GrowthInput&, Roles) const;
     [[nodiscard]] double unserved_rps() const;
     [[nodiscard]] double excess(Symptom s) const { return present(s) ? level_now(s) - baselines_[s] : 0.0; }
     [[nodiscard]] double queue_drain_rps(const RoleTick&) const;
