@@ -25,6 +25,7 @@ from stores import add_options, live_main, open_store, servers_of
 TIMEOUT_S = 2.0
 START_S = 0.12  # what a planner takes to start, about; with a lease, also until it leads
 SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02", "policy.guard_deadline_s=0.05",
+            "policy.decision_step_max=1",  # more decisions before the overdue replicas reach their limit
             f"decisions.timeout_s={TIMEOUT_S}",
             "policy.engine_silent_s=0.15")  # ends the wait for all engines after a restart within one short life
 MORE_LIVES = 50

@@ -58,7 +58,7 @@ std::vector<Load> all_loads() {
     support::set_bursts(add("short bursts", level, 2), 1, 1.5, {6.0, 14.0}, {15.0, 100.0}, {30.0, 300.0});
     support::set_bursts(add("long bursts", level, 2), 2, 2.0, {10.0, 14.0}, {150.0, 300.0}, {400.0, 900.0});
     support::set_bursts(add("uneven", level, 4), 3, 7.0, {8.0, 11.0}, {100.0, 400.0}, {100.0, 400.0});
-    add("lost replicas", level, 6).fleet.reclaims = {0.2, Seconds{500}};
+    add("lost replicas", level, 5).fleet.reclaims = {0.2, Seconds{500}};
     add("prefix cache", sine, 3).fleet.traffic.kv_hit_rate = 0.8;
 
     trial::Setup& mixed = add("slow replicas", level, 7);

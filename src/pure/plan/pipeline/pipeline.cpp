@@ -54,8 +54,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         if (rise && c.tick.blocked > c.tick.startup / 2.0)
             c.demand.load_until_next_order = std::max(c.demand.load_until_next_order, *rise * c.demand.load);
         if (rise) c.recommended = s.recommend.run(c.demand, c.capacity, c.growth, c.tick, config_, true);
-        c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_,
-                                       c.growth.symptom.has_value());
+        c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.scale_down_at = s.stabilize.next_scale_down();
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
         wanted[role] = {&c.tick,

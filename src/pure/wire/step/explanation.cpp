@@ -303,8 +303,8 @@ std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bo
     // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
     const Replicas asked = s.recommend.replicas + y.unavailable;
     const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
-    if (grows && asked > from && s.trial && s.trial->replicas > Replicas{0}) return trial_clause(*s.trial);
     if (reason == Reason::latency_breach && s.breach) return breach_text(*s.breach);
+    if (grows && asked > from && s.trial && s.trial->replicas > Replicas{0}) return trial_clause(*s.trial);
     const std::string_view cause = reason_text(reason, s).cause;
     if (!cause.empty() && (grows || asked >= from)) return std::string{cause};
     if (s.demand.basis == DemandBasis::traffic && y.demand_rps && y.engine_rps)

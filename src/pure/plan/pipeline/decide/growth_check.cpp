@@ -95,6 +95,12 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         trial_.reset();
         return false;
     }
+    // A short breach leaves nothing to cure. If requests stay late, they start a trial of their own.
+    if (trial_ && trial_->symptom == Symptom::late_requests && trial_->seconds < late_patience_s &&
+        trial_->settled_s <= 0.0 &&
+        window_.mean(0.0).level[Symptom::late_requests] <= tolerated_[Symptom::late_requests] &&
+        std::ranges::none_of(roles, [](const GrowthInput& r) { return r.tick->fleet.breach; }))
+        trial_.reset();
     bool failed = false;
     if (trial_ && interval) {
         trial_->seconds += interval->seconds;
@@ -156,13 +162,17 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
         return symptom == Symptom::late_requests ? r.shows_late || r.tick->breach : r.level[symptom] > 0.0;
     };
 
-    if (symptom != Symptom::queue && choose(named)) return chosen;
+    const bool of_engines = symptom == Symptom::late_requests || symptom == Symptom::saturation;
+    if (of_engines && choose(named)) return chosen;
     if (symptom == Symptom::late_requests) {
         choose([](const GrowthInput&) { return true; });
         return chosen;
     }
     const auto named_and_nearly_full = [&](const GrowthInput& r) {
-        return named(r) && r.demand->served >= nearly_full_share * r.usable_engines();
+        // Only a prefill engine idles when it has room.
+        const double used = r.tick->role == Role::prefill ? r.demand->busy_share
+                                                          : ratio(r.demand->served, r.usable_engines());
+        return named(r) && used >= nearly_full_share;
     };
     if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_nearly_full)))
         return chosen;
@@ -189,6 +199,8 @@ Growth GrowthCheck::of(const GrowthInput& r) const {
     if (trial_ && trial_->target[tick.role] > Replicas{0}) {
         g.symptom = trial_->symptom;
         g.level = trial_->before.level[trial_->symptom];
+        // A sudden breach of every engine is not in the measurements yet.
+        if (trial_->symptom == Symptom::late_requests && g.level <= 0.0 && tick.fleet.breach) g.level = 1.0;
         g.at_least = trial_->target[tick.role];
     }
     for (const Symptom s : all_symptoms) {

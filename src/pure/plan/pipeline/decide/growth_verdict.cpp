@@ -5,10 +5,11 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double spread_s = 10.0;           // a router needs this long to use new replicas
-constexpr double least_evidence_s = 15.0;   // 3 intervals
-constexpr double max_request_s = 180.0;     // old engines stay full until their requests end
-constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
+constexpr double spread_steps = 2.0;         // intervals; a router needs this long to use new replicas
+constexpr double least_verdict_steps = 2.5;  // 3 intervals, with their jitter
+constexpr double least_evidence_s = 15.0;    // show what kind of symptom it is
+constexpr double max_request_s = 180.0;      // old engines stay full until their requests end
+constexpr double expected_share = 0.5;       // of what the new replicas should have done counts as help
 constexpr double verdict_deviations = 3.0;  // from the noise of two windows, which are compared at every tick
 constexpr double token_noise_factor = 1.5;  // tokens vary more than requests, because lengths differ
 constexpr double same_load_factor = 1.05;   // a smaller difference of utilization is noise
@@ -76,8 +77,14 @@ bool GrowthCheck::returned_at_cured_load(Roles roles) const {
 // `growth` is the share by which the ready replicas have grown. Returns true if they did not help.
 bool GrowthCheck::judge(Roles roles, double growth) {
     const Trial& trial = *trial_;
-    const double evidence_s = trial.settled_s - spread_s;
-    if (evidence_s < least_evidence_s) return false;
+    const double step_s = window_.mean(0.0).seconds;
+    const double evidence_s = trial.settled_s - spread_steps * step_s;
+    if (evidence_s < least_verdict_steps * step_s) return false;
+    // A sudden breach can get its replica before anything is measured. The next trial has a comparison.
+    if (trial.before.seconds <= 0.0) {
+        trial_.reset();
+        return false;
+    }
     const Observation after = window_.mean(evidence_s);
     const bool more = serves_more(roles, after, growth);
     const bool complete =
@@ -143,13 +150,14 @@ bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const
 // that rises by itself is no proof.
 bool GrowthCheck::serves_more(Roles roles, const Observation& after, double growth) const {
     const Observation& before = trial_->before;
-    const double factor = 1.0 + std::max(expected_share * growth,
-                                         token_noise_factor * noise_between(before.served, after.served));
+    const double noise = token_noise_factor * noise_between(before.served, after.served);
     return std::ranges::any_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
         const double fullness =
             ratio(std::min(1.0, after.utilization[role]), std::min(1.0, before.utilization[role]));
         const bool as_full = std::abs(fullness - 1.0) <= as_full_share || trial_->ready[role] == Replicas{0};
+        // If the new engines miss their targets too, their work is no chance.
+        const double factor = 1.0 + std::max(expected_share * growth, r.tick->fleet.breach ? 0.0 : noise);
         return trial_->suspect[role] && as_full &&
                after.tokens_per_s[role] > factor * before.tokens_per_s[role];
     });

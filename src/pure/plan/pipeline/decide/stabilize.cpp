@@ -11,13 +11,6 @@ constexpr double window_startups = 1.2;  // releasing a replica for less time th
 constexpr double min_window_s = 120.0;   // the level of the load needs this long to settle
 constexpr double max_window_s = 3600.0;
 constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
-constexpr double reversal_within_s = 600.0;  // a later change of direction follows the load
-constexpr double reversal_memory_s = 3600.0;
-constexpr double max_reversals = 6.0;        // within that time, per deployment, before the window grows
-constexpr double unsteady_window_s = 600.0;  // so that the next change is no reversal
-constexpr double failure_memory_s = 3600.0;  // of a scale-down that had to be undone
-constexpr double same_load_share = 0.95;     // a load this close to the one at that time would fail again
-
 constexpr Seconds minute{60.0};
 
 // The count that is safe to scale down to now. Without evidence it is the current count.
@@ -45,30 +38,14 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
 
 }  // namespace
 
-void StabilizeStage::track_changes(const Demand& demand, const RoleTick& tick, bool planned) {
-    std::erase_if(reversals_, [&](TimePoint at) { return tick.now - at > Seconds{reversal_memory_s}; });
+void StabilizeStage::track_changes(const RoleTick& tick) {
     const std::optional<Replicas> before = std::exchange(last_count_, tick.desired());
     if (!before || tick.restraint.ready_unknown) return enough_.add(tick.now, tick.counted_replicas);
-    const bool grew = tick.desired() > *before;
-    // A scale-down that failed, a schedule, a trial or a replacement for a lost replica says nothing about
-    // the load.
+    if (tick.desired() < *before) shrank_from_.add(tick.now, *before);
+    // Replicas that somebody else has added stay for a window.
     const bool ordered = tick.ready < tick.counted_replicas || tick.restraint.load_growth_blocked;
-    if (tick.desired() == *before || (grew && !ordered)) return;
-    if (grew && tick.counted_replicas > asked_)
-        enough_.add(tick.now, tick.counted_replicas);  // somebody else added them
-    if (grew && (planned || tick.unavailable > Replicas{0})) return;
-    if (!grew) {
-        shrank_from_.add(tick.now, *before);
-        shrank_at_load_ = demand.mean;
-    }
-    (grew ? grew_at_ : shrank_at_) = tick.now;
-    if (std::exchange(grew ? shrank_at_ : grew_at_, std::nullopt) < tick.now - Seconds{reversal_within_s})
-        return;
-    reversals_.push_back(tick.now);
-    const double noise = LoadSeries::clear_deviations * demand.swing * std::sqrt(demand.load);
-    if (grew && tick.rules.has(Rule::failed_scale_down) &&
-        demand.load < shrank_at_load_ / same_load_share + noise)
-        failed_ = {*before, std::min(demand.mean, shrank_at_load_), tick.now};
+    if (tick.desired() > *before && ordered && tick.counted_replicas > asked_)
+        enough_.add(tick.now, tick.counted_replicas);
 }
 
 Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
@@ -78,24 +55,15 @@ Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
     // Without FPMs, readings come minutes apart, and one is not enough.
     if (!demand.measured && demand.traffic.floor)
         seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
-    const std::size_t roles = config.mode == Mode::disagg ? 2 : 1;
-    if (tick.rules.has(Rule::reversal_window) &&
-        static_cast<double>(roles * reversals_.size()) >= max_reversals)
-        seconds = std::max(seconds, unsteady_window_s);
     return Seconds{std::min(max_window_s, seconds)};
 }
 
 StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
-                                const RoleTick& tick, const PlannerConfig& config, bool on_trial) {
-    track_changes(demand, tick, in.reason == Reason::schedule_applied || on_trial);
+                                const RoleTick& tick, const PlannerConfig& config) {
+    track_changes(tick);
     const Seconds window = this->window(demand, tick, config);
     Replicas enough = enough_now(demand, capacity, tick, config);
-    const bool could_shrink =
-        enough < tick.counted_replicas && !tick.fleet.breach && tick.fleet.backlogged == 0;
-    if (tick.now - failed_.at < Seconds{failure_memory_s} && demand.mean > same_load_share * failed_.load &&
-        config.scale_down_window == Seconds{0.0})
-        enough = std::max(enough, failed_.count + Replicas{1});
-    if (tick.fleet.breach) enough = std::max(enough, tick.ready + Replicas{1});
+    if (tick.fleet.breach) enough = std::max(enough, tick.ready);
     // Behind a broken gateway, idle engines are no evidence.
     const Replicas shown = tick.gateway_silent_since ? std::max(enough, tick.counted_replicas) : enough;
     enough_.add(tick.now, std::min(shown, std::max(tick.counted_replicas, in.replicas)));
@@ -135,8 +103,6 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         if (by_rate >= tick.counted_replicas)
             next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
     }
-    if (could_shrink && enough >= tick.counted_replicas)  // only `failed_` keeps the replicas
-        next_ = failed_.at + Seconds{failure_memory_s} + window;
     return out;
 }
 

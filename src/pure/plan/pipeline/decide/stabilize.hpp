@@ -15,7 +15,7 @@ namespace dynaplan::plan::pipeline {
 class StabilizeStage {
 public:
     [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
-                                  const PlannerConfig&, bool on_trial);
+                                  const PlannerConfig&);
     [[nodiscard]] Seconds window(const Demand&, const RoleTick&, const PlannerConfig&) const;
     // When the next scale-down is allowed, if the load stays as it is.
     [[nodiscard]] std::optional<TimePoint> next_scale_down() const { return next_; }
@@ -24,33 +24,20 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(enough_, last_count_, grew_at_, shrank_at_, shrank_from_, reversals_,
-          Dropped<std::vector<TimePoint>>{}, shrank_at_load_, failed_);
+        Dropped<std::optional<TimePoint>> gone_time;
+        Dropped<std::vector<TimePoint>> gone_times;
+        a(enough_, last_count_, gone_time, gone_time, shrank_from_, gone_times, gone_times, Dropped<double>{},
+          Dropped<std::array<double, 3>>{});
         a.added(asked_);
     }
 
 private:
-    // A count that had to be raised again although the load had not risen.
-    struct Failed {
-        Replicas count{};
-        double load = 0.0;
-        TimePoint at{};
-        template <class Archive>
-        void archive(Archive& a) {
-            a(count, load, at);
-        }
-    };
-    void track_changes(const Demand&, const RoleTick&, bool planned);
+    void track_changes(const RoleTick&);
 
     RecentPeak enough_;  // the counts that recent ticks found sufficient
     std::optional<Replicas> last_count_;
-    std::optional<TimePoint> grew_at_;
-    std::optional<TimePoint> shrank_at_;
     RecentPeak shrank_from_;
-    double shrank_at_load_ = 0.0;
-    Failed failed_;
-    std::vector<TimePoint> reversals_;  // changes of direction that followed each other closely
-    Replicas asked_{};                  // by the last recommendation
+    Replicas asked_{};  // by the last recommendation
     std::optional<TimePoint> next_;
 };
 

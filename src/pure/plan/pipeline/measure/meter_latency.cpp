@@ -165,7 +165,7 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
             } else if (is_idle_heartbeat(report.pass)) {
                 dialect_.drop_queue(report.engine);
             }
-            if (still >= policy_.engine_stuck) {
+            if (still >= policy_.engine_stuck && !facts->queue.empty()) {
                 ++s.stuck;
                 continue;
             }

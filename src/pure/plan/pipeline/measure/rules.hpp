@@ -28,9 +28,7 @@ enum class Rule : std::uint8_t {
     backlog_replicas,
     trials,
     learned_limit,
-    keep_gap,
-    failed_scale_down,
-    reversal_window
+    keep_gap
 };
 inline constexpr std::array rule_names{"trend",
                                        "recurrence",
@@ -53,10 +51,8 @@ inline constexpr std::array rule_names{"trend",
                                        "backlog_replicas",
                                        "trials",
                                        "learned_limit",
-                                       "keep_gap",
-                                       "failed_scale_down",
-                                       "reversal_window"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::reversal_window) + 1);
+                                       "keep_gap"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::keep_gap) + 1);
 
 struct Rules {
     std::uint64_t left_out = 0;  // bits
