@@ -224,7 +224,7 @@ class Disk(unittest.TestCase):
 
     def test_a_store_that_nobody_needs_any_more_holds_nothing(self) -> None:
         engines = self.engines()
-        planner = self.planner(engines)
+        planner = self.planner(engines, "policy.decision_step_max=1")  # so that the second breach asks for more
         self.decide(planner, engines)
         limit_files(planner, 1)
         engines.breach()

@@ -119,31 +119,6 @@ TEST_CASE("explanations: every wait has an end, and no scale-down comes before i
     CHECK(timed_waits > 100);
 }
 
-TEST_CASE("explanations: the wait after a scale-down that had to be undone ends when it says") {
-    int waits = 0;
-    for (const Sample& s : samples(42, 20)) {
-        if (s.replicas > 200) continue;
-        Fleet fleet{s};
-        const double load = 0.5 * s.size();
-        while (fleet.target == s.replicas && fleet.now < 1200.0) fleet.serve(load, tick_s);
-        fleet.serve(load, 300.0);
-        // An operator adds replicas at the same load, which marks the smaller count as too low.
-        fleet.feed(ConfigChanged{{{"min_endpoint", fleet.target + 2}}});
-        fleet.serve(load, s.startup_s + 30.0);
-        fleet.feed(ConfigChanged{{{"min_endpoint", std::int64_t{1}}}});
-        double end = 0.0;
-        each_tick(fleet, load, 900.0, [&] {
-            const std::string text = conclusion_of(fleet);
-            if (says(text, "had to be undone")) end = fleet.now + after(text, "or in about ");
-        });
-        if (end == 0.0) continue;
-        ++waits;
-        each_tick(fleet, load, end - fleet.now, [] {});
-        each_tick(fleet, load, 60.0, [&] { CHECK_FALSE(says(conclusion_of(fleet), "had to be undone")); });
-    }
-    CHECK(waits > 0);
-}
-
 TEST_CASE("explanations: the detail of a scale-up shows something above its limit, or the forecast") {
     int breaches = 0;
     for (const Sample& s : samples(43)) {

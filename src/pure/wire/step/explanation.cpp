@@ -122,10 +122,7 @@ ReasonText text_of_reason(Reason reason, const RoleWhy& y) {
 std::string end_of_wait(const RoleWhy& y, std::optional<Reason> reason, std::optional<TimePoint> now) {
     if (!y.stages || !y.stages->scale_down_at || !now)
         return reason ? end_of(text_of_reason(*reason, y)) : "";
-    const std::string when = in_about(*y.stages->scale_down_at, *now);
-    if (y.stages->stabilize.reason != Reason::scale_down_refused_consolidation)
-        return " If the load stays low, the earliest scale-down is " + when + ".";
-    return " A scale-down at this load had to be undone. The wait ends when the mean load falls, or " + when +
+    return " If the load stays low, the earliest scale-down is " + in_about(*y.stages->scale_down_at, *now) +
            ".";
 }
 

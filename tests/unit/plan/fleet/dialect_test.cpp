@@ -154,11 +154,11 @@ TEST_CASE("dialect: only passes that leave work behind lower the largest pass") 
     w.dialect.expire();
     double expected = 2048.0;
     SUBCASE("small requests") {
-        for (int i = 0; i < 1000; ++i) w.report(0.1, {1, 200}, {i % 2, 200 * (i % 2)});
+        for (std::int64_t i = 0; i < 1000; ++i) w.report(0.1, {1, 200}, {i % 2, 200 * (i % 2)});
         expected = 8192.0;
     }
     SUBCASE("smaller chunks") {
-        for (int i = 0; i < 30; ++i) w.prompt(2048, 2048 * (i % 3));
+        for (std::int64_t i = 0; i < 30; ++i) w.prompt(2048, 2048 * (i % 3));
     }
     SUBCASE("a queue") {
         for (int i = 0; i < 30; ++i) w.report(0.1, {2, 2048}, {5, 5000});
@@ -202,12 +202,12 @@ double counted_share(double requests_per_pass, int group, std::uint32_t engines)
     double admitted = 0.0;
     double counted = 0.0;
     for (std::uint32_t pass = 0; pass < 6000 * engines; ++pass) {
-        for (; next < pass;
-             next -= std::log(static_cast<double>(between(1, 10'000)) / 1e4) * group / requests_per_pass) {
+        while (next < pass) {
             for (int i = 0; i < group; ++i)
                 std::ranges::min_element(batches, {}, &std::vector<Request>::size)
                     ->push_back({between(50, 150), between(20, 60)});
             admitted += group;
+            next -= std::log(static_cast<double>(between(1, 10'000)) / 1e4) * group / requests_per_pass;
         }
         std::vector<Request>& batch = batches[pass % engines];
         std::int64_t kv = 0;

@@ -10,14 +10,19 @@ constexpr double noise_deviations = 3.0;        // a level is tested at every ti
 constexpr double late_patience_s = 90.0;        // longer than one incident stays in the window
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
-constexpr double nearly_full_share =
-    0.85;  // of its capacity; enough to suspect the role that the queue is in front of
+constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front
 constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes the largest trial by then
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
 bool settled(const GrowthInput& r) {
     return r.tick->ready >= r.tick->counted_replicas && !r.tick->restraint.load_growth_blocked;
+}
+
+// A router that overloads one engine leaves the others without a backlog.
+bool overloaded(const GrowthInput& r) {
+    const auto backlogged = static_cast<double>(r.tick->fleet.backlogged);
+    return r.need_explains() || (!r.tick->fleet.hot && 2.0 * backlogged > r.tick->ready_engines());
 }
 
 bool in_unexplained_breach(const GrowthInput& r) {
@@ -84,7 +89,7 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         late_s_ = seen(Symptom::late_requests) ? late_s_ + interval->seconds : 0.0;
         if (starting) late_s_ = std::min(late_s_, 0.0);
         // The backlog of an overload takes about one more start-up time to go.
-        if (std::ranges::any_of(roles, &GrowthInput::need_explains))
+        if (std::ranges::any_of(roles, overloaded))
             late_s_ = -roles.front().tick->startup.count() - outcome_window_s;
         for (const GrowthInput& r : roles) {
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
@@ -168,13 +173,12 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
         choose([](const GrowthInput&) { return true; });
         return chosen;
     }
-    const auto named_and_nearly_full = [&](const GrowthInput& r) {
+    const auto named_and_loaded = [&](const GrowthInput& r) {
         // Only a prefill engine idles when it has room.
-        const double used = r.tick->role == Role::prefill ? r.demand->busy_share
-                                                          : ratio(r.demand->served, r.usable_engines());
-        return named(r) && used >= nearly_full_share;
+        if (r.tick->role == Role::prefill) return named(r) && r.demand->busy_share >= busy_enough_share;
+        return named(r) && r.demand->served >= nearly_full_share * r.usable_engines();
     };
-    if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_nearly_full)))
+    if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_loaded)))
         return chosen;
     if (!choose(busy(no_pause_share))) choose(busy(busy_enough_share));
     return chosen;

@@ -15,6 +15,8 @@
 
 namespace dynaplan::plan::pipeline {
 
+inline constexpr double full_share = 0.97;  // of a role's capacity; the rest is jitter
+
 // What the check knows of one role at a tick.
 struct GrowthInput {
     const RoleTick* tick = nullptr;
@@ -25,10 +27,7 @@ struct GrowthInput {
     bool refused = false;     // a budget or the maximum stopped the last order
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
-    [[nodiscard]] bool full() const {
-        constexpr double full_share = 0.97;  // of its capacity; the rest is jitter
-        return demand->served >= full_share * usable_engines();
-    }
+    [[nodiscard]] bool full() const { return demand->served >= full_share * usable_engines(); }
     [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
 };
 
@@ -40,6 +39,33 @@ struct Growth {
     bool breach_is_baseline = false;  // the engines miss their targets, and replicas did not help
     std::vector<BaselineResult> baselines;
     std::optional<Hold> hold;
+};
+
+struct Trial {
+    Symptom symptom{};
+    TimePoint since{};
+    double seconds = 0.0;     // of observations since then
+    PerRole<bool> suspect;    // the role's engines could be the cause
+    PerRole<Replicas> ready;  // before the fleet grew
+    PerRole<Replicas> target;
+    Observation before;
+    Levels before_peak;
+    double settled_s = 0.0;  // since all ordered replicas were ready
+    template <class Archive>
+    void archive(Archive& a) {
+        a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
+    }
+};
+
+// The last trial whose symptom went away.
+struct EndedTrial {
+    Symptom symptom{};
+    TimePoint at{};
+    PerRole<double> utilization;  // without the symptom
+    template <class Archive>
+    void archive(Archive& a) {
+        a(symptom, at, utilization);
+    }
 };
 
 class GrowthCheck {
@@ -77,32 +103,6 @@ public:
 private:
     static constexpr double onset_window_s = 20.0;  // of the rates that size a trial
 
-    struct Trial {
-        Symptom symptom{};
-        TimePoint since{};
-        double seconds = 0.0;     // of observations since then
-        PerRole<bool> suspect;    // the role's engines could be the cause
-        PerRole<Replicas> ready;  // before the fleet grew
-        PerRole<Replicas> target;
-        Observation before;
-        Levels before_peak;
-        double settled_s = 0.0;  // since all ordered replicas were ready
-        template <class Archive>
-        void archive(Archive& a) {
-            a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
-        }
-    };
-    // The last trial whose symptom went away.
-    struct Ended {
-        Symptom symptom{};
-        TimePoint at{};
-        PerRole<double> utilization;  // without the symptom
-        template <class Archive>
-        void archive(Archive& a) {
-            a(symptom, at, utilization);
-        }
-    };
-
     [[nodiscard]] double level_now(Symptom) const;
 
     [[nodiscard]] std::optional<Symptom> next_symptom(Roles) const;
@@ -120,14 +120,14 @@ private:
     [[nodiscard]] bool fell(Symptom, const Observation& after, double growth) const;
     [[nodiscard]] bool serves_more(Roles, const Observation& after, double growth) const;
     void end(Roles, const Observation& after);
-    void fail(Roles, const Observation& after);
+    [[nodiscard]] bool fail(Roles, const Observation& after);
 
     SymptomWindow window_;
     Levels tolerated_;
     Baselines baselines_;
     PerRole<LearnedLimit> limit_;
     std::optional<Trial> trial_;
-    std::optional<Ended> ended_;
+    std::optional<EndedTrial> ended_;
     double late_s_ =
         0.0;  // for how long requests have been late without an explanation; below 0 while one lasts
 };

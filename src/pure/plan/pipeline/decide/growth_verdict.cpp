@@ -55,8 +55,7 @@ bool GrowthCheck::before_growth(Roles roles) {
             return !r.refused || r.capacity->engines_for(r.demand->forecast) >= r.tick->ready_engines();
         });
     if (!untestable && !(seen(symptom) && returned_at_cured_load(roles))) return false;
-    fail(roles, trial.before);
-    return true;
+    return fail(roles, trial.before);
 }
 
 // A symptom that comes and goes by itself can end just when replicas are ready. It gives itself away by
@@ -64,7 +63,8 @@ bool GrowthCheck::before_growth(Roles roles) {
 bool GrowthCheck::returned_at_cured_load(Roles roles) const {
     const Trial& trial = *trial_;
     if (!ended_ || ended_->symptom != trial.symptom || trial.since - ended_->at > cure_memory ||
-        trial.seconds < least_evidence_s || trial.symptom == Symptom::saturation)
+        trial.seconds < least_evidence_s || trial.symptom == Symptom::saturation ||
+        trial.symptom == Symptom::traffic_count)
         return false;
     return std::ranges::all_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
@@ -91,7 +91,7 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         evidence_s >= outcome_window_s + std::min(roles.back().demand->request_s, max_request_s);
     if (!more && !complete) return false;
     window_.keep_last(evidence_s);
-    late_s_ = 0.0;
+    late_s_ = std::min(late_s_, 0.0);
     // There is nothing to judge if the symptom had gone before the replicas came, or if the load went with
     // it. Nor is there for a queue that stood still, and whose requests never reached the engines.
     const Observation& before = trial.before;
@@ -100,10 +100,7 @@ bool GrowthCheck::judge(Roles roles, double growth) {
     const bool unreal = trial.symptom == Symptom::queue && before.steady_growth <= 0.0 &&
                         before.rejected <= 0.0 && served <= 1.0 + noise_between(before.served, after.served);
     const bool absent = before.level[trial.symptom] <= tolerated_[trial.symptom];
-    if (!more && !absent && returned_at_cured_load(roles)) {
-        fail(roles, after);
-        return true;
-    }
+    if (!more && !absent && returned_at_cured_load(roles)) return fail(roles, after);
     if (!seen(trial.symptom) && (served < same_load_share || absent || unreal)) {
         Observation without = served < same_load_share ? after : before;
         without.level = after.level;
@@ -116,10 +113,7 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         helped = helped || s == trial.symptom;
         if (!more || s == trial.symptom) baselines_.set(s, 0.0);
     }
-    if (!helped) {
-        fail(roles, after);
-        return true;
-    }
+    if (!helped) return fail(roles, after);
     const bool continued = ended_ && trial.since - ended_->at < Seconds{outcome_window_s};
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
@@ -165,7 +159,7 @@ bool GrowthCheck::serves_more(Roles roles, const Observation& after, double grow
 
 void GrowthCheck::end(Roles roles, const Observation& after) {
     const TimePoint now = roles.front().tick->now;
-    Ended ended{trial_->symptom, now, after.utilization};
+    EndedTrial ended{trial_->symptom, now, after.utilization};
     const bool repeated = ended_ && ended_->symptom == ended.symptom && now - ended_->at <= cure_memory;
     const bool gone = after.level[ended.symptom] <= tolerated_[ended.symptom];
     for (const Role role : all_roles) {
@@ -176,7 +170,12 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
     trial_.reset();
 }
 
-void GrowthCheck::fail(Roles roles, const Observation& after) {
+// Returns false if the engines are overloaded or still work off a backlog, which explains the symptom.
+bool GrowthCheck::fail(Roles roles, const Observation& after) {
+    if (late_s_ < 0.0) {
+        trial_.reset();
+        return false;
+    }
     if (returned_at_cured_load(roles)) {
         for (const Role role : all_roles) limit_[role].doubt();
     }
@@ -199,6 +198,7 @@ void GrowthCheck::fail(Roles roles, const Observation& after) {
     trial_.reset();
     ended_.reset();
     late_s_ = 0.0;
+    return true;
 }
 
 }  // namespace dynaplan::plan::pipeline

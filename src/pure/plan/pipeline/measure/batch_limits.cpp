@@ -14,6 +14,7 @@ constexpr double max_report_s = 1.0;      // of that time may come from one repo
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
+constexpr double cap_valid_s = 3.0 * 3600.0;    // very even arrivals can keep a batch still too
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
 constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
 constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
@@ -68,7 +69,10 @@ void BatchLimits::learn(double EngineLimits::*which, double limit, double second
     valid_s_ = validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
 }
 
-void BatchLimits::cap(double sequences) { learn(&EngineLimits::sequences, sequences, max_evidence_s); }
+void BatchLimits::cap(double sequences) {
+    learned_.sequences = sequences;
+    valid_s_ = std::max(valid_s_, cap_valid_s);
+}
 
 void BatchLimits::close(double elapsed, bool expire) {
     if (peak_.sequences <= idle_batch) elapsed = 0.0;

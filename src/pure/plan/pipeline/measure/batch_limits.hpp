@@ -9,8 +9,7 @@ namespace dynaplan::plan::pipeline {
 class BatchLimits {
 public:
     void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
-    // The batch has stood still at `sequences`. That takes long to see again, so it is the strongest
-    // evidence.
+    // The batch has stood still at `sequences`. That takes long to see again, so it lasts for hours.
     void cap(double sequences);
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
