@@ -81,8 +81,10 @@ PACKED = {
     "v10-pipeline-5/scraped-agg": Learned(423, 112, 4, {"decode": 148}, {"decode": 6.0}),
     "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
     "v10-pipeline-6-gateway/gateway-agg": Learned(279, 162, 2, {"decode": 177}, {"decode": 6.0}),
+    "v10-pipeline-7/trial-agg": Learned(803, 498, 3, {"decode": 153}, {"decode": 5.0}),
 }
 PACKED_SHA256 = {
+    "v10-pipeline-7": "55840b81887690433adc2b4e6e001676e1180122d181b79259dce3f053ac3ae2",
     "v10-pipeline-6-gateway": "7ed9fda58918452df0aeb68de32ec3d09759b3544d7d0f6a968efe90dee2bdb4",
     "v10-pipeline-6": "669ed0939b88570eaf7c67eed83bcc996e8c96b4ab548aa366657ee3d7b2da51",
     "v10-pipeline-5": "b4ac96e8e60fa65bd7e36a51b87ec8ec711f332f0440232f62aa4963d7b88c58",
@@ -258,6 +260,17 @@ class Packed(WithCopy):
         self.assertAlmostEqual(stages["capacity"]["attainment"], 0.795, delta=0.03)
         self.assertEqual((stages["schedule"]["name"], stages["schedule"]["replicas"]), ("batch", 8))
 
+    def test_checkpoints_have_the_open_trial_and_the_baseline(self) -> None:
+        def first_stages(segment: pathlib.Path) -> dict:
+            first_tick = self.replay(segment)["first_t"] + 1
+            explained = json.loads(self.dynaplan("replay", segment, "--explain", str(first_tick), "--json"))["explained"]
+            return explained["roles"]["decode"]["why"]["stages"]
+
+        segments = self.unpack("v10-pipeline-7/trial-agg")
+        self.assertEqual(first_stages(segments[1])["trial"]["symptom"], "rejections")
+        baseline, = first_stages(segments[-1])["baselines"]
+        self.assertAlmostEqual(baseline["level"], 0.103, delta=0.001)
+
 
 class Serve(WithCopy):
     def serve(self, name: str, **settings) -> Restarted:
@@ -274,7 +287,10 @@ class Serve(WithCopy):
         for target in config.get("scrape", {}).get("targets", []):
             engine = FakeVllm(fault="loading")
             self.addCleanup(engine.close)
-            target["url"] = engine.url
+            if "file" in target:
+                (folder / target["file"]).write_text(engine.url + "\n")
+            else:
+                target["url"] = engine.url
         if "traffic" in config:
             frontend = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Frontend)
             threading.Thread(target=frontend.serve_forever, args=(0.05,), daemon=True).start()
