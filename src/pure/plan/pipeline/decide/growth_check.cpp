@@ -19,12 +19,6 @@ bool settled(const GrowthInput& r) {
     return r.tick->ready >= r.tick->counted_replicas && !r.tick->restraint.load_growth_blocked;
 }
 
-// A router that overloads one engine leaves the others without a backlog.
-bool overloaded(const GrowthInput& r) {
-    const auto backlogged = static_cast<double>(r.tick->fleet.backlogged);
-    return r.need_explains() || (!r.tick->fleet.hot && 2.0 * backlogged > r.tick->ready_engines());
-}
-
 bool in_unexplained_breach(const GrowthInput& r) {
     return r.tick->breach && settled(r) && !r.need_explains();
 }
@@ -89,7 +83,7 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         late_s_ = seen(Symptom::late_requests) ? late_s_ + interval->seconds : 0.0;
         if (starting) late_s_ = std::min(late_s_, 0.0);
         // The backlog of an overload takes about one more start-up time to go.
-        if (std::ranges::any_of(roles, overloaded))
+        if (std::ranges::any_of(roles, &GrowthInput::need_explains))
             late_s_ = -roles.front().tick->startup.count() - outcome_window_s;
         for (const GrowthInput& r : roles) {
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);

@@ -23,6 +23,12 @@ double noise_between(double before, double after) {
     return verdict_deviations * std::sqrt(1.0 / std::max(1.0, before) + 1.0 / std::max(1.0, after));
 }
 
+// A router that overloads one engine leaves the others without a backlog.
+bool overloaded(const GrowthInput& r) {
+    const auto backlogged = static_cast<double>(r.tick->fleet.backlogged);
+    return r.need_explains() || (!r.tick->fleet.hot && 2.0 * backlogged > r.tick->ready_engines());
+}
+
 }  // namespace
 
 // Returns true if the trial fails before a new replica is ready.
@@ -172,7 +178,7 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 
 // Returns false if the engines are overloaded or still work off a backlog, which explains the symptom.
 bool GrowthCheck::fail(Roles roles, const Observation& after) {
-    if (late_s_ < 0.0) {
+    if (late_s_ < 0.0 || std::ranges::any_of(roles, overloaded)) {
         trial_.reset();
         return false;
     }
