@@ -81,7 +81,7 @@ PACKED = {
     "v10-pipeline-5/scraped-agg": Learned(423, 112, 4, {"decode": 148}, {"decode": 6.0}),
     "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
     "v10-pipeline-6-gateway/gateway-agg": Learned(279, 162, 2, {"decode": 177}, {"decode": 6.0}),
-    "v10-pipeline-7/trial-agg": Learned(803, 498, 3, {"decode": 153}, {"decode": 5.0}),
+    "v10-pipeline-7/trial-agg": Learned(803, 498, 3, {"decode": 153}, {"decode": 7.0}),
 }
 PACKED_SHA256 = {
     "v10-pipeline-7": "55840b81887690433adc2b4e6e001676e1180122d181b79259dce3f053ac3ae2",
