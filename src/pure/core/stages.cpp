@@ -10,6 +10,17 @@ std::string_view to_string(DemandBasis basis) {
                              "traffic", "unserved", "bursts"});
 }
 
+Reason order_reason(Symptom symptom) {
+    switch (symptom) {
+        case Symptom::late_requests: return Reason::latency_breach;
+        case Symptom::saturation: return Reason::scale_up;
+        case Symptom::traffic_count: return Reason::floor_applied;
+        case Symptom::rejections:
+        case Symptom::queue: break;
+    }
+    return Reason::unserved_demand;
+}
+
 std::string_view to_string(Symptom symptom) {
     return enum_name(symptom, {"rejections", "queue", "late_requests", "saturation", "traffic_count"});
 }

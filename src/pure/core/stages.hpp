@@ -47,6 +47,8 @@ enum class Symptom : std::uint8_t {
     traffic_count   // share of a traffic reading that did not reach the engines
 };
 std::string_view to_string(Symptom);
+// The reason of the recommend stage while a trial orders replicas.
+Reason order_reason(Symptom);
 
 struct EngineBreach {
     BreachKind kind{};

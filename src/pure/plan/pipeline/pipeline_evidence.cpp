@@ -25,9 +25,8 @@ Levels symptoms_of(const RoleStages& c) {
 }
 
 // The role's own engines account for most of its late requests.
-bool shows_late(const RoleStages& c) {
+bool shows_late(const RoleStages& c, double late) {
     const Misses own = estimated_misses(c.work);
-    const double late = symptoms_of(c)[Symptom::late_requests];
     return late > 0.0 &&
            2.0 * (own.ttft + own.itl + ratio(c.work.unavoidable_requests, c.work.requests)) > late;
 }
@@ -75,7 +74,9 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
         const Role role = roles_[i];
         RoleStages& c = stages[role];
 
-        inputs[i] = {&c.tick, &c.demand, &c.capacity, symptoms_of(c), shows_late(c), state(role).refused};
+        const Levels level = symptoms_of(c);
+        const bool late = shows_late(c, level[Symptom::late_requests]);
+        inputs[i] = {&c.tick, &c.demand, &c.capacity, level, late, state(role).refused};
         inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
         // A source that counts the waiting requests leaves nothing to guess.
         if (evidence_.waiting(roles_.front()) && !growth_.seen(Symptom::queue))

@@ -2,22 +2,6 @@
 
 namespace dynaplan::wire {
 
-namespace {
-
-// The reason of the recommend stage while a trial orders replicas.
-Reason order_reason(Symptom symptom) {
-    switch (symptom) {
-        case Symptom::late_requests: return Reason::latency_breach;
-        case Symptom::saturation: return Reason::scale_up;
-        case Symptom::traffic_count: return Reason::floor_applied;
-        case Symptom::rejections:
-        case Symptom::queue: break;
-    }
-    return Reason::unserved_demand;
-}
-
-}  // namespace
-
 ReasonText reason_text(Reason reason) {
     using enum Reason;
     constexpr std::string_view retry = "a retry is accepted";

@@ -7,7 +7,6 @@ namespace {
 
 constexpr double above_baseline_factor = 1.25;  // a quota's share varies this much with the load
 constexpr double noise_deviations = 3.0;        // a level is tested at every tick
-constexpr double late_patience_s = 90.0;        // longer than one incident stays in the window
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
 constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front

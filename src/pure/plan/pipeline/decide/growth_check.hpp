@@ -101,7 +101,8 @@ public:
     }
 
 private:
-    static constexpr double onset_window_s = 20.0;  // of the rates that size a trial
+    static constexpr double onset_window_s = 20.0;   // of the rates that size a trial
+    static constexpr double late_patience_s = 90.0;  // longer than one incident stays in the window
 
     [[nodiscard]] double level_now(Symptom) const;
 

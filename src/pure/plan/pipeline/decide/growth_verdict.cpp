@@ -24,9 +24,9 @@ double noise_between(double before, double after) {
 }
 
 // A router that overloads one engine leaves the others without a backlog.
-bool overloaded(const GrowthInput& r) {
-    const auto backlogged = static_cast<double>(r.tick->fleet.backlogged);
-    return r.need_explains() || (!r.tick->fleet.hot && 2.0 * backlogged > r.tick->ready_engines());
+bool mostly_backlogged(const GrowthInput& r) {
+    return !r.tick->fleet.hot &&
+           2.0 * static_cast<double>(r.tick->fleet.backlogged) > r.tick->ready_engines();
 }
 
 }  // namespace
@@ -178,7 +178,7 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 
 // Returns false if the engines are overloaded or still work off a backlog, which explains the symptom.
 bool GrowthCheck::fail(Roles roles, const Observation& after) {
-    if (late_s_ < 0.0 || std::ranges::any_of(roles, overloaded)) {
+    if (late_s_ < 0.0 || std::ranges::any_of(roles, mostly_backlogged)) {
         trial_.reset();
         return false;
     }

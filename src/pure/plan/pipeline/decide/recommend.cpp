@@ -25,17 +25,6 @@ Replicas with_backlog(const Demand& demand, const Capacity& capacity, const Role
     return tick.replicas_for(base + std::min(1.0, tick.caution) * extra - tick.ranks / 2.0);
 }
 
-Reason reason_for(Symptom symptom) {
-    switch (symptom) {
-        case Symptom::late_requests: return Reason::latency_breach;
-        case Symptom::saturation: return Reason::scale_up;
-        case Symptom::traffic_count: return Reason::floor_applied;
-        case Symptom::rejections:
-        case Symptom::queue: break;
-    }
-    return Reason::unserved_demand;
-}
-
 }  // namespace
 
 bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
@@ -126,8 +115,8 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         r.from_traffic = false;
     if (growth.symptom) r.on_trial = std::max(Replicas{0}, growth.at_least - result.replicas);
     if (growth.at_least > tick.counted_replicas && growth.symptom) {
-        if (raise(growth.at_least, reason_for(*growth.symptom))) r.from_traffic = false;
-        if (result.reason == Reason::scale_up) result.reason = reason_for(*growth.symptom);
+        if (raise(growth.at_least, order_reason(*growth.symptom))) r.from_traffic = false;
+        if (result.reason == Reason::scale_up) result.reason = order_reason(*growth.symptom);
     } else if (growth.symptom) {
         raise(growth.at_least,
               tick.ready < growth.at_least ? Reason::scaling_in_progress : Reason::no_change);
