@@ -36,7 +36,7 @@ class Server(http.server.ThreadingHTTPServer):
 
     def __init__(self, text):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.text, self.logins, self.open = text, [], threading.Event()
+        self.text, self.logins, self.paths, self.open = text, [], [], threading.Event()
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
@@ -51,6 +51,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.server.logins.append(self.headers["Authorization"])
+        self.server.paths.append(self.path)
         self.answer(self.server.text)
 
     def do_POST(self):
@@ -213,6 +214,29 @@ class OtherSources(GatewayCase):
         token.write_text("second\n")
         until(lambda: gateway.logins[-1] == "Bearer second", "the new token")
 
+    def test_an_envoy_url_can_have_a_filter_and_no_path(self):
+        names = ("pending_active", "pending_overflow", "total")
+        gateway = self.server("".join(f'envoy_cluster_upstream_rq_{name}{{envoy_cluster_name="a"}} 0\n' for name in names))
+        query = r"?filter=^cluster\.(a|b)[.]"
+        self.serve(preset="envoy", scrape_urls=[f"http://{gateway.address}{query}"], labels={"envoy_cluster_name": "a"}).wait_for("ok")
+        self.assertEqual(set(gateway.paths), {"/stats/prometheus" + query})
+
+    def test_a_blank_page_is_a_fresh_router_only_while_no_replica_runs(self):
+        planner = self.serve(preset="sglang", scrape_urls=[f"http://{self.server().address}"])
+        planner.wait_for("ok")
+        idle = "because the fleet is idle. A request wakes it through smg_http_requests_total. None has come"
+        until(lambda: idle in str(planner.call("GET", "/v1/explain")[1]), "the explanation")
+        self.add_engine()
+        planner.wait_for("partial", "missing series smg_http_requests_total")
+        self.check_one_replica_stays(planner)
+
+    def test_a_missing_queue_does_not_keep_a_replica_while_requests_are_read(self):
+        self.add_engine()
+        planner = self.serve(scrape_urls=["http://" + self.server("http_total 0\n").address], waiting="queue", requests="http_total")
+        planner.wait_for("partial", "missing series queue")
+        self.assertEqual(planner.apply(0)[0], 0)
+        self.assertNotIn("does not scale to zero", planner.err.text)
+
     def test_one_push_wakes_the_fleet(self):
         planner = self.serve(push=True)
         until(lambda: planner.metric("dynaplan_load_ticks_total") > 0, "a tick")
@@ -304,6 +328,11 @@ class Configuration(GatewayCase):
                 ({"scrape_urls": [url, url], "waiting": "a"}, "twice"),
                 ({"scrape_urls": ["gateway:80"], "waiting": "a"}, "must start with http://"),
                 ({"scrape_urls": ["http://a:b@gateway.invalid"], "waiting": "a"}, "use gateway.token_file"),
+                ({"scrape_urls": [url + "?access_token=a"], "waiting": "a"}, "use gateway.token_file"),
+                ({"scrape_urls": [url + "?filter=a b"], "waiting": "a"}, "percent-encode"),
+                (scraped | {"preset": "sglang", "priorities": [0]}, "gateway.priorities: the series of sglang have no priority"),
+                (scraped | {"preset": "llm-d", "priorities": ["batch"]}, "whole numbers"),
+                (scraped | {"present": "up"}, "requires gateway.preset, or one of"),
                 (queried | {"waiting_query": "a", "labels": {"a": "b"}}, "gateway.labels: does not apply to queries"),
                 ({"push": True, "interval_s": 5}, "gateway.interval_s: does not apply")]:
             with self.subTest(gateway=gateway):

@@ -1,5 +1,6 @@
 #include "app/adapters/live_gateway.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,6 +17,8 @@ wire::FrontendTable preset_table(GatewayPreset preset) {
         case GatewayPreset::haproxy: return wire::haproxy_gateway();
         case GatewayPreset::envoy: return wire::envoy_gateway();
         case GatewayPreset::llm_d: return wire::endpoint_picker_gateway();
+        case GatewayPreset::vllm_router: return wire::vllm_router_gateway();
+        case GatewayPreset::sglang: return wire::sglang_gateway();
         case GatewayPreset::none: break;
     }
     return {.prefix = "", .rows = {}, .gateway = true};
@@ -25,19 +28,35 @@ wire::FrontendTable preset_table(GatewayPreset preset) {
 wire::FrontendTable gateway_table(const GatewayConfig& g, std::vector<std::string>& problems) {
     wire::FrontendTable table = preset_table(g.preset);
     table.labels.insert(g.labels.begin(), g.labels.end());
+    table.priorities.label = "priority";
+    table.priorities.counted = g.priorities;
     const auto set = [&](const std::string& setting, const std::optional<std::string>& text,
                          wire::Meaning meaning, const std::string& query) {
         if (!text) return;
         if (auto series = wire::parse_series(*text, meaning)) {
             wire::set_series(table, std::move(*series));
         } else {
-            problems.push_back(setting + ": " + series.error().message + "; for PromQL, use " + query);
+            problems.push_back(setting + ": " + series.error().message +
+                               (query.empty() ? "" : "; for PromQL, use " + query));
         }
     };
     set("gateway.waiting", g.waiting, wire::Meaning::waiting, "gateway.waiting_query");
     set("gateway.rejected", g.rejected, wire::Meaning::rejected, "gateway.rejected_rate_query");
     set("gateway.requests", g.requests, wire::Meaning::requests, "gateway.request_rate_query");
+    set("gateway.present", g.present, wire::Meaning::present, "");
     return table;
+}
+
+// Adds the preset's path to a URL without one.
+Result<std::string> gateway_page_url(const std::string& text, GatewayPreset preset) {
+    const std::string base = text.substr(0, text.find('?'));
+    const std::string query = text.substr(base.size());
+    const auto url = net::parse_url(base);
+    if (!url) return tl::unexpected{url.error()};
+    if (!std::ranges::all_of(query, [](char c) { return c > ' ' && c < '\x7f' && c != '#'; }))
+        return failure("a query must not have spaces, # or other than ASCII characters; percent-encode them");
+    return url->path.empty() && preset == GatewayPreset::envoy ? url->text() + "/stats/prometheus" + query
+                                                               : text;
 }
 
 std::vector<traffic::FigureQuery> gateway_queries(const GatewayConfig& g) {
@@ -56,12 +75,12 @@ std::vector<traffic::FigureQuery> gateway_queries(const GatewayConfig& g) {
 std::vector<std::string> gateway_problems(const AppConfig& config) {
     const GatewayConfig& g = config.gateway;
     std::vector<std::string> problems;
-    const auto check_url = [&](const std::string& setting, const std::string& url) {
-        if (const auto parsed = net::parse_url(url); !parsed)
-            problems.push_back(setting + ": " + parsed.error().message);
+    const auto check_url = [&](const std::string& setting, const auto& parsed) {
+        if (!parsed) problems.push_back(setting + ": " + parsed.error().message);
     };
-    for (const std::string& url : g.scrape_urls) check_url("gateway.scrape_urls", url);
-    if (g.prometheus_url) check_url("gateway.prometheus_url", *g.prometheus_url);
+    for (const std::string& url : g.scrape_urls)
+        check_url("gateway.scrape_urls", gateway_page_url(url, g.preset));
+    if (g.prometheus_url) check_url("gateway.prometheus_url", net::parse_url(*g.prometheus_url));
     gateway_table(g, problems);
     for (const traffic::FigureQuery& query : gateway_queries(g)) {
         if (query.promql.empty())
@@ -72,7 +91,8 @@ std::vector<std::string> gateway_problems(const AppConfig& config) {
 
 Result<LiveGateway> open_gateway(boost::asio::io_context& io, const AppConfig& config,
                                  traffic::PrometheusOptions login, const port::Clock& clock,
-                                 port::EventSink& sink) {
+                                 runtime::Service& service) {
+    port::EventSink& sink = service;
     const GatewayConfig& g = config.gateway;
     if (!g.enabled()) return LiveGateway{};
     traffic::FrontendSettings settings;
@@ -83,6 +103,14 @@ Result<LiveGateway> open_gateway(boost::asio::io_context& io, const AppConfig& c
     settings.entry = has_role(config.planner.mode, Role::prefill) ? Role::prefill : Role::decode;
     settings.log = [](bool warning, const std::string& text) {
         spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "gateway: {}", text);
+    };
+    settings.fleet_is_empty = [&service] {
+        return std::ranges::all_of(all_roles, [&](Role role) {
+            return service.planner().ready_at(role, service.now()) == Replicas{0};
+        });
+    };
+    settings.always_scales_to_zero = [&service] {
+        return service.planner().config().policy.scale_to_zero == ScaleToZero::always;
     };
     const auto interval = std::chrono::ceil<std::chrono::milliseconds>(g.interval);
     if (g.push) {
@@ -106,7 +134,10 @@ Result<LiveGateway> open_gateway(boost::asio::io_context& io, const AppConfig& c
     if (!options) return tl::unexpected{options.error()};
     options->interval = interval;
     options->timeout = login.query_timeout;
-    return traffic::scrape_frontends(io, clock, {g.scrape_urls}, std::move(*options), std::move(settings),
+    traffic::FrontendTargets targets;
+    for (const std::string& url : g.scrape_urls)
+        targets.urls.push_back(gateway_page_url(url, g.preset).value_or(url));
+    return traffic::scrape_frontends(io, clock, std::move(targets), std::move(*options), std::move(settings),
                                      sink)
         .map(owned);
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/config/config_app.hpp"
+#include "runtime/service.hpp"
 #include "traffic/frontend/gateway_figures.hpp"
 
 namespace dynaplan::app {
@@ -18,8 +19,8 @@ struct LiveGateway {
     std::shared_ptr<traffic::FrontendSource> source;        // null without a gateway
     std::function<void(const wire::GatewayFigures&)> push;  // empty without gateway.push
 };
-// `login` has the settings for Prometheus. The clock and the sink must outlive the result.
+// `login` has the settings for Prometheus. The clock and the service must outlive the result.
 Result<LiveGateway> open_gateway(boost::asio::io_context&, const AppConfig&, traffic::PrometheusOptions login,
-                                 const port::Clock&, port::EventSink&);
+                                 const port::Clock&, runtime::Service&);
 
 }  // namespace dynaplan::app

@@ -237,6 +237,7 @@ Result<std::unique_ptr<traffic::FrontendSource>> open_frontend(boost::asio::io_c
     if (!uses_pipeline(c.planner)) return nullptr;
     traffic::FrontendSettings settings;
     settings.series = series_of(loaded, parts.roster);
+    settings.table.priorities.counted = c.traffic.policy_classes;
     settings.patience = c.traffic.self_check_windows;
     // A planner that restarts at zero workers might not discover the frontend again.
     settings.may_wake = reads_traffic(loaded) && metrics_of(c) == MetricsOf::frontend;
@@ -274,7 +275,8 @@ std::function<runtime::FrontendView()> view_of(std::shared_ptr<traffic::Frontend
     if (!source) return {};
     return [source = std::move(source)] {
         traffic::FrontendStatus status = source->status();
-        return runtime::FrontendView{source->description(), status.read, std::move(status.problem)};
+        return runtime::FrontendView{source->description(), status.read, std::move(status.problem),
+                                     std::move(status.wakes_on), status.quiet_for};
     };
 }
 
@@ -288,6 +290,10 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
     }
     if (const auto parsed = net::parse_url(c.metrics.pulling_endpoint); !parsed)
         problems.push_back("metric_pulling_prometheus_endpoint: " + parsed.error().message);
+    if (!c.traffic.policy_classes.empty() && !uses_pipeline(c.planner))
+        problems.emplace_back(
+            "traffic.policy_classes: the classic policy does not read the router's queue; use the default "
+            "policy");
     if (!c.traffic.accept_length) return problems;
     if (c.planner.preset == Preset::dynamo) {
         problems.emplace_back(

@@ -73,13 +73,16 @@ struct TrafficConfig {
     Seconds query_timeout{1.0};
     std::int64_t self_check_windows = 3;
     bool accept_length = false;
+    std::vector<std::string> policy_classes;     // that count as demand; empty: all
     std::map<std::string, std::string> headers;  // sent with every request
     std::optional<std::string> username;         // basic authentication
     std::optional<std::string> password;
 };
 
-enum class GatewayPreset : std::uint8_t { none, haproxy, envoy, llm_d };
-constexpr auto enum_words(GatewayPreset) { return std::array{"none", "haproxy", "envoy", "llm-d"}; }
+enum class GatewayPreset : std::uint8_t { none, haproxy, envoy, llm_d, vllm_router, sglang };
+constexpr auto enum_words(GatewayPreset) {
+    return std::array{"none", "haproxy", "envoy", "llm-d", "vllm-router", "sglang"};
+}
 // A gateway in front of the engines. At most one of scrape_urls, prometheus_url and push is set.
 struct GatewayConfig {
     GatewayPreset preset = GatewayPreset::none;
@@ -93,6 +96,8 @@ struct GatewayConfig {
     std::optional<std::string> waiting;  // series
     std::optional<std::string> rejected;
     std::optional<std::string> requests;
+    std::optional<std::string> present;
+    std::vector<std::string> priorities;       // that count as demand
     std::optional<std::string> waiting_query;  // PromQL
     std::optional<std::string> rejected_rate_query;
     std::optional<std::string> request_rate_query;
@@ -143,15 +148,19 @@ struct BusConfig {
     std::vector<BusEndpoint> endpoints;
 };
 
-// Engines to scrape. Exactly one of url, file and service is set.
+// Engines to scrape. Exactly one of url, file, service and workers is set.
 struct ScrapeEntry {
     std::optional<std::string> url{};
     std::optional<std::string> file{};
     std::optional<std::string> service{};
-    std::optional<std::string> port{};  // of the Service's endpoints: a name or a number
+    std::optional<std::string> port{};  // of the Service's endpoints: a name, a number or a range of numbers
     std::optional<Role> role{};
-    std::optional<std::string> worker_id{};  // with url; empty: HOST:PORT
-    std::optional<std::string> path{};       // with service; empty: /metrics
+    std::optional<std::string> worker_id{};          // with url; empty: HOST:PORT
+    std::optional<std::string> path{};               // with service; empty: /metrics
+    std::optional<std::int64_t> pods_per_replica{};  // with service
+    std::optional<std::string> workers{};            // the URL of a router's list
+    std::optional<std::string> token_file{};         // for that URL
+    std::optional<bool> trust_workers{};             // the listed addresses get scrape.token_file
     bool operator==(const ScrapeEntry&) const = default;
 };
 struct ScrapeConfig {

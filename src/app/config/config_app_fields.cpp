@@ -415,12 +415,20 @@ std::span<const ListField> list_fields() {
                  "it enables a traffic source.",
          .texts = &list_at<&C::traffic, &TrafficConfig::scrape_urls>},
         {.path = "gateway.scrape_urls",
-         .help = "Metrics URL of each process of the gateway.",
+         .help = "Metrics URL of each process of the gateway. It can have a query.",
          .texts = &list_at<&C::gateway, &GatewayConfig::scrape_urls>},
         {.path = "gateway.labels",
          .help = "Labels that select the backend, cluster or pool, such as {proxy: engines}. Values are "
                  "plain text.",
          .pairs = &list_at<&C::gateway, &GatewayConfig::labels>},
+        {.path = "gateway.priorities",
+         .help = "Values of the label priority that count as demand. Other requests only wake the fleet. "
+                 "Empty: all but the negative priorities of llm-d.",
+         .texts = &list_at<&C::gateway, &GatewayConfig::priorities>},
+        {.path = "traffic.policy_classes",
+         .help = "Policy classes of Dynamo's router whose queue and rejections count as demand. Other "
+                 "requests only wake the fleet. Empty: all.",
+         .texts = &list_at<&C::traffic, &TrafficConfig::policy_classes>},
         {.path = "traffic.headers",
          .environment = "DYNAPLAN_TRAFFIC_HEADERS",
          .help = "Headers for each request to Prometheus or traffic.scrape_urls, such as X-Scope-OrgID. "

@@ -5,6 +5,7 @@
 
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field_row.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -25,6 +26,7 @@ std::vector<std::string> changed_gateway_settings(const AppConfig& config) {
         if (row.get(config) != row.get(defaults)) paths.push_back(row.path());
     }
     if (!config.gateway.labels.empty()) paths.emplace_back("gateway.labels");
+    if (!config.gateway.priorities.empty()) paths.emplace_back("gateway.priorities");
     return paths;
 }
 
@@ -44,6 +46,20 @@ std::string_view gateway_conflict(const std::string& path, const GatewayConfig& 
     return "does not apply to queries; use either a preset and series, or queries";
 }
 
+void check_priorities(const GatewayConfig& g, std::vector<Problem>& problems) {
+    if (g.priorities.empty() || g.preset == GatewayPreset::none) return;
+    const auto is_integer = [](const std::string& text) {
+        const auto number = parse_exact<std::int64_t>(text);
+        return number && std::to_string(*number) == text;
+    };
+    if (g.preset != GatewayPreset::llm_d) {
+        problems.push_back({"gateway.priorities", "the series of " + std::string{enum_word(g.preset)} +
+                                                      " have no priority; remove the setting"});
+    } else if (!std::ranges::all_of(g.priorities, is_integer)) {
+        problems.push_back({"gateway.priorities", "llm-d's priorities are whole numbers, such as [0, -1]"});
+    }
+}
+
 }  // namespace
 
 std::vector<AppField> gateway_rows() {
@@ -54,7 +70,8 @@ std::vector<AppField> gateway_rows() {
         row_of<AppConfig, section, &G::preset>(
             "gateway", "preset", {},
             "Gateway whose series of waiting, rejected and total requests are read. llm-d is the endpoint "
-            "picker of the Gateway API Inference Extension. See docs/guides/gateways.md."),
+            "picker of the Gateway API Inference Extension, and sglang also reads smg. See "
+            "docs/guides/gateways.md."),
         row_of<AppConfig, section, &G::prometheus_url>(
             "gateway", "prometheus_url", {},
             "Prometheus to query instead of gateway.scrape_urls. It uses the login and TLS settings of "
@@ -82,6 +99,9 @@ std::vector<AppField> gateway_rows() {
                                                  "capacity, in the form of gateway.waiting."),
         row_of<AppConfig, section, &G::requests>("gateway", "requests", {},
                                                  "Counter of all requests, in the form of gateway.waiting."),
+        row_of<AppConfig, section, &G::present>(
+            "gateway", "present", {},
+            "Series that the gateway's page always has. The other series then read as 0 until they appear."),
         row_of<AppConfig, section, &G::waiting_query>(
             "gateway", "waiting_query", {},
             "PromQL for the number of waiting requests. Each query must return one series."),
@@ -119,6 +139,7 @@ std::vector<Problem> gateway_setting_problems(const AppConfig& config) {
     if (g.labels.empty() && g.preset == GatewayPreset::envoy)
         problems.push_back(
             {"gateway.preset", "envoy requires gateway.labels, such as {envoy_cluster_name: CLUSTER}"});
+    check_priorities(g, problems);
     for (const auto& [name, value] : g.labels) {
         if (!is_valid_label_name(name) || value.empty())
             problems.push_back(

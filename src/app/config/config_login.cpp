@@ -1,6 +1,7 @@
 #include "app/config/config_login.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <string>
 #include <string_view>
@@ -22,6 +23,14 @@ std::string without_path(const std::string& url) {
     const std::string address = url.substr(begin, url.find('/', begin) - begin);
     const bool valid = address.find(':') == std::string::npos || address.ends_with(']') || host_port(address);
     return valid ? address : url;
+}
+
+// Whether the query has a parameter such as access_token or apikey.
+bool has_secret_parameter(const std::string& url) {
+    const std::string query = ascii_lower(url.substr(std::min(url.find('?'), url.size())));
+    return std::ranges::any_of(
+        std::array{"token=", "key=", "secret=", "password=", "auth=", "sig=", "signature="},
+        [&](const char* name) { return query.find(name) != std::string::npos; });
 }
 
 bool is_header_name(std::string_view name) {
@@ -106,8 +115,13 @@ std::vector<Problem> login_problems(const AppConfig& c) {
     no_login("metric_pulling_prometheus_endpoint", without_path(c.metrics.pulling_endpoint), traffic_login);
     for (const std::string& url : c.traffic.scrape_urls)
         no_login("traffic.scrape_urls", without_path(url), traffic_login);
-    for (const std::string& url : c.gateway.scrape_urls)
+    for (const std::string& url : c.gateway.scrape_urls) {
         no_login("gateway.scrape_urls", without_path(url), "gateway.token_file");
+        if (has_secret_parameter(url))
+            problems.push_back(
+                {"gateway.scrape_urls",
+                 "a query must not contain credentials, because URLs are logged; use gateway.token_file"});
+    }
     no_login("gateway.prometheus_url", without_path(c.gateway.prometheus_url.value_or("")), traffic_login);
     no_login("global_planner.url", without_path(c.global_planner.url.value_or("")),
              "global_planner.token_file");

@@ -289,3 +289,35 @@ TEST_CASE("series selector: without model_name, the models of the cards are sele
     CHECK_FALSE(selector.fits_model("any"));
     CHECK(selector.matchers(true, false).ends_with(R"x(,model=~"(?i:a|b|)")x"));
 }
+
+TEST_CASE(
+    "frontend meter: a request that expires in the router's queue is rejected once, under either label") {
+    const std::string expired =
+        frontend_line("router_admission_rejected_total", R"(model="m",reason="due_time_passed")", 20) +
+        frontend_line("router_admission_rejected_total", R"(model="m",reason="queue_size_exceeded")", 99);
+    for (const char* label : {"cancelled", "overload"}) {
+        MeterRig rig;
+        rig.page(0, "");
+        rig.page(1, expired + failed_requests(label, 20));
+        CHECK(rig.unserved.back().rejected == 20.0);
+    }
+}
+
+TEST_CASE("frontend meter: a policy class that is not listed wakes the fleet, but is no demand") {
+    const auto of_class = [](const std::string& name, const std::string& policy, double count) {
+        return frontend_line(name, R"(model="m",worker_type="decode",policy_class=")" + policy + '"', count);
+    };
+    FrontendSettings settings{.series = {"dynamo", false, "m"}};
+    settings.table.priorities.counted = {"chat"};
+    MeterRig rig{settings};
+    rig.page(0, "");
+    rig.page(1, of_class("router_queue_pending_requests", "chat", 2) +
+                    of_class("router_queue_pending_requests", "batch", 500) +
+                    of_class("router_queue_backpressure_total", "chat", 1) +
+                    of_class("router_queue_backpressure_total", "batch", 30) +
+                    failed_requests("overload", 31) + of_model("queued_requests", 505));
+    CHECK(rig.unserved.back().waiting.decode == 2.0);
+    CHECK(rig.unserved.back().rejected == 1.0);
+    CHECK(rig.unserved.back().unrouted == 530.0);
+    CHECK(rig.latency.back().pending == 5.0);
+}

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -117,7 +118,9 @@ llm_d_epp_ready_endpoints{name="p"} 0
 )";
     const std::string both = fresh + older + newer;
     for (const std::string& page : {fresh + older, newer, both}) {
-        GatewayRig rig{wire::endpoint_picker_gateway(), {{"name", "p"}}};
+        wire::FrontendTable table = wire::endpoint_picker_gateway();
+        table.priorities.counted = {"0", "-1"};
+        GatewayRig rig{table, {{"name", "p"}}};
         CHECK(rig.between(fresh, fresh) == one_second({}, {}, 0));
         rig.page(page);
         CHECK(rig.events.back() == one_second(5, 3, 9));
@@ -125,7 +128,9 @@ llm_d_epp_ready_endpoints{name="p"} 0
     }
 }
 
-TEST_CASE("gateway: a label or a series that does not exist is named, and prevents a scale to zero") {
+TEST_CASE(
+    "gateway: a label or a series that does not exist is named, and without requests prevents a scale to "
+    "zero") {
     const std::string page = haproxy_page("one", 0, 0, 0, 0) + haproxy_page("two", 0, 0, 0, 0);
     GatewayRig typo{wire::haproxy_gateway(), {{"proxy", "on"}}};
     CHECK(typo.between(page, page) == one_second({}, {}, 0, false));
@@ -146,8 +151,8 @@ TEST_CASE("gateway: a label or a series that does not exist is named, and preven
     wire::FrontendTable table = wire::haproxy_gateway();
     wire::set_series(table, wire::parse_series("shed_total", wire::Meaning::rejected).value());
     GatewayRig partial{table, {{"proxy", "one"}}};
-    CHECK(partial.between(page, haproxy_page("one", 2, 9, 2, 2)) == one_second(2, {}, 2, false));
-    CHECK(partial.warned("missing series shed_total"));
+    CHECK(partial.between(page, haproxy_page("one", 2, 9, 2, 2)) == one_second(2, {}, 2));
+    CHECK(partial.warned("missing series shed_total; the other series are still read"));
     partial.page(haproxy_page("one", 0, 9, 2, 0) + "shed_total 700\n");  // of an unknown age
     CHECK(partial.events.back() == one_second(0, 0, 700));
 }
@@ -234,4 +239,114 @@ TEST_CASE("gateway: each push counts once, the first too, and silence prevents a
     CHECK(out.warned("nothing was pushed for 10 s"));
     gateway.push({.requests = 1});
     CHECK(out.events.back() == UnservedObserved{Seconds{5.0}, {}, {}, 1, true});
+}
+
+TEST_CASE("gateway: a request for which Envoy finds only dead hosts is rejected once") {
+    const auto page = [](int failed_tries, int retries, int answered) {
+        std::string text;
+        for (const auto& [name, value] : std::map<std::string, int>{{"pending_active", 0},
+                                                                    {"pending_overflow", 0},
+                                                                    {"total", 0},
+                                                                    {"pending_failure_eject", failed_tries},
+                                                                    {"retry", retries},
+                                                                    {"completed", answered}}) {
+            if (value >= 0) text += "envoy_cluster_upstream_rq_" + name + " " + std::to_string(value) + "\n";
+        }
+        return text;
+    };
+    GatewayRig rig{wire::envoy_gateway()};
+    CHECK(rig.between(page(0, 0, 0), page(6, 4, 2)) == one_second(0, 2, 0));
+    CHECK(rig.between(page(6, 4, 2), page(9, 7, 5)).rejected == 0.0);  // each retry found a host
+    CHECK(rig.between(page(9, -1, 5), page(15, -1, 7)).rejected == 2.0);
+    CHECK(rig.between(page(15, -1, 7), page(3, -1, 1)) == one_second(0, 0, 1));  // a restart
+
+    const std::string only_total = "envoy_cluster_upstream_rq_total 0\n";
+    CHECK(GatewayRig{wire::envoy_gateway()}.between(only_total, only_total).can_wake == false);
+}
+
+TEST_CASE("gateway: vllm-router's series are 0 until they appear, and a failed request is rejected once") {
+    const std::string fresh = "vllm_router_active_workers 0\n";
+    const std::string failed = fresh + R"(vllm_router_retries_exhausted_total{route="/v1/completions"} 1
+vllm_router_request_errors_total{route="/v1/completions",error_type="no_available_workers"} 5
+)";
+    GatewayRig rig{wire::vllm_router_gateway()};
+    CHECK(rig.between(fresh, fresh) == one_second({}, 0, 0));
+    CHECK(rig.meter.status().wakes_on == "vllm_router_request_errors_total");
+    CHECK(!rig.meter.status().quiet_for);
+    CHECK(rig.between(fresh, failed) == one_second({}, 1, 5));
+    CHECK(rig.between(failed, fresh) == one_second({}, 0, 0));  // a restart
+    CHECK(rig.meter.status().quiet_for == Seconds{2.0});
+    CHECK(rig.warnings.empty());
+    CHECK(rig.between("up 1\n", "up 1\n") == one_second({}, {}, 0, false));
+    CHECK(rig.warned("missing series vllm_router_active_workers; the fleet does not scale to zero"));
+    CHECK(rig.meter.status().wakes_on.empty());
+}
+
+TEST_CASE("gateway: smg's probes, worker calls and client errors are no rejections") {
+    const std::string fresh = "smg_worker_retries_total{endpoint=\"chat\"} 0\n";
+    const std::string probed = R"(smg_http_requests_total{method="GET",path="/health"} 9
+smg_http_requests_total{method="POST",path="/workers"} 1
+smg_http_responses_total{path="/readiness",status_code="503",error_code=""} 9
+)";
+    GatewayRig rig{wire::sglang_gateway()};
+    CHECK(rig.between(fresh, fresh) == one_second({}, 0, 0));
+    CHECK(rig.between(fresh, probed) == one_second({}, 0, 0));
+    CHECK(rig.between(probed, probed + R"(smg_http_requests_total{method="POST",path="/v1/completions"} 20
+smg_http_responses_total{status_code="404",error_code="model_not_found"} 8
+smg_http_responses_total{status_code="503",error_code="no_available_workers"} 2
+smg_http_rate_limit_total{result="allowed"} 19
+smg_http_rate_limit_total{result="rejected"} 1
+smg_admission_queue_rejected_total{reason="full"} 1
+smg_admission_queue_depth 4
+)") == one_second(4, 3, 20));
+    CHECK(rig.warnings.empty());
+}
+
+TEST_CASE("gateway: a request on the first page after an outage wakes the fleet, and old ones do not") {
+    const auto page = [](int n) {
+        return "vllm_router_active_workers 0\nvllm_router_retries_exhausted_total " + std::to_string(n) +
+               "\n";
+    };
+    GatewayRig rig{wire::vllm_router_gateway()};
+    CHECK(rig.between(page(7), page(7)) == one_second({}, 0, 0));
+    for (const int n : {7, 1}) {
+        for (int i = 0; i < 3; ++i) rig.meter.add("a", {}, failure("connection refused"));
+        CHECK(rig.between(page(n), page(n)) == one_second({}, 0, n == 7 ? 0 : 1));
+    }
+}
+
+TEST_CASE("gateway: with a series that is always present, named series are 0 until they appear") {
+    wire::FrontendTable table{.prefix = "", .rows = {}, .gateway = true};
+    wire::set_series(table, wire::parse_series("queue", wire::Meaning::waiting).value());
+    wire::set_series(table, wire::parse_series("http{code=\"429\"}", wire::Meaning::rejected).value());
+    wire::set_series(table, wire::parse_series("http", wire::Meaning::present).value());
+    const std::string fresh = "http{code=\"200\"} 1\n";
+    GatewayRig rig{table};
+    CHECK(rig.between(fresh, fresh) == one_second(0, 0, 0));
+    CHECK(rig.between(fresh, fresh + "http{code=\"429\"} 2\nqueue 3\n") == one_second(3, 2, 0));
+    CHECK(rig.meter.status().wakes_on == "http or queue");
+    CHECK(rig.warnings.empty());
+    CHECK(rig.between("", "") == one_second({}, {}, 0, false));
+}
+
+TEST_CASE("gateway: with scale_to_zero always, a warning does not promise that a replica stays") {
+    GatewayOutput out;
+    FrontendSettings settings = out.settings(wire::vllm_router_gateway());
+    settings.always_scales_to_zero = [] { return true; };
+    FrontendMeter meter{settings, out};
+    meter.add("a", {}, wire::frontend_page({}, settings.table));
+    CHECK(out.warned("a request may not wake a fleet at zero"));
+}
+
+TEST_CASE("gateway: llm-d's negative priorities wake the fleet, and are demand only if they are selected") {
+    const std::string fresh = "llm_d_epp_info 1\n";
+    const std::string page = fresh + R"(llm_d_epp_flow_control_queue_size{priority="-1"} 500
+llm_d_epp_flow_control_queue_size{priority="10"} 2
+llm_d_epp_request_error_total{error_code="ResourceExhausted",priority="-1"} 30
+)";
+    wire::FrontendTable table = wire::endpoint_picker_gateway();
+    CHECK(GatewayRig{table}.between(fresh, page) == one_second(2, 0, 530));
+    CHECK(GatewayRig{table, {{"priority", "-1"}}}.between(fresh, page) == one_second(500, 30, 0));
+    table.priorities.counted = {"-1", "0"};
+    CHECK(GatewayRig{table}.between(fresh, page) == one_second(500, 30, 2));
 }

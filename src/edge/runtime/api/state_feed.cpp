@@ -58,16 +58,21 @@ void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<st
     w.end_array();
 }
 
+wire::ExplanationContext context_of(const Service& service, const Surroundings& around) {
+    FrontendView view = around.gateway ? around.gateway() : FrontendView{};
+    if (view.wakes_on.empty() && around.frontend) view = around.frontend();
+    return {service.planner().config().advisory, service.now(), std::move(view.wakes_on), view.quiet_for};
+}
+
 // The members of a role that /v1/events and /v1/explain share.
-void write_role_status(wire::JsonWriter& w, const Service& service, Role role) {
+void write_role_status(wire::JsonWriter& w, const Service& service, const Surroundings& around, Role role) {
     const auto& report = service.diagnostics();
     if (!report) return;
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->scale_down_at)
         w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
         w.member("trial_text", wire::trial_sentence(*why->stages->trial));
-    w.member("conclusion",
-             wire::conclusion_of(role, *report, {service.planner().config().advisory, service.now()}));
+    w.member("conclusion", wire::conclusion_of(role, *report, context_of(service, around)));
     write_texts(w, "findings", findings_of(service, role));
     write_texts(w, "lines", wire::stage_lines(role, *report));
 }
@@ -118,7 +123,7 @@ std::string explanation_json(const Service& service, const Surroundings& around)
     std::string out;
     wire::append_explanation_json(out, service.diagnostics_at(), *service.diagnostics(),
                                   [&](wire::JsonWriter& w, std::optional<Role> role) {
-                                      if (role) return write_role_status(w, service, *role);
+                                      if (role) return write_role_status(w, service, around, *role);
                                       w.member("advisory", service.planner().config().advisory);
                                       w.member_or_null("scale_down_window_s",
                                                        wire::count_of(service.found().shrink_after));
@@ -155,7 +160,7 @@ std::string summary_json(const Service& service, const Surroundings& around) {
         w.member("desired", fleet.desired().value_or(std::max(fleet.ready(), ready)).count());
         w.member_or_null("gpus_per_replica", wire::count_of(planner.policy().capabilities()[role].num_gpu));
         w.member_or_null("reason", last_tick_reason(service, role));
-        write_role_status(w, service, role);
+        write_role_status(w, service, around, role);
         w.member("text", report ? wire::explanation_of(role, *report, service.now()) : std::string{})
             .end_object();
     }

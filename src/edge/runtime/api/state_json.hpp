@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,9 +35,11 @@ struct FleetView {
 
 // The source of `latency` and `unserved` events.
 struct FrontendView {
-    std::string source;    // empty: none
-    std::size_t read = 0;  // frontends that deliver pages
-    std::string reason;    // why one does not
+    std::string source;                  // empty: none
+    std::size_t read = 0;                // frontends that deliver pages
+    std::string reason;                  // why one does not
+    std::string wakes_on{};              // the series that would wake a fleet at zero; empty if none would
+    std::optional<Seconds> quiet_for{};  // since the last request; empty before the first
 };
 
 // What the state shows and the service does not know.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "traffic/page_increase.hpp"
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::traffic {
 
@@ -11,15 +12,51 @@ using wire::Meaning;
 
 namespace {
 
+// Above 0 if a request of a low priority waits or was turned away.
+double low_requests(const wire::FrontendValues& now, const wire::FrontendValues& increases) {
+    return now.low_number(Meaning::waiting) + now.low_number(Meaning::waiting_prefill) +
+           now.low_number(Meaning::waiting_decode) + increases.low_number(Meaning::rejected) +
+           increases.low_number(Meaning::expired) + increases.low_number(Meaning::queue_full);
+}
+
+// A request has failed to connect if its last attempt has.
+double gateway_rejections(const wire::FrontendValues& increases) {
+    const auto increase = [&](Meaning meaning) { return increases.number(meaning).value_or(0.0); };
+    const double last_tries = std::max(0.0, increase(Meaning::failed_tries) - increase(Meaning::retries));
+    return increase(Meaning::rejected) +
+           std::min(last_tries, increases.number(Meaning::answered).value_or(last_tries));
+}
+
+// The frontend's own counter has no policy class. Depending on the release, it has the expired requests or
+// not.
+double frontend_rejections(const wire::FrontendValues& increases) {
+    const auto increase = [&](Meaning meaning) { return increases.number(meaning).value_or(0.0); };
+    const double all = increase(Meaning::rejected);
+    const double low = increases.low_number(Meaning::expired) + increases.low_number(Meaning::queue_full);
+    return std::max({all - low, increase(Meaning::expired), std::min(all, increase(Meaning::queue_full))});
+}
+
+std::optional<double> pending_requests(const wire::FrontendValues& now) {
+    const std::optional<double> all = now.number(Meaning::pending);
+    return all ? std::optional{std::max(0.0, *all - low_requests(now, {}))} : std::nullopt;
+}
+
 // A gateway does not say which requests found no replica, so each one keeps the fleet awake.
 double gateway_requests(const wire::FrontendValues& now, const wire::FrontendValues& increases) {
-    return std::max(increases.number(Meaning::requests).value_or(0.0),
-                    now.number(Meaning::open).value_or(0.0));
+    return std::max({increases.number(Meaning::requests).value_or(0.0),
+                     now.number(Meaning::open).value_or(0.0), low_requests(now, increases)});
+}
+
+// For totals that may be old or of another process.
+wire::FrontendValues only_waking(const wire::FrontendValues& increase) {
+    wire::FrontendValues out;
+    out.numbers[Meaning::requests] = gateway_requests({}, increase) + gateway_rejections(increase);
+    return out;
 }
 
 bool shows_requests(const wire::FrontendValues& now, const wire::FrontendValues& increases) {
     return gateway_requests(now, increases) > 0.0 || now.number(Meaning::waiting) > 0.0 ||
-           increases.number(Meaning::rejected) > 0.0;
+           gateway_rejections(increases) > 0.0;
 }
 
 }  // namespace
@@ -53,24 +90,31 @@ void FrontendMeter::add(const std::string& frontend, Seconds at, Result<wire::Fr
     const bool lacked_rejections =
         settings_.table.required.contains(Meaning::rejected) && !f.now.number(Meaning::rejected);
     f.now = read(*page);
+    if (f.now.number(Meaning::present)) {
+        for (const Meaning meaning : settings_.table.absent_is_zero) f.now.numbers.try_emplace(meaning, 0.0);
+    }
+    const auto increase_since = [&](const wire::MetricsPage& before) {
+        return read({increase_between(before, page->totals), {}, "", page->selected});
+    };
     check_series(f);
+    note_low_priority(f.now);
     note_missing(frontend, f, page->missing);
     if (f.totals) {
-        wire::FrontendValues increase =
-            read({increase_between(*f.totals, page->totals), {}, "", page->selected});
+        wire::FrontendValues increase = increase_since(*f.totals);
         const bool reset = gateway && has_restarted(*f.totals, page->totals);
         if (reset)
             warn_once(frontend +
                       ": a counter was reset; the gateway restarted, or the URL is a load balancer");
-        // Such a total may be old or of another process, so it only wakes the fleet.
-        if ((reset || lacked_rejections) && increase.number(Meaning::rejected))
-            increase.numbers[Meaning::requests] += std::exchange(increase.numbers[Meaning::rejected], 0.0);
-        for (const auto& [meaning, count] : increase.numbers) increases_.numbers[meaning] += count;
+        if (reset || lacked_rejections) increase = only_waking(increase);
+        increases_.add_numbers(increase);
         for (const auto& [meaning, histogram] : increase.histograms) increases_.add(meaning, histogram);
         f.windows_ago = 0;
         window_end_ = std::max(window_end_, at);
     } else {
         if (status().read == 0) window_start_ = window_end_ = at;
+        // The request that should wake the fleet may have come just after a restart of the gateway.
+        if (const auto before = std::exchange(f.before_outage, std::nullopt); before && gateway)
+            increases_.add_numbers(only_waking(increase_since(*before)));
         settings_.log(false, "reading " + frontend);
     }
     f.totals = std::move(page->totals);
@@ -91,12 +135,11 @@ void FrontendMeter::fail(const std::string& name, Frontend& f, const std::string
     if (settings_.table.gateway) report_wake();
     if (f.failures != settings_.patience) return;
     if (f.windows_ago == 0) close_window();
-    f.totals.reset();
+    if (f.totals) f.before_outage = std::exchange(f.totals, std::nullopt);
     f.windows_ago.reset();
     f.problem = name + ": " + problem;
-    settings_.log(true, f.problem + (settings_.table.gateway
-                                         ? "; its queue is unknown, and the fleet does not scale to zero"
-                                         : "; its latency and queue are unknown"));
+    settings_.log(true, f.problem + (settings_.table.gateway ? "; its queue is unknown, and " + risk_at_zero()
+                                                             : "; its latency and queue are unknown"));
     report_wake();
 }
 
@@ -129,7 +172,27 @@ void FrontendMeter::check_series(const Frontend& f) {
 void FrontendMeter::note_missing(const std::string& name, Frontend& f, const std::string& missing) {
     const std::string text = missing.empty() ? "" : name + ": " + missing;
     if (std::exchange(f.missing, text) != text && !text.empty())
-        settings_.log(true, text + "; the fleet does not scale to zero");
+        settings_.log(true,
+                      text + "; " + (counts_at_zero(f) ? "the other series are still read" : risk_at_zero()));
+}
+
+void FrontendMeter::note_low_priority(const wire::FrontendValues& now) {
+    if (now.low_priority.empty() || std::exchange(told_low_priority_, true)) return;
+    settings_.log(
+        false, "requests with " + settings_.table.priorities.label + "=" + wire::in_quotes(now.low_priority) +
+                   " wake the fleet, but are neither misses nor demand; to count them, list them in " +
+                   (settings_.table.gateway ? "gateway.priorities" : "traffic.policy_classes"));
+}
+
+std::string FrontendMeter::risk_at_zero() const {
+    return settings_.always_scales_to_zero() ? "a request may not wake a fleet at zero"
+                                             : "the fleet does not scale to zero";
+}
+
+bool FrontendMeter::counts_at_zero(const Frontend& f) const {
+    return f.missing.empty() || std::ranges::all_of(settings_.table.enough_to_wake, [&](Meaning meaning) {
+               return f.now.number(meaning).has_value();
+           });
 }
 
 void FrontendMeter::close_window() {
@@ -140,7 +203,7 @@ void FrontendMeter::close_window() {
     for (auto& [name, f] : frontends_) {
         // Scrapes are not aligned, so a working frontend can miss one window.
         if (!f.windows_ago || (*f.windows_ago)++ > 1) continue;
-        for (const auto& [meaning, value] : f.now.numbers) now.numbers[meaning] += value;
+        now.add_numbers(f.now);
         model_known = model_known && f.model_known;
     }
     // Samples that arrive late stay for the next window.
@@ -151,12 +214,13 @@ void FrontendMeter::close_window() {
     if (!settings_.table.gateway) {
         // Behind a gateway, a frontend misses the same wait as the engines do.
         Event latency{TimePoint{}, LatencyObserved{window, increases.histogram(Meaning::ttft),
-                                                   increases.histogram(Meaning::itl),
-                                                   now.number(Meaning::pending), settings_.behind_gateway}};
+                                                   increases.histogram(Meaning::itl), pending_requests(now),
+                                                   settings_.behind_gateway}};
         sink_.take(latency);
     }
     reported_wake_ = can_wake();
     UnservedObserved e = unserved(window, now, increases, model_known);
+    if (!quiet_ || e.unrouted > 0.0 || increases.number(Meaning::finished) > 0.0) request_at_ = window_end_;
     if (settings_.behind_gateway) e = {.window = window, .rejected = e.rejected, .from_engines = true};
     if (e.from_engines && !e.rejected) return;
     Event event{TimePoint{}, e};
@@ -170,14 +234,15 @@ UnservedObserved FrontendMeter::unserved(Seconds window, const wire::FrontendVal
     if (settings_.table.gateway) {
         e.waiting[settings_.entry] = now.number(Meaning::waiting);
         if (now.number(Meaning::rejected) || increases.number(Meaning::rejected))
-            e.rejected = increase(Meaning::rejected);
+            e.rejected = gateway_rejections(increases);
         e.unrouted = gateway_requests(now, increases);
         return e;
     }
     e.waiting = {now.number(Meaning::waiting_prefill), now.number(Meaning::waiting_decode)};
     // Dynamo's counters appear with their first request, so an absent one is 0.
-    if (model_known) e.rejected = increase(Meaning::rejected);
-    e.unrouted = increase(Meaning::no_such_model) + increase(Meaning::no_worker);
+    if (model_known) e.rejected = frontend_rejections(increases);
+    e.unrouted =
+        increase(Meaning::no_such_model) + increase(Meaning::no_worker) + low_requests(now, increases);
     return e;
 }
 
@@ -194,7 +259,7 @@ bool FrontendMeter::can_wake() const {
            std::ranges::all_of(frontends_, [this](const auto& entry) {
                const Frontend& f = entry.second;
                if (!f.totals) return false;
-               if (settings_.table.gateway) return f.failures == 0 && f.missing.empty();
+               if (settings_.table.gateway) return f.failures == 0 && counts_at_zero(f);
                if (!f.now.number(Meaning::needs_a_model)) return settings_.traffic_is_read;
                // If we do not know our model, one of the ready ones may be ours.
                return f.now.number(Meaning::other_ready) >= (f.model_known ? 1.0 : 2.0);
@@ -211,6 +276,8 @@ FrontendStatus FrontendMeter::status() const {
         if (f.totals) ++out.read;
         if (out.problem.empty()) out.problem = f.problem.empty() ? f.missing : f.problem;
     }
+    if (!settings_.behind_gateway && can_wake()) out.wakes_on = settings_.table.wakes_on;
+    if (request_at_) out.quiet_for = window_end_ - *request_at_;
     return out;
 }
 

@@ -28,11 +28,15 @@ struct FrontendSettings {
     Role entry = Role::decode;    // that a gateway's queue waits for
     std::function<Millis()> ttft_target{};
     std::function<void(bool warning, const std::string&)> log{};
+    std::function<bool()> fleet_is_empty = [] { return false; };
+    std::function<bool()> always_scales_to_zero = [] { return false; };  // also if nothing would wake it
 };
 
 struct FrontendStatus {
-    std::size_t read = 0;  // frontends that are not down
-    std::string problem;   // of the first one that is, or that lacks a series
+    std::size_t read = 0;                // frontends that are not down
+    std::string problem;                 // of the first one that is, or that lacks a series
+    std::string wakes_on{};              // the series that would wake a fleet at zero; empty if none would
+    std::optional<Seconds> quiet_for{};  // since the last request; empty before the first
 };
 
 class FrontendMeter {
@@ -52,6 +56,7 @@ public:
 private:
     struct Frontend {
         std::optional<wire::MetricsPage> totals;  // of the last page; empty while it is down
+        std::optional<wire::MetricsPage> before_outage;
         Seconds at{0.0};
         wire::FrontendValues now;  // read from the last page
         bool model_known = false;
@@ -62,6 +67,7 @@ private:
     };
 
     void fail(const std::string& name, Frontend&, const std::string& problem);
+    void note_low_priority(const wire::FrontendValues&);
     void check_series(const Frontend&);
     void note_missing(const std::string& name, Frontend&, const std::string& missing);
     void close_window();
@@ -69,6 +75,8 @@ private:
                                             const wire::FrontendValues& increases, bool model_known) const;
     void report_wake();
     [[nodiscard]] bool can_wake() const;
+    [[nodiscard]] bool counts_at_zero(const Frontend&) const;
+    [[nodiscard]] std::string risk_at_zero() const;
     void warn_once(const std::string&);
 
     FrontendSettings settings_;
@@ -78,7 +86,9 @@ private:
     wire::FrontendValues increases_;  // of the open window
     Seconds window_start_{0.0};
     Seconds window_end_{0.0};
-    bool quiet_ = true;  // the last window had no request
+    bool quiet_ = true;                  // the last window had no request
+    std::optional<Seconds> request_at_;  // the end of the last window that had one
+    bool told_low_priority_ = false;
     std::optional<bool> reported_wake_;
     std::set<std::string> warned_;
 };

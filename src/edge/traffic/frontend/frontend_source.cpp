@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/text.hpp"
 #include "traffic/frontend/ticker.hpp"
 
 namespace dynaplan::traffic {
@@ -93,7 +94,11 @@ private:
         if (result != ScrapeResult::ok) return failure(text.substr(0, text.find(';')));
         auto page = wire::parse_metrics_text(text, wanted_);
         if (!page) return tl::unexpected{page.error()};
-        return wire::frontend_page(std::move(*page), meter().settings().table);
+        const FrontendSettings& settings = meter().settings();
+        // A router that has a replica has series too, so a blank page is then that of another server.
+        if (settings.table.starts_blank && trim_blanks(text).empty() && settings.fleet_is_empty())
+            return wire::FrontendPage{};
+        return wire::frontend_page(std::move(*page), settings.table);
     }
 
     // The page must show our model. If its router names the namespaces of its workers, ours must be one.

@@ -30,6 +30,9 @@ std::vector<FrontendSeries> dynamo_series() {
         {Meaning::rejected, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::ours,
          with("error_type", {"overload"})},
         {Meaning::rejected, "dynamo_frontend_model_rejection_total", SeriesType::counter},
+        {Meaning::expired, "dynamo_frontend_router_admission_rejected_total", SeriesType::counter,
+         SeriesModel::ours, with("reason", {"due_time_passed"})},
+        {Meaning::queue_full, "dynamo_frontend_router_queue_backpressure_total", SeriesType::counter},
         {Meaning::no_such_model, "dynamo_frontend_requests_started_total", SeriesType::counter,
          SeriesModel::any, unknown},
         {Meaning::no_such_model, "dynamo_frontend_requests_total", SeriesType::counter, SeriesModel::any,
@@ -100,6 +103,19 @@ std::string missing_series(const FrontendPage& page, const FrontendTable& table)
     return "";
 }
 
+// A priority that the user has selected by its label is demand.
+void add_series(const CounterSeries& series, const FrontendSeries& row, const FrontendTable& table,
+                FrontendValues& out) {
+    const std::string& name = table.priorities.label;
+    const std::string_view priority = label(series.labels, name);
+    const bool low = row.meaning != Meaning::requests && table.priorities.is_low(priority) &&
+                     !row.labels.contains(name) && !table.labels.contains(name);
+    out.numbers[row.meaning] += low ? 0.0 : series.value;
+    if (!low || series.value == 0.0) return;
+    out.low[row.meaning] += series.value;
+    out.low_priority = priority;
+}
+
 LatencyHistogram in_milliseconds(const HistogramSeries& series) {
     std::map<double, double> up_to;
     // Rounded to nanoseconds, so that 2.2 s is exactly 2,200 ms.
@@ -119,8 +135,17 @@ LatencyHistogram in_milliseconds(const HistogramSeries& series) {
 }  // namespace
 
 const FrontendTable& dynamo_frontend() {
-    static const FrontendTable table{"dynamo_frontend_", dynamo_series()};
+    static const FrontendTable table{.prefix = "dynamo_frontend_",
+                                     .rows = dynamo_series(),
+                                     .wakes_on = "the request counters of Dynamo's frontend",
+                                     .priorities = {"policy_class"}};
     return table;
+}
+
+bool Priorities::is_low(std::string_view value) const {
+    if (value.empty()) return false;
+    return counted.empty() ? negative_is_low && value.starts_with('-')
+                           : std::ranges::count(counted, value) == 0;
 }
 
 WantedMetrics FrontendTable::wanted() const {
@@ -180,6 +205,15 @@ std::optional<double> FrontendValues::number(Meaning meaning) const {
     return numbers.contains(meaning) ? std::optional{numbers.at(meaning)} : std::nullopt;
 }
 
+double FrontendValues::low_number(Meaning meaning) const {
+    return low.contains(meaning) ? low.at(meaning) : 0.0;
+}
+
+void FrontendValues::add_numbers(const FrontendValues& more) {
+    for (const auto& [meaning, value] : more.numbers) numbers[meaning] += value;
+    for (const auto& [meaning, value] : more.low) low[meaning] += value;
+}
+
 std::optional<LatencyHistogram> FrontendValues::histogram(Meaning meaning) const {
     return histograms.contains(meaning) ? std::optional{histograms.at(meaning)} : std::nullopt;
 }
@@ -227,7 +261,7 @@ FrontendValues read_frontend(const FrontendPage& page, const FrontendTable& tabl
         }
         for (const CounterSeries& series :
              row.type == SeriesType::gauge ? page.gauges : page.totals.counters) {
-            if (matches(series)) out.numbers[row.meaning] += series.value;
+            if (matches(series)) add_series(series, row, table, out);
         }
     }
     return out;

@@ -35,7 +35,12 @@ enum class Meaning : std::uint8_t {
     waiting,        // of a gateway: in front of the first role
     open,           // a gauge of the requests that wait or are being served
     requests,       // a counter of all requests
-    present         // shows the kind of gateway before its first request
+    present,        // shows the kind of gateway before its first request
+    expired,        // counters: the deadline passed in the router's queue; `rejected` may include them
+    queue_full,     // a part of `rejected` that has a policy class
+    failed_tries,   // could not connect to a replica
+    retries,
+    answered  // once for each request, also for one that failed
 };
 
 struct FrontendSeries {
@@ -50,6 +55,15 @@ struct FrontendSeries {
     bool adds = false;  // to the earlier rows of its meaning
 };
 
+// Which requests are demand, by a label of their series. The others are queued or shed on purpose.
+struct Priorities {
+    std::string label{};
+    std::vector<std::string> counted{};  // empty: all
+    bool negative_is_low = false;        // while that list is empty
+
+    [[nodiscard]] bool is_low(std::string_view value) const;
+};
+
 // Rows with the same meaning are alternatives: only the first that matches a series is read.
 struct FrontendTable {
     std::string prefix;  // of some metric on every page; may be empty
@@ -58,6 +72,12 @@ struct FrontendTable {
     std::set<Meaning> required{};  // on every page
     // Select our backend. A series is skipped if it has another value, and some series must have this one.
     MetricLabels labels{};
+    std::set<Meaning> absent_is_zero{};  // on a page that has `present`
+    // If these are read, another series that is missing does not prevent a scale to zero.
+    std::set<Meaning> enough_to_wake{Meaning::requests};
+    bool starts_blank = false;  // the page is empty until the first request or replica
+    std::string wakes_on{};     // names the series that rise at zero replicas
+    Priorities priorities{};
 
     [[nodiscard]] WantedMetrics wanted() const;
     [[nodiscard]] std::string_view name_of(Meaning) const;
@@ -79,7 +99,11 @@ Result<FrontendPage> frontend_page(MetricsPage, const FrontendTable&);
 struct FrontendValues {
     std::map<Meaning, double> numbers;
     std::map<Meaning, LatencyHistogram> histograms;
+    std::map<Meaning, double> low{};  // of low priorities, which are not in `numbers`
+    std::string low_priority{};       // one of them whose series is above 0
 
+    [[nodiscard]] double low_number(Meaning) const;
+    void add_numbers(const FrontendValues&);
     [[nodiscard]] std::optional<double> number(Meaning) const;
     [[nodiscard]] std::optional<LatencyHistogram> histogram(Meaning) const;
     void add(Meaning, const LatencyHistogram&);  // keeps the bounds that both histograms have

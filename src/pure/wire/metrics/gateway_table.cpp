@@ -12,7 +12,8 @@ namespace dynaplan::wire {
 namespace {
 
 FrontendSeries gateway_row(Meaning meaning, std::string_view name, FrontendSeries::Labels labels = {}) {
-    const bool counter = meaning == Meaning::rejected || meaning == Meaning::requests;
+    const bool counter =
+        meaning != Meaning::waiting && meaning != Meaning::open && meaning != Meaning::present;
     return {meaning, std::string{name}, counter ? FrontendSeries::Type::counter : FrontendSeries::Type::gauge,
             FrontendSeries::Model::any, std::move(labels)};
 }
@@ -22,8 +23,28 @@ FrontendSeries added_row(FrontendSeries row) {
     return row;
 }
 
-FrontendTable gateway_of(std::vector<FrontendSeries> rows, std::set<Meaning> required) {
-    return {.prefix = "", .rows = std::move(rows), .gateway = true, .required = std::move(required)};
+FrontendTable gateway_of(std::vector<FrontendSeries> rows, std::set<Meaning> required, std::string wakes_on) {
+    return {.prefix = "",
+            .rows = std::move(rows),
+            .gateway = true,
+            .required = std::move(required),
+            .wakes_on = std::move(wakes_on)};
+}
+
+// A gauge and a counter are read from different lists, so all rows of one metric need the same type.
+FrontendSeries present_row(FrontendSeries row, const std::vector<FrontendSeries>& others) {
+    const auto same = std::ranges::find(others, row.name, &FrontendSeries::name);
+    if (same != others.end()) row.type = same->type;
+    return row;
+}
+
+std::string series_names(const FrontendTable& table) {
+    std::string names;
+    for (const Meaning meaning : {Meaning::requests, Meaning::rejected, Meaning::waiting}) {
+        const std::string_view name = table.name_of(meaning);
+        if (!name.empty() && !names.ends_with(name)) names.append(names.empty() ? "" : " or ").append(name);
+    }
+    return names;
 }
 
 bool is_name_character(char c) {
@@ -59,18 +80,27 @@ FrontendTable haproxy_gateway() {
                        gateway_row(Meaning::rejected, "haproxy_backend_connection_errors_total"),
                        gateway_row(Meaning::requests, "haproxy_backend_sessions_total"),
                        gateway_row(Meaning::open, "haproxy_backend_current_sessions")},
-                      {Meaning::waiting, Meaning::rejected, Meaning::requests, Meaning::open});
+                      {Meaning::waiting, Meaning::rejected, Meaning::requests, Meaning::open},
+                      "haproxy_backend_sessions_total");
 }
 
 // A request that finds no healthy host is not in `upstream_rq_total`. Older versions count an overflow of
 // active requests as one of pending requests.
+// Nor is one for a listed host that is down: each of its attempts fails while it is pending.
 FrontendTable envoy_gateway() {
-    return gateway_of({gateway_row(Meaning::waiting, "envoy_cluster_upstream_rq_pending_active"),
-                       gateway_row(Meaning::rejected, "envoy_cluster_upstream_rq_pending_overflow"),
-                       added_row(gateway_row(Meaning::rejected, "envoy_cluster_upstream_rq_active_overflow")),
-                       added_row(gateway_row(Meaning::rejected, "envoy_cluster_upstream_cx_none_healthy")),
-                       gateway_row(Meaning::requests, "envoy_cluster_upstream_rq_total")},
-                      {Meaning::waiting, Meaning::rejected, Meaning::requests});
+    FrontendTable table = gateway_of(
+        {gateway_row(Meaning::waiting, "envoy_cluster_upstream_rq_pending_active"),
+         gateway_row(Meaning::rejected, "envoy_cluster_upstream_rq_pending_overflow"),
+         added_row(gateway_row(Meaning::rejected, "envoy_cluster_upstream_rq_active_overflow")),
+         added_row(gateway_row(Meaning::rejected, "envoy_cluster_upstream_cx_none_healthy")),
+         gateway_row(Meaning::requests, "envoy_cluster_upstream_rq_total"),
+         gateway_row(Meaning::failed_tries, "envoy_cluster_upstream_rq_pending_failure_eject"),
+         gateway_row(Meaning::retries, "envoy_cluster_upstream_rq_retry"),
+         gateway_row(Meaning::answered, "envoy_cluster_upstream_rq_completed")},
+        {Meaning::waiting, Meaning::rejected, Meaning::requests},
+        "envoy_cluster_upstream_cx_none_healthy or envoy_cluster_upstream_rq_pending_failure_eject");
+    table.enough_to_wake.insert(Meaning::rejected);
+    return table;
 }
 
 // The series of requests appear with the first request. Some releases export both sets of names. The
@@ -78,18 +108,61 @@ FrontendTable envoy_gateway() {
 FrontendTable endpoint_picker_gateway() {
     const FrontendSeries::Labels no_capacity{
         {"error_code", {"ResourceExhausted", "InferencePoolResourceExhausted", "ServiceUnavailable"}}};
-    return gateway_of({gateway_row(Meaning::waiting, "llm_d_epp_flow_control_queue_size"),
-                       gateway_row(Meaning::waiting, "inference_extension_flow_control_queue_size"),
-                       gateway_row(Meaning::rejected, "llm_d_epp_request_error_total", no_capacity),
-                       gateway_row(Meaning::rejected, "inference_objective_request_error_total", no_capacity),
-                       gateway_row(Meaning::requests, "llm_d_epp_request_total"),
-                       gateway_row(Meaning::requests, "inference_objective_request_total"),
-                       gateway_row(Meaning::present, "llm_d_epp_info"),
-                       gateway_row(Meaning::present, "inference_extension_info"),
-                       // These have the name of the pool as a label.
-                       gateway_row(Meaning::present, "llm_d_epp_ready_endpoints"),
-                       gateway_row(Meaning::present, "inference_pool_ready_pods")},
-                      {Meaning::present});
+    FrontendTable table =
+        gateway_of({gateway_row(Meaning::waiting, "llm_d_epp_flow_control_queue_size"),
+                    gateway_row(Meaning::waiting, "inference_extension_flow_control_queue_size"),
+                    gateway_row(Meaning::rejected, "llm_d_epp_request_error_total", no_capacity),
+                    gateway_row(Meaning::rejected, "inference_objective_request_error_total", no_capacity),
+                    gateway_row(Meaning::requests, "llm_d_epp_request_total"),
+                    gateway_row(Meaning::requests, "inference_objective_request_total"),
+                    gateway_row(Meaning::present, "llm_d_epp_info"),
+                    gateway_row(Meaning::present, "inference_extension_info"),
+                    // These have the name of the pool as a label.
+                    gateway_row(Meaning::present, "llm_d_epp_ready_endpoints"),
+                    gateway_row(Meaning::present, "inference_pool_ready_pods")},
+                   {Meaning::present}, "the endpoint picker's queue or request counters");
+    table.priorities = {.label = "priority", .negative_is_low = true};
+    return table;
+}
+
+// `requests_total` has only the requests that succeeded. `request_errors_total` rises for every attempt, so
+// it only wakes the fleet. No series shows a queue.
+FrontendTable vllm_router_gateway() {
+    FrontendTable table =
+        gateway_of({gateway_row(Meaning::present, "vllm_router_active_workers"),
+                    gateway_row(Meaning::rejected, "vllm_router_retries_exhausted_total"),
+                    gateway_row(Meaning::requests, "vllm_router_requests_total"),
+                    added_row(gateway_row(Meaning::requests, "vllm_router_request_errors_total")),
+                    added_row(gateway_row(Meaning::requests, "vllm_router_pd_requests_total")),
+                    added_row(gateway_row(Meaning::requests, "vllm_router_pd_errors_total"))},
+                   {Meaning::present}, "vllm_router_request_errors_total");
+    table.absent_is_zero = {Meaning::rejected};
+    return table;
+}
+
+// The HTTP counter also has probes and calls of the worker API. Without a worker, smg answers
+// `model_not_found`, as it does for a wrong name, so such a request only wakes the fleet. sglang-router has
+// no gauge of its queue.
+FrontendTable sglang_gateway() {
+    const FrontendSeries::Labels inference{
+        {"method", {"POST"}},
+        {"path",
+         {"/generate", "/rerank", "/v1/audio/transcriptions", "/v1/chat/completions", "/v1/classify",
+          "/v1/completions", "/v1/embeddings", "/v1/interactions", "/v1/messages", "/v1/rerank",
+          "/v1/responses"}}};
+    FrontendTable table =
+        gateway_of({gateway_row(Meaning::requests, "smg_http_requests_total", inference),
+                    gateway_row(Meaning::waiting, "smg_admission_queue_depth"),
+                    gateway_row(Meaning::rejected, "smg_http_rate_limit_total", {{"result", {"rejected"}}}),
+                    added_row(gateway_row(
+                        Meaning::rejected, "smg_http_responses_total",
+                        {{"error_code", {"no_available_workers", "worker_overload_protection_shed"}}}))},
+                   {Meaning::present}, "smg_http_requests_total");
+    for (const char* name : {"smg_http_requests_total", "smg_worker_retries_total", "smg_worker_pool_size"})
+        table.rows.push_back(present_row(gateway_row(Meaning::present, name), table.rows));
+    table.absent_is_zero = {Meaning::rejected};
+    table.starts_blank = true;
+    return table;
 }
 
 Result<FrontendSeries> parse_series(std::string_view text, Meaning meaning) {
@@ -122,15 +195,28 @@ Result<FrontendSeries> parse_series(std::string_view text, Meaning meaning) {
 }
 
 void set_series(FrontendTable& table, FrontendSeries series) {
-    std::erase_if(table.rows, [&](const FrontendSeries& row) { return row.meaning == series.meaning; });
-    table.required.insert(series.meaning);
+    const Meaning meaning = series.meaning;
+    std::erase_if(table.rows, [&](const FrontendSeries& row) {
+        return row.meaning == meaning ||
+               (meaning == Meaning::rejected && row.meaning == Meaning::failed_tries);
+    });
+    if (meaning == Meaning::present) {
+        table.absent_is_zero.merge(table.required);
+        table.absent_is_zero.erase(meaning);
+        table.required = {meaning};
+        table.rows.push_back(present_row(std::move(series), table.rows));
+        return;
+    }
+    table.required.insert(meaning);
+    table.absent_is_zero.erase(meaning);
     table.rows.push_back(std::move(series));
+    table.wakes_on = series_names(table);
 }
 
 FrontendTable figures_gateway() {
     return gateway_of({gateway_row(Meaning::waiting, "waiting"), gateway_row(Meaning::rejected, "rejected"),
                        gateway_row(Meaning::requests, "requests")},
-                      {});
+                      {}, "the gateway's figures");
 }
 
 FrontendPage page_of_figures(const FrontendPage& before, const GatewayFigures& figures) {

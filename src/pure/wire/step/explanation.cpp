@@ -347,13 +347,25 @@ std::string hold_sentence(const Hold& hold, bool scaling, std::optional<TimePoin
            end_of(reason_text(hold.reason), hold.deadline, now);
 }
 
-std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count, std::optional<TimePoint> now) {
+std::string idle_sentence(const ExplanationContext& context) {
+    return ", because the fleet is idle. A request wakes it through " + context.wakes_on + ". " +
+           (context.quiet_for
+                ? "The last one came " + brief(std::round(context.quiet_for->count())) + " s ago."
+                : "None has come since the planner started.");
+}
+
+std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
+                               const ExplanationContext& context) {
+    const std::optional<TimePoint> now = context.now;
     const bool by_load = y.load_reason && *y.load_reason != Reason::disabled;
     Reason reason =
         y.held.value_or(by_load ? *y.load_reason : y.throughput_reason.value_or(Reason::no_change));
     // At the minimum, the end of the window changes nothing.
     if (y.minimum == count && y.load_desired && *y.load_desired < count) reason = Reason::minimum_applied;
     const std::string out = "Keeping " + pluralized(count.count(), "replica");
+    const bool nothing_to_do = reason == Reason::no_fpm_data || reason == Reason::no_change;
+    if (count == Replicas{0} && nothing_to_do && !context.wakes_on.empty())
+        return out + idle_sentence(context);
     if (reason == Reason::no_change && y.stages && y.load_desired == Replicas{0} && count > Replicas{0})
         return out + ": a scale to zero needs policy.idle_windows without requests.";
     if (reason == Reason::no_change) return out + ": no change is needed.";
@@ -414,7 +426,7 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
         if (blocks(hold, role, *y))
             out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
     }
-    out += out.empty() ? unchanged_sentence(role, *y, count, context.now) : end_of_wait(*y, {}, context.now);
+    out += out.empty() ? unchanged_sentence(role, *y, count, context) : end_of_wait(*y, {}, context.now);
     return y->stages ? out + baselines_conclusion(y->stages->baselines, context.now) : out;
 }
 

@@ -22,6 +22,8 @@ class JsonWriter;
 struct ExplanationContext {
     bool advisory = false;
     std::optional<TimePoint> now;
+    std::string wakes_on{};              // the series that would wake a fleet at zero; empty if none would
+    std::optional<Seconds> quiet_for{};  // since they last showed a request
 };
 
 // The result of the tick or the holds that prevent one: "Keeping 3 replicas, because ... (reason)."
