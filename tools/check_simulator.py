@@ -16,7 +16,7 @@ from dynamo_replay.results import Result, Run, load, save
 from dynamo_replay.runner import Runner
 from dynamo_replay.scenarios import SCENARIOS, replicas
 from dynamo_replay.workloads import Failure
-from dynamo_rig.installation import Unavailable
+from base_rig.installation import Unavailable
 
 ROOT = Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/benchmarks/simulator.md"

@@ -16,7 +16,7 @@ from dynamo_replay.results import Results, load, save
 from dynamo_replay.runner import Runner, runs_of, search_equal
 from dynamo_replay.scenarios import PLANNERS, SCENARIOS
 from dynamo_replay.workloads import Failure
-from dynamo_rig.installation import Unavailable
+from base_rig.installation import Unavailable
 
 ROOT = Path(__file__).resolve().parents[1]
 PUBLISHED = (ROOT / report.PAGE).with_suffix(".jsonl")

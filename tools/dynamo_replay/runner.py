@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from dynamo_rig.installation import install
-from dynamo_rig.isolation import map_isolated
+from base_rig.installation import install
+from base_rig.isolation import map_isolated
 
 from .results import Result, Results, Run, with_attainment
 from .scenarios import DYNAMO_VERSION, SCENARIOS
@@ -72,7 +72,7 @@ class Runner:
         return result.scenario in self.inputs and (result.inputs != self.inputs[result.scenario] or other_program)
 
     def measure(self, runs: list[Run], jobs: int) -> Iterator[Result]:
-        python = install(DYNAMO_VERSION).python
+        python = install("dynamo", DYNAMO_VERSION).python
         yield from map_isolated(self._replay, [(python, run) for run in runs], jobs)
 
     def _replay(self, job: tuple[Path, Run]) -> Result:

@@ -5,9 +5,9 @@ import threading
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from .installation import Installation
-from .processes import Process, Processes
-from .servers import MODEL
+from base_rig.installation import Installation
+from base_rig.load import MODEL
+from base_rig.processes import Process, Processes
 
 KV_BLOCKS = 1024
 BLOCK_SIZE = 64
@@ -30,7 +30,7 @@ class Fleet:
         self.roles = ("prefill", "decode") if disaggregated else ("decode",)
         self.startup_s = 5.0
         self._processes = processes
-        self._command = [dynamo.python, "-m", "dynamo.mocker", "--model-path", dynamo.tokenizer, "--model-name", MODEL,
+        self._command = [dynamo.python, "-m", "dynamo.mocker", "--model-path", dynamo.prefix / "tokenizer", "--model-name", MODEL,
                          *ENGINE_FLAGS, *flags]
         self._environment = environment
         self._ports = itertools.count(8100)

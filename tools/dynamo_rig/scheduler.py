@@ -4,25 +4,15 @@ import json
 import threading
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
 from pathlib import Path
 
+from base_rig.deployment import Decision
+from base_rig.processes import Processes
+
 from .fleet import Fleet
-from .processes import Processes
 from .servers import NAMESPACE
 
 MAX_REPLICAS = 8
-
-
-@dataclass(frozen=True)
-class Decision:
-    id: int
-    prefill: int  # -1 means unset
-    decode: int
-    read_at: float
-
-    def __repr__(self) -> str:
-        return f"#{self.id}:" + (f"{self.prefill}P" if self.prefill >= 0 else "") + (f"{self.decode}D" if self.decode >= 0 else "")
 
 
 class Scheduler:

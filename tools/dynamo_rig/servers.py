@@ -4,14 +4,14 @@ import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from .probe import get, require
-from .processes import Process, Processes
+from base_rig.load import ENTRY_PORT
+from base_rig.probe import get, require
+from base_rig.processes import Process, Processes
 
 ETCD_PORT = 2379
-FRONTEND_PORT = 8000
+FRONTEND_PORT = ENTRY_PORT
 PROMETHEUS_PORT = 9090
 NAMESPACE = "dynamo"
-MODEL = "smol"
 
 KV_ROUTER = ("--router-mode", "kv")
 # With these flags, the frontend keeps an overload away from the engines.

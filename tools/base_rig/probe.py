@@ -5,17 +5,23 @@ from collections.abc import Callable
 from http.client import HTTPConnection, HTTPException
 
 
-def get(port: int, path: str) -> str:
-    """Returns the page, or an empty string if there is no good answer."""
+def call(method: str, port: int, path: str, body: str | None = None) -> tuple[int, str]:
+    """Returns the status and the text of the answer. The status is 0 if there is none."""
     connection = HTTPConnection("127.0.0.1", port, timeout=30)
     try:
-        connection.request("GET", path)
+        connection.request(method, path, body, {"Content-Type": "application/json"} if body else {})
         response = connection.getresponse()
-        return response.read().decode() if response.status == 200 else ""
-    except (OSError, HTTPException):
-        return ""
+        return response.status, response.read().decode()
+    except (OSError, HTTPException) as error:
+        return 0, str(error)
     finally:
         connection.close()
+
+
+def get(port: int, path: str) -> str:
+    """Returns the page, or an empty string if there is no good answer."""
+    status, text = call("GET", port, path)
+    return text if status == 200 else ""
 
 
 def wait_for(condition: Callable[[], object], limit_s: float) -> bool:

@@ -1,8 +1,10 @@
 """A streaming client with Poisson arrivals that measures TTFT and ITL."""
 
+import itertools
 import json
 import math
 import random
+import re
 import statistics
 import threading
 import time
@@ -12,27 +14,38 @@ from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 
 from .probe import wait_for
-from .servers import FRONTEND_PORT, MODEL
 
+ENTRY_PORT = 8000  # of the frontend or router
+MODEL = "smol"
+VOCABULARY = 40000
 TTFT_MS = 2000
 ITL_MS = 200
 REQUEST_LIMIT_S = 120
 MAX_IN_FLIGHT = 300
 POLL_S = 0.25
+OTHER_SAMPLE = re.compile(rb'"index":[1-9]')
 
 
 @dataclass(frozen=True)
 class Shape:
     isl: int = 1000
     osl: int = 50
-    shared_prefix: int = 0
-    spread: float = 0  # Lengths are uniform within this share of their mean.
+    shared_prefix: int = 0  # part of the ISL
+    spread: float = 0  # The OSL and the rest of the ISL are uniform within this share of their mean.
+    samples: int = 1  # The client times the first one.
+    patience_s: float = REQUEST_LIMIT_S  # The client leaves if its first token takes longer.
+
+    def draw(self, source: random.Random) -> tuple[int, int]:
+        """The ISL without the shared prefix, and the OSL."""
+        own, osl = (round(mean * source.uniform(1 - self.spread, 1 + self.spread)) for mean in (self.isl - self.shared_prefix, self.osl))
+        return own, osl
 
 
 @dataclass
 class Request:
     sent: float
-    status: int | None = None  # None while in flight, 0 if the stream broke
+    osl: int
+    status: int | None = None  # None while in flight, 0 if the stream broke or the client left
     ttft_ms: float = math.inf
     itl_ms: float = math.inf  # the mean, so far
     ended: float = math.inf
@@ -42,10 +55,11 @@ class Request:
 class Summary:
     requests: list[Request]
     ttft_target_ms: float
+    itl_target_ms: float
 
     @property
     def attainment(self) -> float:
-        in_time = [r.status in (200, None) and r.ttft_ms <= self.ttft_target_ms and r.itl_ms <= ITL_MS for r in self.requests]
+        in_time = [r.status in (200, None) and r.ttft_ms <= self.ttft_target_ms and r.itl_ms <= self.itl_target_ms for r in self.requests]
         return sum(in_time) / max(1, len(in_time))
 
     def mean(self, field: str) -> float:
@@ -60,9 +74,10 @@ class Summary:
 
 
 class Load:
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, ttft_target_ms: float = TTFT_MS, itl_target_ms: float = ITL_MS) -> None:
         self.requests: list[Request] = []
-        self.ttft_target_ms: float = TTFT_MS
+        self.ttft_target_ms = ttft_target_ms
+        self.itl_target_ms = itl_target_ms
         self._random = random.Random(seed)
 
     def run(self, rate: float, seconds: float, shape: Shape = Shape(), *, even: bool = False) -> None:
@@ -75,16 +90,17 @@ class Load:
         due = time.monotonic()
         end = due + limit_s
         while True:
-            due += 1 / rate if even else self._random.expovariate(rate)
+            due += math.inf if rate == 0 else 1 / rate if even else self._random.expovariate(rate)
             while (left := min(due, end) - time.monotonic()) > 0:
                 time.sleep(min(left, POLL_S))
                 if condition():
                     return True
             if due >= end:
                 return False
-            request = Request(time.monotonic())
+            prompt, osl = self._draw(shape)
+            request = Request(time.monotonic(), osl)
             if sum(other.status is None for other in self.requests) < MAX_IN_FLIGHT:
-                threading.Thread(target=send, args=(request, *self._draw(shape)), daemon=True).start()
+                threading.Thread(target=send, args=(request, prompt, shape), daemon=True).start()
             else:
                 request.status, request.ended = 0, request.sent
             self.requests.append(request)
@@ -94,13 +110,16 @@ class Load:
         wait_for(lambda: all(request.status is not None for request in self.requests), REQUEST_LIMIT_S)
 
     def _draw(self, shape: Shape) -> tuple[list[int], int]:
-        isl, osl = (round(mean * self._random.uniform(1 - shape.spread, 1 + shape.spread)) for mean in (shape.isl, shape.osl))
-        return [100] * shape.shared_prefix + self._random.choices(range(200, 40000), k=isl - shape.shared_prefix), osl
+        own, osl = shape.draw(self._random)
+        return [100] * shape.shared_prefix + self._random.choices(range(200, VOCABULARY), k=own), osl
+
+    def sent(self, start: float, end: float = math.inf) -> Summary:
+        return self.summary([request for request in self.requests if start <= request.sent < end])
 
     def recent(self, seconds: float, settle_s: float = 12) -> Summary:
         """The requests of a window that ended settle_s ago, so that a request in time has finished."""
         end = time.monotonic() - settle_s
-        return self.summary([request for request in self.requests if end - seconds <= request.sent < end])
+        return self.sent(end - seconds, end)
 
     def counted(self, start: float, end: float) -> Summary:
         """The requests that got their first token, failed or became overdue in that time. Dynaplan's window counts the same way."""
@@ -108,16 +127,24 @@ class Load:
                              if start < min(request.sent + min(request.ttft_ms, self.ttft_target_ms) / 1000, request.ended) <= end])
 
     def summary(self, requests: list[Request]) -> Summary:
-        return Summary(requests, self.ttft_target_ms)
+        return Summary(requests, self.ttft_target_ms, self.itl_target_ms)
 
 
-def send(request: Request, prompt: list[int], osl: int) -> None:
-    body = {"model": MODEL, "prompt": prompt, "max_tokens": osl, "ignore_eos": True, "stream": True}
-    connection = HTTPConnection("127.0.0.1", FRONTEND_PORT, timeout=REQUEST_LIMIT_S)
+def send(request: Request, prompt: list[int], shape: Shape) -> None:
+    body = {"model": MODEL, "prompt": prompt, "max_tokens": request.osl, "ignore_eos": True, "stream": True}
+    if shape.samples > 1:
+        body["n"] = shape.samples
+    connection = HTTPConnection("127.0.0.1", ENTRY_PORT, timeout=shape.patience_s)
     try:
         connection.request("POST", "/v1/completions", json.dumps(body), {"Content-Type": "application/json"})
-        response = connection.getresponse()
-        request.status = read_stream(request, response, osl) if response.status == 200 else response.status
+        socket = connection.sock
+        with connection.getresponse() as response:
+            if response.status == 200:
+                first = response.readline()
+                socket.settimeout(REQUEST_LIMIT_S)
+                request.status = read_stream(request, itertools.chain([first], response))
+            else:
+                request.status = response.status
     except (OSError, HTTPException):
         request.status = 0
     finally:
@@ -125,18 +152,18 @@ def send(request: Request, prompt: list[int], osl: int) -> None:
         connection.close()
 
 
-def read_stream(request: Request, lines: Iterable[bytes], osl: int) -> int:
+def read_stream(request: Request, lines: Iterable[bytes]) -> int:
     """Returns 200 if the stream was complete, and otherwise 0."""
     status = tokens = 0
     for line in lines:
         elapsed_ms = (time.monotonic() - request.sent) * 1000
         if elapsed_ms > REQUEST_LIMIT_S * 1000:
             return 0
-        if status or b'"choices"' not in line:
+        if status or b'"choices"' not in line or OTHER_SAMPLE.search(line):
             continue
         tokens += 1
         if b'"finish_reason":"length"' in line:
-            status, tokens = 200, osl
+            status, tokens = 200, request.osl
         request.ttft_ms = min(request.ttft_ms, elapsed_ms)
         request.itl_ms = (elapsed_ms - request.ttft_ms) / max(1, tokens - 1)
     return status

@@ -1,4 +1,4 @@
-"""Network namespaces that have only a loopback interface. Dynamo listens on all addresses, and the rig uses fixed ports."""
+"""Network namespaces that have only a loopback interface. Dynamo and vLLM listen on all addresses, and the rigs use fixed ports."""
 
 import ctypes
 import fcntl
@@ -37,7 +37,7 @@ def enter_network_namespace() -> None:
         with socket.socket() as control:
             fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
     except OSError as error:
-        raise Unavailable(f"cannot create a network namespace for Dynamo ({error.strerror}): "
+        raise Unavailable(f"cannot create a network namespace ({error.strerror}): "
                           "allow unprivileged user namespaces, or run with CAP_SYS_ADMIN") from error
 
 

@@ -1,5 +1,6 @@
 """The attainment that Dynaplan measured, against the client's over the same window."""
 
+import math
 import statistics
 import time
 from collections.abc import Sequence
@@ -17,6 +18,8 @@ class Statement:
     at: float
     window_s: float
     attainment: float
+    ttft_ms: float
+    itl_ms: float
 
     def client(self, load: Load) -> Summary:
         return load.counted(self.at - self.window_s, self.at)
@@ -37,7 +40,8 @@ class Statements:
             return
         self._measured, self.current = measured, None
         if measured and measured.get("attainment") is not None:
-            self.current = Statement(time.monotonic(), measured["window_s"], measured["attainment"])
+            self.current = Statement(time.monotonic(), measured["window_s"], measured["attainment"],
+                                     measured.get("ttft_ms", math.nan), measured.get("itl_ms", math.nan))
             self.all.append(self.current)
 
 

@@ -1,4 +1,4 @@
-"""A version of Dynamo, as tools/setup installs it."""
+"""Environments that tools/setup installs."""
 
 import os
 import shutil
@@ -11,7 +11,7 @@ SEARCH_PATH = os.pathsep.join([os.environ.get("PATH", os.defpath), "/usr/sbin"])
 
 
 class Unavailable(Exception):
-    """This machine cannot run Dynamo. The message gives the reason and the remedy."""
+    """This machine cannot run the rig. The message gives the reason and the remedy."""
 
 
 @dataclass(frozen=True)
@@ -23,10 +23,6 @@ class Installation:
         return self.prefix / "bin/python"
 
     @property
-    def tokenizer(self) -> Path:
-        return self.prefix / "tokenizer"
-
-    @property
     def version(self) -> str:
         return self.prefix.name.split("-")[1]
 
@@ -34,12 +30,12 @@ class Installation:
         return [int(part) for part in self.version.split(".")] < [major, minor]
 
 
-def install(version: str | None = None) -> Installation:
-    """Installs that version, or the default one, unless it is there. Call this before leaving the machine's network."""
-    setup = Path(__file__).resolve().parents[1] / "setup"
-    result = subprocess.run([setup, "--dynamo", *([version] if version else [])], stdout=subprocess.PIPE, text=True, check=False)
+def install(product: str, version: str | None = None) -> Installation:
+    """Installs that version of `dynamo` or `vllm`, or the default one, unless it is there. This needs the machine's network."""
+    command = [str(Path(__file__).resolve().parents[1] / "setup"), f"--{product}", *([version] if version else [])]
+    result = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     if result.returncode:
-        raise Unavailable("tools/setup --dynamo failed; see its message above")
+        raise Unavailable(f"tools/setup --{product} failed; see its message above")
     return Installation(Path(result.stdout.strip()).absolute())
 
 
