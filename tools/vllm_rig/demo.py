@@ -1,0 +1,31 @@
+"""What tools/demo --vllm runs: Dynaplan takes vLLM replicas behind vllm-router from zero up, and back to zero."""
+
+import sys
+
+from base_rig.demo import Demo, Outcome, main
+from base_rig.load import Shape
+from base_rig.probe import require
+
+from .deployment import FROM_ZERO, ITL_MS, TTFT_MS, Deployment
+from .device import Device
+from .engine import Engine
+
+# Requests per second, and seconds.
+STEPS = ((1.0, 50), (2.0, 60), (3.6, 60), (5.2, 60), (1.0, 40), (0, 30))
+SHAPE = Shape(isl=2400, osl=20, shared_prefix=2000, spread=0.5)
+ENGINE = Engine(device=Device(context_token_ms=0.0002))
+
+
+def run(deployment: Deployment) -> Outcome:
+    print("1. Starting vllm-router without a replica, and importing vLLM. A plug-in that waits for each batch replaces the GPU.")
+    deployment.start_vllm(0, ENGINE)
+    print(f"2. Starting Dynaplan and a scheduler. The targets are a TTFT of {TTFT_MS} ms and an ITL of {ITL_MS} ms.")
+    deployment.start_dynaplan(scale_down_window_s=30, **FROM_ZERO)
+    require("Dynaplan to read the router", lambda: deployment.planner.state()["gateway"]["state"] == "ok")
+    print(f"3. The load rises, falls and stops within about 5 minutes. Prompts share {SHAPE.shared_prefix} tokens.\n"
+          "   One replica carries about 2 requests/s. The router refuses requests until the first replica is ready.")
+    return Demo(deployment, SHAPE).run(STEPS, lambda sizes: sizes[-1] == 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main("vLLM", Deployment, run))

@@ -1,0 +1,100 @@
+"""vLLM replicas behind vllm-router, and the target file that lists them. A replica is named by its port."""
+
+import dataclasses
+import json
+import os
+import signal
+import tempfile
+from pathlib import Path
+from urllib.parse import quote
+
+from base_rig.installation import Installation
+from base_rig.load import ENTRY_PORT, MODEL
+from base_rig.probe import call, get, require
+from base_rig.processes import Processes
+
+from .engine import Engine, write_model
+
+FIRST_PORT = 8100
+ROUTER_METRICS_PORT = 29000
+TARGET_FILE = "targets.txt"
+HERE = Path(__file__).resolve().parent
+ENVIRONMENT = {
+    "VLLM_NO_USAGE_STATS": "1", "DO_NOT_TRACK": "1", "HF_HUB_OFFLINE": "1", "VLLM_HOST_IP": "127.0.0.1", "NO_COLOR": "1",
+    "VLLM_WORKER_MULTIPROC_METHOD": "fork", "OMP_NUM_THREADS": "1", "TOKENIZERS_PARALLELISM": "false",
+    "VLLM_SERVER_DEV_MODE": "1",  # for /pause and /sleep
+}
+
+
+def url(port: int) -> str:
+    return f"http://127.0.0.1:{port}"
+
+
+class Fleet:
+    def __init__(self, processes: Processes, vllm: Installation, engine: Engine) -> None:
+        self.routed: set[int] = set()
+        self._folder = processes.folder
+        self._engine = engine
+        self._groups: dict[int, int] = {}
+        self._listed: set[int] = set()
+        self._sockets = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # The folder's path may be too long for them.
+        write_model(self._folder / MODEL)
+        self._write_targets()
+        self._nursery = processes.start("nursery", [vllm.python, "-m", "vllm_rig.nursery", MODEL], {
+            "PYTHONPATH": os.pathsep.join([str(HERE.parent), str(HERE / "plugin")]), "TMPDIR": self._sockets.name,
+            "VLLM_USE_V2_MODEL_RUNNER": "0" if vllm.is_before(0, 33) else "1",  # The scheduler then works as it does for a GPU.
+            "VLLM_CACHE_ROOT": str(vllm.prefix / "cache"), "TIMED_GPU": json.dumps(dataclasses.asdict(engine.device))}, piped=True)
+        processes.start("router", [vllm.python, "-m", "vllm_router.launch_router", "--host", "127.0.0.1", "--port", ENTRY_PORT,
+                                   "--prometheus-host", "127.0.0.1", "--prometheus-port", ROUTER_METRICS_PORT,
+                                   "--policy", "round_robin", "--log-level", "warning"])
+        require("vllm-router", lambda: get(ENTRY_PORT, "/liveness"))
+        self._read_answer()
+
+    def launch(self, port: int) -> None:
+        print(json.dumps([self._engine.arguments(port), f"vllm-{port}.log"]), file=self._nursery.stdin, flush=True)
+        self._groups[port] = int(self._read_answer())
+
+    def is_healthy(self, port: int) -> bool:
+        if Path(f"/proc/{self._groups[port]}/stat").read_text().rpartition(")")[2].split()[0] == "Z":
+            raise ChildProcessError(f"vLLM exited; see vllm-{port}.log")
+        return call("GET", port, "/health")[0] == 200
+
+    def admit(self, port: int) -> None:
+        """Lists a healthy replica for Dynaplan, and routes requests to it."""
+        self._ask_router("POST", "/workers", json.dumps({"url": url(port)}))
+        self.routed.add(port)
+        self._listed.add(port)
+        self._write_targets()
+
+    def cordon(self, port: int) -> None:
+        """The replica gets no new requests, and stays listed."""
+        self._ask_router("DELETE", "/workers/" + quote(url(port), safe=""))
+        self.routed.remove(port)
+
+    def kill(self, port: int) -> None:
+        os.killpg(self._groups.pop(port), signal.SIGKILL)
+
+    def remove(self, port: int) -> None:
+        self._listed.discard(port)
+        self._write_targets()
+        self.kill(port)
+
+    def close(self) -> None:
+        self._nursery.communicate()  # closes its stdin
+        self._sockets.cleanup()
+
+    def _read_answer(self) -> str:
+        assert self._nursery.stdout
+        if not (answer := self._nursery.stdout.readline()):
+            raise ChildProcessError("the process that starts vLLM exited; see nursery.log")
+        return str(answer)
+
+    def _ask_router(self, method: str, path: str, body: str | None = None) -> None:
+        status, text = call(method, ENTRY_PORT, path, body)
+        if status != 200:
+            raise ChildProcessError(f"vllm-router answered {method} {path} with {status}: {text}")
+
+    def _write_targets(self) -> None:
+        draft = self._folder / "targets.new"
+        draft.write_text(json.dumps([url(port) for port in sorted(self._listed)]))
+        draft.rename(self._folder / TARGET_FILE)
