@@ -62,7 +62,7 @@ test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
 foreach name : ['serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
-    'frontend_program_test', 'gateway_program_test', 'proxy_program_test', 'schedule_program_test', 'secrets_program_test',
+    'frontend_program_test', 'gateway_program_test', 'worker_list_test', 'proxy_program_test', 'schedule_program_test', 'secrets_program_test',
     'examples_test', 'attached_test', 'scrape_program_test', 'traffic_program_test', 'control_program_test', 'monitoring_test',
     'watch_program_test', 'scale_requests_test', 'deployments_program_test', 'dynamo_config_test',
     'listeners_program_test', 'reconfiguration_program_test', 'decision_log_test', 'explain_program_test', 'drain_program_test']

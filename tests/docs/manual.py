@@ -26,6 +26,7 @@ TESTED_BY = {
     "docs/guides/vllm.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/examples/nats-and-etcd/": "tests/program/examples_test.py",
     "docs/examples/llama_cpp/": "tests/integration/llama/loop_test.py",
+    "docs/examples/router-scheduler/": "tests/integration/routers/routers.py",
     "docs/examples/shell-scheduler/": "tests/program/examples_test.py",
 }
 # These build, test or benchmark the repository, so a quick test cannot run them. The files and targets that they name must exist.

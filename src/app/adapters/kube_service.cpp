@@ -29,9 +29,13 @@ Result<std::shared_ptr<void>> watch_service(boost::asio::io_context& io, const A
     if (!access) return tl::unexpected{access.error()};
     auto client = net::KubeClient::create(io, *access, kube_client_options(config.kubernetes));
     if (!client) return failure("kubernetes: " + client.error().message);
-    discovery::EndpointSlices::Options options{
-        kube_namespace(config, *access), entry.service.value_or(""), entry.port, entry.role, random_part,
-        entry.path.value_or("/metrics")};
+    discovery::EndpointSlices::Options options{kube_namespace(config, *access),
+                                               entry.service.value_or(""),
+                                               entry.port,
+                                               entry.role,
+                                               random_part,
+                                               entry.path.value_or("/metrics"),
+                                               entry.pods_per_replica.value_or(1)};
     return std::shared_ptr<void>{
         std::make_shared<ServiceWatch>(io, std::move(*client), std::move(options), std::move(on_targets))};
 }

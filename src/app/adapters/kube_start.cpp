@@ -120,6 +120,28 @@ std::string missing_power_cap(const wire::GraphPool& pool) {
            (pool.power_annotation ? " (it is '" + *pool.power_annotation + "')" : "");
 }
 
+void read_limits(const AppConfig& c, const wire::GraphPool& pool, Role role, DeploymentFacts& facts,
+                 DeploymentRead& read) {
+    const auto take = [&](const char* name, std::optional<std::int64_t> Capabilities::*member,
+                          const wire::ArgumentLimit& limit) {
+        const std::string setting = "capabilities." + std::string{to_string(role)} + '.' + name;
+        const std::optional<std::int64_t> configured = c.planner.capabilities[role].*member;
+        facts.capabilities[role].*member = limit.value;
+        if (limit.value && limit.value != configured) {
+            const std::string found =
+                pool.name + ": " + name + " is " + std::to_string(*limit.value) + ", from " + limit.origin;
+            if (!configured) return read.notes.push_back(found);
+            read.remarks.push_back(found + ", but " + setting + " overrides it with " +
+                                   std::to_string(*configured) + "; remove that setting");
+        } else if (!configured && !limit.origin.empty()) {
+            read.remarks.push_back(pool.name + ": " + name + " is unknown, because " + limit.origin +
+                                   "; it is learned, unless you set " + setting);
+        }
+    };
+    take("max_num_seqs", &Capabilities::max_num_seqs, pool.limits.max_num_seqs);
+    take("max_num_batched_tokens", &Capabilities::max_num_batched_tokens, pool.limits.max_num_batched_tokens);
+}
+
 void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, DeploymentFacts& facts,
                DeploymentRead& read) {
     const wire::WantedPools wanted = wanted_pools(c, facts.era);
@@ -142,6 +164,7 @@ void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, De
                                " from the configuration");
     }
     if (c.planner.enable_power_awareness && !cost.watts) read.problems.push_back(missing_power_cap(pool));
+    read_limits(c, pool, role, facts, read);
     facts.components[role] = pool.runtime_component;
     if (const auto place = wire::endpoint_of_arguments(pool))
         facts.components[role] = pool.runtime_component.value_or(place->component) + '/' + place->endpoint;
@@ -350,6 +373,7 @@ int read_deployments(LoadedDeployments& loaded, const Environment& environment,
         const std::string who = one.share ? one.share->name + ": " : "";
         DeploymentRead read = read_deployment(one, environment);
         for (const std::string& remark : read.remarks) spdlog::warn("{}kubernetes: {}", who, remark);
+        for (const std::string& note : read.notes) spdlog::info("{}kubernetes: {}", who, note);
         if (read.facts) {
             read.facts->give_to(one);
             read.problems = one.problems;

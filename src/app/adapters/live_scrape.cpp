@@ -9,6 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/kube_service.hpp"
+#include "app/adapters/router_workers.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "app/adapters/watched_file.hpp"
@@ -44,8 +45,15 @@ traffic::ScrapeFleetOptions scrape_fleet_options(const AppConfig& config) {
 
 traffic::TargetOrigin target_origin(const ScrapeEntry& entry) {
     if (entry.url) return traffic::TargetOrigin::url;
-    return entry.file ? traffic::TargetOrigin::file : traffic::TargetOrigin::service;
+    return entry.service ? traffic::TargetOrigin::service : traffic::TargetOrigin::file;
 }
+
+// Whoever can register a worker with a router chooses the addresses in its list.
+bool gets_scrape_token(const ScrapeEntry& entry) {
+    return !entry.workers || entry.trust_workers.value_or(false);
+}
+
+Seconds scrape_clock() { return std::chrono::steady_clock::now().time_since_epoch(); }
 
 class ScrapedEngines final : public LiveSources {
 public:
@@ -62,6 +70,8 @@ public:
         options_ = std::move(*options);
         options_.interval = std::chrono::round<std::chrono::milliseconds>(c.interval);
         options_.timeout = std::chrono::round<std::chrono::milliseconds>(c.timeout);
+        options_without_token_ = options_;
+        options_without_token_.token = nullptr;
         for (List& list : lists_) {
             if (const auto opened = open_list(list); !opened)
                 return failure("scrape.targets: " + opened.error().message);
@@ -100,7 +110,8 @@ private:
     struct Scraped {
         port::ScrapeTarget target;
         traffic::TargetOrigin origin{};
-        std::unique_ptr<traffic::ScrapeLoop> loop{};
+        bool gets_token = true;
+        std::vector<std::unique_ptr<traffic::ScrapeLoop>> loops{};  // one for each page
     };
 
     Result<void> open_list(List& list) {
@@ -110,10 +121,13 @@ private:
                     take_list(list, file_targets(path, content, list.content));
                     if (list.error.empty()) list.content = *content;
                 }));
-        } else if (list.entry.service) {
-            auto watch =
-                watch_service(io_, config_, list.entry,
-                              [this, &list](const Result<Targets>& targets) { take_list(list, targets); });
+        } else if (!list.entry.url) {
+            const auto take = [this, &list](const Result<Targets>& targets) { take_list(list, targets); };
+            const auto has_drained = [this](const std::string& id) {
+                return fleet_.has_drained(id, scrape_clock());
+            };
+            auto watch = list.entry.service ? watch_service(io_, config_, list.entry, take)
+                                            : watch_workers(io_, config_, list.entry, has_drained, take);
             if (!watch) return tl::unexpected{watch.error()};
             watches_.push_back(std::move(*watch));
         } else {
@@ -127,9 +141,14 @@ private:
 
     void take_list(List& list, const Result<Targets>& targets) {
         if (!targets) return reject_list(list, targets.error().message);
-        const std::string name = list.entry.file.value_or("Service " + list.entry.service.value_or(""));
-        std::size_t total = targets->size();
-        for (const List& other : lists_) total += &other == &list ? 0 : other.targets.size();
+        const std::string name = list.entry.service
+                                     ? "Service " + *list.entry.service
+                                     : list.entry.file.value_or(list.entry.workers.value_or(""));
+        std::size_t total = 0;
+        for (const List& other : lists_) {
+            for (const port::ScrapeTarget& target : &other == &list ? *targets : other.targets)
+                total += 1 + target.more_urls.size();
+        }
         if (total > max_scrape_targets)
             return reject_list(list, name + ": " + std::to_string(total) +
                                          " targets in total exceed the limit of " +
@@ -178,7 +197,9 @@ private:
                                      std::string{to_string(*target.role)});
                 } else if (target.state == port::PodState::ready && !urls.insert(target.url).second) {
                     skip(target, "it repeats an earlier target");
-                } else if (merged.emplace(target.worker_id, Scraped{target, target_origin(list.entry)})
+                } else if (merged
+                               .emplace(target.worker_id, Scraped{target, target_origin(list.entry),
+                                                                  gets_scrape_token(list.entry)})
                                .first->second.target.url != target.url) {
                     skip_engine(target,
                                 "another target has the ID " + target.worker_id + "; set a unique worker_id");
@@ -195,6 +216,8 @@ private:
         std::erase_if(scraped_, [&](const auto& entry) {
             const auto found = wanted.find(entry.first);
             if (found != wanted.end() && found->second.target.url == entry.second.target.url &&
+                found->second.target.more_urls == entry.second.target.more_urls &&
+                found->second.gets_token == entry.second.gets_token &&
                 found->second.target.role == entry.second.target.role)
                 return false;
             fleet_.remove(entry.first);
@@ -215,13 +238,16 @@ private:
 
     void start(Scraped engine) {
         const std::string id = engine.target.worker_id;
-        auto loop = traffic::ScrapeLoop::open(
-            io_, engine.target.url, options_,
-            [this, id](traffic::ScrapeResult result, const std::string& text) {
-                return fleet_.take(id, result, text, std::chrono::steady_clock::now().time_since_epoch());
-            });
-        if (!loop) return skip_engine(engine.target, loop.error().message + "; correct the target");
-        engine.loop = std::move(*loop);
+        for (std::size_t page = 0; page <= engine.target.more_urls.size(); ++page) {
+            auto loop = traffic::ScrapeLoop::open(
+                io_, page == 0 ? engine.target.url : engine.target.more_urls[page - 1],
+                engine.gets_token ? options_ : options_without_token_,
+                [this, id, page](traffic::ScrapeResult result, const std::string& text) {
+                    return fleet_.take(id, result, text, scrape_clock(), page);
+                });
+            if (!loop) return skip_engine(engine.target, loop.error().message + "; correct the target");
+            engine.loops.push_back(std::move(*loop));
+        }
         fleet_.add(engine.target, engine.origin);
         scraped_.emplace(id, std::move(engine));
     }
@@ -229,6 +255,7 @@ private:
     boost::asio::io_context& io_;
     const AppConfig& config_;
     traffic::ScrapeLoopOptions options_;
+    traffic::ScrapeLoopOptions options_without_token_;
     traffic::ScrapeFleet fleet_;
     std::vector<List> lists_;  // never resized: the watches refer to its elements
     std::map<std::string, Scraped> scraped_;

@@ -7,10 +7,13 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
+#include "app/adapters/router_workers.hpp"
 #include "app/adapters/watched_file.hpp"
 #include "app/config/target_file.hpp"
 #include "core/algorithm_choice.hpp"
 #include "core/text.hpp"
+#include "wire/discovery/worker_list.hpp"
+#include "wire/kube/endpoint_slice.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -42,6 +45,8 @@ Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
                                                      const Result<std::string>& content,
                                                      const std::string& previous) {
     if (!content) return tl::unexpected{content.error()};
+    if (wire::is_worker_list(*content))
+        return failure(path + ": this is a router's list of workers; give its URL as {workers: URL} instead");
     const auto lines = parse_target_file(*content);
     if (!lines) return failure(path + ":" + lines.error().message);
     const auto at_line = [&](auto line, const std::string& message) {
@@ -75,6 +80,10 @@ std::vector<std::string> scrape_problems(const AppConfig& config) {
         if (entry.role && !has_role(planner.mode, *entry.role))
             problems.push_back(place + "mode " + std::string{to_string(planner.mode)} + " has no role " +
                                std::string{to_string(*entry.role)});
+        if (const auto url = workers_url(entry.workers.value_or("")); entry.workers && !url)
+            problems.push_back(place + url.error().message);
+        if (const auto ports = wire::port_range(entry.port.value_or("")); !ports)
+            problems.push_back(place + ports.error().message);
         if (!entry.url) continue;
         if (const auto target = fixed_target(entry); !target) {
             problems.push_back(place + target.error().message);

@@ -379,7 +379,8 @@ std::span<const ListField> list_fields() {
          .endpoints = &list_at<&C::bus, &BusConfig::endpoints>},
         {.path = "scrape.targets",
          .help = "Inference servers whose metrics replace the bus and discovery. Each entry "
-                 "is a URL, {url, worker_id}, {file} or {service, port, path}, and can have a role. See "
+                 "is a URL, {url, worker_id}, {file}, {service, port, path, pods_per_replica} or "
+                 "{workers, token_file, trust_workers}, and can have a role. See "
                  "docs/guides/engines.md.",
          .targets = &list_at<&C::scrape, &ScrapeConfig::targets>},
         {.path = "schedules",

@@ -88,8 +88,14 @@ EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&);
 // Also completes the URL.
 Result<void> check_target(ScrapeEntry& entry, bool complete) {
     if (!complete) return {};
-    if ((entry.url ? 1 : 0) + (entry.file ? 1 : 0) + (entry.service ? 1 : 0) != 1)
-        return failure("must have exactly one of url, file and service");
+    if ((entry.url ? 1 : 0) + (entry.file ? 1 : 0) + (entry.service ? 1 : 0) + (entry.workers ? 1 : 0) != 1)
+        return failure("must have exactly one of url, file, service and workers");
+    if (entry.pods_per_replica && !entry.service)
+        return failure("pods_per_replica applies only to a service");
+    if (entry.pods_per_replica.value_or(1) < 1) return failure("pods_per_replica must be at least 1");
+    if ((entry.token_file || entry.trust_workers) && !entry.workers)
+        return failure(
+            "token_file and trust_workers apply only to workers; for engines, set scrape.token_file");
     if (entry.port && !entry.service) return failure("port applies only to a service");
     if (entry.path && !entry.service) return failure("path applies only to a service; put it in the URL");
     if (entry.path && (!entry.path->starts_with('/') || !target_url("http://pod" + *entry.path)))
@@ -97,6 +103,11 @@ Result<void> check_target(ScrapeEntry& entry, bool complete) {
     if (entry.worker_id && !entry.url) return failure("worker_id applies only to a url");
     for (const auto& field : table_of(std::vector<ScrapeEntry>{}).fields) {
         if (text_of(field.get(entry)).empty()) return failure(field.path() + " must not be empty");
+    }
+    if (entry.workers) {
+        if (entry.workers->find_first_of("@?") != std::string::npos)
+            return failure("workers must not contain credentials or a query; use token_file");
+        return target_url(*entry.workers).map([&entry](const std::string& url) { entry.workers = url; });
     }
     if (!entry.url) return {};
     const auto url = target_url(*entry.url);
@@ -108,11 +119,14 @@ Result<void> check_target(ScrapeEntry& entry, bool complete) {
 EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&) {
     using E = ScrapeEntry;
     return {{.single = true, .expected = "text", .schema = R"({
-                "properties": {"port": {"type": ["string", "integer"]}, "worker_id": {"type": ["string", "integer"]}},
-                "oneOf": [{"required": ["url"]}, {"required": ["file"]}, {"required": ["service"]}]})"},
+                "properties": {"port": {"type": ["string", "integer"]}, "worker_id": {"type": ["string", "integer"]},
+                               "pods_per_replica": {"minimum": 1}},
+                "oneOf": [{"required": ["url"]}, {"required": ["file"]}, {"required": ["service"]}, {"required": ["workers"]}]})"},
             {entry_row<E, &E::url>("url"), entry_row<E, &E::file>("file"),
              entry_row<E, &E::service>("service"), entry_row<E, &E::port>("port"),
-             entry_row<E, &E::path>("path"), entry_row<E, &E::worker_id>("worker_id"), role_row<E>()},
+             entry_row<E, &E::path>("path"), entry_row<E, &E::worker_id>("worker_id"), role_row<E>(),
+             entry_row<E, &E::pods_per_replica>("pods_per_replica"), entry_row<E, &E::workers>("workers"),
+             entry_row<E, &E::token_file>("token_file"), entry_row<E, &E::trust_workers>("trust_workers")},
             check_target};
 }
 
@@ -274,7 +288,7 @@ private:
 
     std::optional<FieldValue> read_value(const Node& item, const std::string& where, const FieldInfo& field) {
         Result<FieldValue> value = FieldValue{text_of(item.scalar)};
-        if (field.type == FieldType::integer) {
+        if (field.type == FieldType::integer || field.type == FieldType::boolean) {
             value = parse_single(field, item);
         } else if (!is_text(item, where)) {
             return std::nullopt;

@@ -67,6 +67,13 @@ void check_scrape_settings(const AppConfig& config, bool has_traffic_source, Gat
     const ScrapeConfig& scrape = config.scrape;
     if (scrape.targets.size() > max_scrape_targets)
         refuse("scrape.targets", "exceeds the limit of " + std::to_string(max_scrape_targets) + " targets");
+    for (const ScrapeEntry& entry : scrape.targets) {
+        if (entry.workers && scrape.token_file && !entry.trust_workers)
+            warn("scrape.token_file", "is not sent to the workers that " + *entry.workers +
+                                          " lists; to send it, give that target trust_workers: true");
+        if (entry.trust_workers.value_or(false) && !scrape.token_file)
+            warn("scrape.targets", "trust_workers has no effect without scrape.token_file");
+    }
     const std::string silent =
         "policy.engine_silent_s (" + text_of(planner.policy.engine_silent.count()) + " s)";
     if (2.0 * scrape.interval > planner.policy.engine_silent)

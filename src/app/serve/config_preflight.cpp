@@ -121,7 +121,14 @@ private:
                 load_credentials({"scrape", config_.scrape.tls_ca, config_.scrape.token_file});
             !loaded)
             refuse(Scope::this_host, loaded.error().message, cannot_open);
-        const auto lacks_role = [](const ScrapeEntry& entry) { return !entry.role && !entry.file; };
+        for (const ScrapeEntry& entry : config_.scrape.targets) {
+            if (const auto loaded = load_credentials({"scrape.targets: workers", {}, entry.token_file});
+                !loaded)
+                refuse(Scope::this_host, loaded.error().message, cannot_open);
+        }
+        const auto lacks_role = [](const ScrapeEntry& entry) {
+            return !entry.role && !entry.file && !entry.workers;
+        };
         if (config_.planner.mode == Mode::disagg && config_.deployment.backend != Backend::sglang &&
             std::ranges::any_of(config_.scrape.targets, lacks_role))
             warn(

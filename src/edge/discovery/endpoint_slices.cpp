@@ -55,9 +55,14 @@ void EndpointSlices::publish() {
     const auto endpoints = wire::service_endpoints(slices_, options_.port);
     if (!endpoints) return fail(endpoints.error().message);
     std::vector<port::ScrapeTarget> targets;
-    for (const wire::ServiceEndpoint& endpoint : *endpoints)
-        targets.push_back({"http://" + endpoint.authority + options_.path, endpoint.name, options_.role,
-                           state_of(endpoint)});
+    const auto url_of = [this](const std::string& authority) {
+        return "http://" + authority + options_.path;
+    };
+    for (const wire::ServiceEndpoint& endpoint : wire::join_groups(*endpoints, options_.pods_per_replica)) {
+        targets.push_back({url_of(endpoint.authority), endpoint.name, options_.role, state_of(endpoint)});
+        for (const std::string& authority : endpoint.more_authorities)
+            targets.back().more_urls.push_back(url_of(authority));
+    }
     if (published_ == targets) return;
     error_.clear();
     published_ = targets;

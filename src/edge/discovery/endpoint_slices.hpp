@@ -25,6 +25,7 @@ public:
         std::optional<Role> role;
         std::function<double()> random;  // in [0, 1), for retry jitter
         std::string path = "/metrics";
+        std::int64_t pods_per_replica = 1;
     };
 
     // Starts at once. The callback comes from the loop, and only when the list or the error has changed.

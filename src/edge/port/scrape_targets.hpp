@@ -1,4 +1,4 @@
-// The engines to scrape, as a list, a file or a Service names them.
+// The engines to scrape, as a list, a file, a Service or a router names them.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,7 @@ struct ScrapeTarget {
     std::string worker_id;  // the pod name on Kubernetes
     std::optional<Role> role{};
     PodState state = PodState::ready;
+    std::vector<std::string> more_urls{};  // the pages of the replica's other ranks
     bool operator==(const ScrapeTarget&) const = default;
 };
 

@@ -1,11 +1,25 @@
 #include "traffic/scrape_fleet.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
+
+#include "wire/discovery/worker_list.hpp"
 
 namespace dynaplan::traffic {
 
 using port::PodState;
+
+namespace {
+
+bool shows_no_request(const wire::EngineScrape& scrape) {
+    const auto is_idle = [](const FpmArrived& report) {
+        return report.totals && report.totals->running == 0.0 && report.fpm.pass.queued == QueuedRequests{};
+    };
+    return std::ranges::count_if(scrape.reports, is_idle) == std::ssize(scrape.ranks);
+}
+
+}  // namespace
 
 ScrapeFleet::ScrapeFleet(ScrapeFleetOptions options, port::EventSink& sink, port::BusCounts& counts)
     : options_{std::move(options)}, sink_{sink}, counts_{counts} {
@@ -46,8 +60,25 @@ void ScrapeFleet::listed(bool complete, bool stale) {
 }
 
 bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const std::string& text,
-                       Seconds now) {
+                       Seconds now, std::size_t page) {
     Engine& engine = engines_.at(worker_id);
+    if (engine.target.more_urls.empty())
+        return settle(engine, result, text, std::array{TimedPage{text, now}}, now);
+    const auto round = engine.round.add(engine.target, page, result, text, now);
+    return round ? settle(engine, round->result, round->error, round->pages, now)
+                 : result == ScrapeResult::ok;
+}
+
+bool ScrapeFleet::has_drained(const std::string& worker_id, Seconds now) const {
+    const auto found = engines_.find(worker_id);
+    return found == engines_.end() || found->second.idle || !counts_.live_targets.contains(worker_id) ||
+           now - found->second.read_at >= gone_after;
+}
+
+bool ScrapeFleet::settle(Engine& engine, ScrapeResult result, const std::string& error,
+                         std::span<const TimedPage> pages, Seconds now) {
+    const std::string& worker_id = engine.target.worker_id;
+    engine.idle = false;
     const std::pair before{engine.health, engine.holds};
     // A hold restarts the scale-down window, so in a large fleet single failures would keep it from elapsing.
     const Seconds grace = options_.engine_silent / 2.0;
@@ -61,9 +92,9 @@ bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const 
         counts_.live_targets.insert(worker_id);
     }
     if (result == ScrapeResult::ok) {
-        read(engine, text, now);
+        read(engine, pages, now);
     } else {
-        fail(engine, result, text, now);
+        fail(engine, result, error, now);
     }
     if (engine.health != Health::unknown) engine.known_at = now;
     const Seconds failing = now - engine.known_at;
@@ -72,17 +103,33 @@ bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const 
     return engine.health == Health::up;
 }
 
-void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
+Result<std::vector<wire::EngineScrape>> ScrapeFleet::parse(Engine& engine, std::span<const TimedPage> pages,
+                                                           Seconds now) const {
     // The work of a long gap would look like a burst.
-    if (!engine.reader || now - engine.read_at > options_.engine_silent) {
+    if (engine.readers.empty() || now - engine.read_at > options_.engine_silent) {
         wire::EngineReaderOptions options = options_.reader;
         options.worker_id = engine.target.worker_id;
         options.role = engine.target.role;
-        engine.reader.emplace(std::move(options));
+        engine.readers.assign(pages.size(), wire::EngineReader{std::move(options)});
         engine.reported_at.clear();
     }
-    auto scrape = engine.reader->read(page, now);
-    if (!scrape) return fail(engine, ScrapeResult::invalid, scrape.error().message, now);
+    std::vector<wire::EngineScrape> scrapes;
+    for (std::size_t i = 0; i < pages.size(); ++i) {
+        auto scrape = engine.readers[i].read(pages[i].text, pages[i].at);
+        if (!scrape && wire::is_worker_list(pages[i].text))
+            return failure("this is a router's list of workers; write the target as {workers: URL}");
+        if (!scrape)
+            return failure((i == 0 ? "" : engine.target.more_urls[i - 1] + ": ") + scrape.error().message);
+        scrapes.push_back(std::move(*scrape));
+    }
+    join_pages(scrapes);
+    return scrapes;
+}
+
+void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds now) {
+    auto scrapes = parse(engine, pages, now);
+    if (!scrapes) return fail(engine, ScrapeResult::invalid, scrapes.error().message, now);
+    wire::EngineScrape* const scrape = &scrapes->front();
     if (!scrape->role_known)
         return fail(engine, ScrapeResult::invalid,
                     "the page does not show the engine's role; give the target role: prefill or decode, or "
@@ -90,6 +137,7 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
                     now);
     engine.read_at = engine.reached_at = now;
     if (!scrape->model.empty()) model_ = std::move(scrape->model);
+    engine.idle = shows_no_request(*scrape);
     if (scrape->asleep) return sleep(engine, now);
     for (const std::string& notice : scrape->notices) options_.on_notice(notice);
     for (const FpmArrived& report : scrape->reports) engine.reported_at[report.fpm.dp_rank] = now;
@@ -106,9 +154,11 @@ void ScrapeFleet::read(Engine& engine, const std::string& page, Seconds now) {
         ++counts_.decoded;
         emit(std::move(report));
     }
-    if (scrape->outcome) {
-        for (EventBody& event : outcomes_.add(engine.target.worker_id, scrape->role, *scrape->outcome, now))
-            emit(std::move(event));
+    for (std::size_t i = 0; i < scrapes->size(); ++i) {
+        const auto& outcome = (*scrapes)[i].outcome;
+        if (!outcome) continue;
+        const std::string& source = i == 0 ? engine.target.worker_id : engine.target.more_urls[i - 1];
+        for (EventBody& event : outcomes_.add(source, scrape->role, *outcome, now)) emit(std::move(event));
     }
     if (scrape->reset)
         return fail(engine, ScrapeResult::reset,
@@ -144,7 +194,7 @@ void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& e
                            (!gone && (reached || served || (ready && found_at_start)));
     if (!may_serve) {
         leave(engine);
-        engine.reader.reset();
+        engine.readers.clear();
     } else if (ready && !engine.member && engine.target.role &&
                (reached || engine.origin != TargetOrigin::url)) {
         // Otherwise a scale-up from the engines that do answer could end below the real fleet size.

@@ -8,12 +8,14 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "port/bus_counts.hpp"
 #include "port/event_sink.hpp"
 #include "port/scrape_targets.hpp"
+#include "traffic/replica_pages.hpp"
 #include "traffic/scrape_loop.hpp"
 #include "wire/metrics/engine_reader.hpp"
 
@@ -46,8 +48,12 @@ public:
     // Call after changing the targets. `complete`: every list of targets has been read at least once.
     // `stale`: a list or a target cannot be used now, so engines that are not scraped may be taking load.
     void listed(bool complete, bool stale = false);
-    // Returns whether the engine is up. `now` is on a monotonic clock.
-    bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now);
+    // Returns whether the engine is up. `now` is on a monotonic clock. Page 0 is the target's `url`, and the
+    // others are its `more_urls`.
+    bool take(const std::string& worker_id, ScrapeResult, const std::string& text, Seconds now,
+              std::size_t page = 0);
+    // Its last page showed no request, or it is gone.
+    [[nodiscard]] bool has_drained(const std::string& worker_id, Seconds now) const;
 
     [[nodiscard]] PerRole<std::int64_t> workers() const;
     // The model that the latest page named.
@@ -70,7 +76,9 @@ private:
         Health health = Health::pending;
         bool holds = false;
         std::optional<Member> member{};
-        std::optional<wire::EngineReader> reader{};
+        std::vector<wire::EngineReader> readers{};  // by page
+        PageRound round{};
+        bool idle = false;                    // on its last page
         std::optional<Role> draining_role{};  // set while it reports without being a member
         Seconds read_at{};
         std::map<std::int64_t, Seconds> reported_at{};  // by rank
@@ -82,7 +90,9 @@ private:
         bool log_success = true;
     };
 
-    void read(Engine&, const std::string& page, Seconds now);
+    bool settle(Engine&, ScrapeResult, const std::string& error, std::span<const TimedPage>, Seconds now);
+    Result<std::vector<wire::EngineScrape>> parse(Engine&, std::span<const TimedPage>, Seconds now) const;
+    void read(Engine&, std::span<const TimedPage>, Seconds now);
     void fail(Engine&, ScrapeResult, const std::string& error, Seconds now);
     void sleep(Engine&, Seconds now);
     void join(Engine&, Member);

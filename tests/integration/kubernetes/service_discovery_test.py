@@ -59,6 +59,24 @@ class ServiceDiscovery(WorkloadCase):
         self.watch().err.until(r"cannot tell which port.*one of: admin \(\d+\), api")
         self.watch(port="web").err.until("no TCP port is named 'web'")
 
+    def test_the_ports_and_pods_of_a_group_are_the_ranks_of_one_replica(self):
+        first = next(port for port in iter(self.port, None) if self.start_ranks(port))
+        pods = {"set-0": 1, "set-0-1": 2, "set-1": 3}
+        self.create_slice("a", *({"addresses": [f"192.0.2.{host}"], "targetRef": {"kind": "Pod", "name": name}}
+                                 for name, host in pods.items()))
+        planner = self.watch(port=f"{first}-{first + 1}", pods_per_replica=2)
+        self.wait_workers(planner, ["set-0"] * 4 + ["set-1"] * 2)
+        state = planner.state()
+        self.assertEqual(sorted(engine["dp_rank"] for engine in state["engines"] if engine["worker_id"] == "set-0"), [0, 1, 2, 3])
+        self.assertEqual(state["discovery"]["workers"], {"decode": 1})  # set-1 lacks a pod
+
+    def start_ranks(self, port: int) -> bool:
+        """False if the next port is taken."""
+        try:
+            return all(self.closing(FakeVllm(CALM, f"127.0.0.{host}", port + rank)) for rank in (1, 0) for host in (1, 2, 3))
+        except (OSError, OverflowError):
+            return False
+
     def test_path(self):
         engine = self.closing(FakeVllm(CALM))
         self.create_slice("a", {"addresses": ["192.0.2.1"]}, port=engine.port)

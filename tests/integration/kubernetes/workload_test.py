@@ -34,6 +34,21 @@ class Workloads(WorkloadCase):
         self.serve({"kubernetes.decode_workload": "sts/vllm"}, rules_for("apps", "statefulsets"))
         self.assert_follows_load(lambda: self.desired("statefulsets"))
 
+    def test_batch_limits_come_from_the_arguments_of_the_engines_container(self):
+        template = pod_template()
+        engine = template["spec"]["containers"][0]
+        script = "vllm serve m --max-num-seqs 64 --max-num-batched-tokens $TOKENS"
+        template["spec"]["containers"] = [engine | {"name": "sidecar", "resources": {}}, engine | {"command": ["sh", "-c", script]}]
+        self.api.create({"kind": "Deployment", "metadata": {"name": "vllm"}, "spec": {
+            "replicas": 1, "selector": {"matchLabels": {"app": "vllm"}}, "template": template}})
+        self.create_service()
+        planner = self.serve({"advisory": True})
+        planner.err.until("deployment/vllm: max_num_seqs is 64, from --max-num-seqs$")
+        planner.err.until("max_num_batched_tokens is unknown, because .* comes from a variable")
+        until(lambda: planner.state()["engines"], "the engine is scraped")
+        self.assertNotIn("set capabilities.decode.max_num_seqs", planner.err.text)
+        self.serve({"advisory": True, "capabilities.decode.max_num_seqs": 8}).err.until("max_num_seqs overrides it with 8")
+
     def test_a_leader_worker_set_costs_the_gpus_of_a_group(self):
         rules = self.define("LeaderWorkerSet", "leaderworkerset.x-k8s.io", ".spec.replicas", "lws")
         group = {"size": 3, "leaderTemplate": pod_template(gpus=1), "workerTemplate": pod_template(gpus=2)}

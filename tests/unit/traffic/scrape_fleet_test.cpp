@@ -49,6 +49,47 @@ struct ScrapedPair final : port::EventSink {
                       counts};
 };
 
+std::string llama_page(int running) {
+    std::string page = "llamacpp:requests_processing " + std::to_string(running) + "\n";
+    for (const char* name : {"requests_deferred", "n_decode_total", "tokens_predicted_total",
+                             "tokens_predicted_seconds_total", "prompt_tokens_total", "prompt_seconds_total"})
+        page.append("llamacpp:").append(name).append(" 0\n");
+    return page;
+}
+
+TEST_CASE("scrape fleet: a replica with two pages is gone only if both refuse connections") {
+    ScrapedPair pair{TargetOrigin::file};
+    pair.fleet.add({"http://c:1", "c", Role::decode, port::PodState::ready, {"http://c:2"}},
+                   TargetOrigin::file);
+    const auto round = [&](ScrapeResult first, ScrapeResult second) {
+        pair.now += Seconds{1.0};
+        pair.fleet.take("c", first, first == ScrapeResult::ok ? llama_page(0) : "refused", pair.now, 0);
+        return pair.fleet.take("c", second, second == ScrapeResult::ok ? llama_page(0) : "refused", pair.now,
+                               1);
+    };
+    CHECK(round(ScrapeResult::ok, ScrapeResult::ok));
+    CHECK_FALSE(round(ScrapeResult::ok, ScrapeResult::refused));
+    CHECK(pair.fleet.failures() == std::vector<std::string>{"c has an unknown load: http://c:2: refused"});
+    CHECK(pair.members.contains("c"));
+    round(ScrapeResult::refused, ScrapeResult::refused);
+    CHECK_FALSE(pair.members.contains("c"));
+}
+
+TEST_CASE(
+    "scrape fleet: an engine has drained when it is idle, refuses connections, or is silent for a minute") {
+    ScrapedPair pair{TargetOrigin::file};
+    pair.run(3, ScrapeResult::ok);
+    pair.fleet.set_state("b", port::PodState::terminating);
+    CHECK(pair.fleet.has_drained("b", pair.now));
+    pair.fleet.take("b", ScrapeResult::ok, llama_page(1), pair.now += Seconds{1.0});
+    CHECK_FALSE(pair.fleet.has_drained("b", pair.now));
+    pair.run(59, ScrapeResult::timeout);
+    CHECK_FALSE(pair.fleet.has_drained("b", pair.now));
+    CHECK(pair.fleet.has_drained("b", pair.now + Seconds{1.0}));
+    pair.fleet.take("b", ScrapeResult::refused, "", pair.now);
+    CHECK(pair.fleet.has_drained("b", pair.now));
+}
+
 TEST_CASE("scrape fleet: a hanging engine stays a replica and blocks scale-down for 10 minutes") {
     ScrapedPair pair{TargetOrigin::url};
     pair.run(3, ScrapeResult::ok);

@@ -1,5 +1,7 @@
 #include "wire/kube/endpoint_slice.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/text.hpp"
@@ -65,12 +67,53 @@ EndpointSlice parse_endpoint_slice(std::string_view text) {
     return slice;
 }
 
+Result<std::vector<std::int64_t>> port_range(std::string_view port) {
+    constexpr std::int64_t max_ports = 64;  // far more than the GPUs of a pod
+    const std::size_t dash = port.find('-');
+    std::vector<std::int64_t> numbers;
+    // The name of a port has a letter.
+    if (dash == std::string_view::npos || port.find_first_not_of("0123456789- ") != std::string_view::npos)
+        return numbers;
+    const std::int64_t first = parse_exact<std::int64_t>(port.substr(0, dash)).value_or(0);
+    const std::int64_t last = parse_exact<std::int64_t>(port.substr(dash + 1)).value_or(0);
+    if (!is_port_number(first) || !is_port_number(last) || last < first || last - first >= max_ports)
+        return failure("port must be a rising range of at most 64 ports, such as 8000-8007");
+    for (std::int64_t number = first; number <= last; ++number) numbers.push_back(number);
+    return numbers;
+}
+
+std::vector<ServiceEndpoint> join_groups(std::vector<ServiceEndpoint> pods, std::int64_t size) {
+    if (size <= 1) return pods;
+    std::map<std::string, std::pair<ServiceEndpoint, std::int64_t>> groups;  // with the number of pods
+    for (ServiceEndpoint& pod : pods) {  // a leader sorts before its workers
+        const auto leader = groups.find(pod.name.substr(0, pod.name.rfind('-')));
+        if (leader == groups.end()) {
+            groups[pod.name] = {pod, 1};
+            continue;
+        }
+        auto& [group, count] = leader->second;
+        ++count;
+        group.terminating = group.terminating || pod.terminating;
+        group.serving = group.serving && pod.serving;
+        group.more_authorities.push_back(std::move(pod.authority));
+        std::ranges::move(pod.more_authorities, std::back_inserter(group.more_authorities));
+    }
+    std::vector<ServiceEndpoint> endpoints;
+    for (auto& [name, entry] : groups) {
+        entry.first.serving = entry.first.serving && entry.second >= size;
+        endpoints.push_back(std::move(entry.first));
+    }
+    return endpoints;
+}
+
 Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::string, EndpointSlice>& slices,
                                                        const std::optional<std::string>& port) {
     std::map<std::string, ServiceEndpoint> by_name;
     const EndpointSlice* without_port = nullptr;
+    const auto range = port_range(port.value_or(""));
+    if (!range) return tl::unexpected{range.error()};
     for (const auto& [slice_name, slice] : slices) {
-        const auto number = select_port(slice, port);
+        const auto number = range->empty() ? select_port(slice, port) : range->front();
         if (!number) {
             if (!slice.endpoints.empty()) without_port = &slice;
             continue;
@@ -91,7 +134,12 @@ Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::strin
     if (by_name.empty() && without_port != nullptr) return failure(port_problem(*without_port, port));
     std::vector<ServiceEndpoint> endpoints;
     endpoints.reserve(by_name.size());
-    for (auto& [name, endpoint] : by_name) endpoints.push_back(std::move(endpoint));
+    for (auto& [name, endpoint] : by_name) {
+        const std::string host = endpoint.authority.substr(0, endpoint.authority.rfind(':') + 1);
+        for (std::size_t i = 1; i < range->size(); ++i)
+            endpoint.more_authorities.push_back(host + std::to_string((*range)[i]));
+        endpoints.push_back(std::move(endpoint));
+    }
     return endpoints;
 }
 

@@ -17,6 +17,7 @@ struct ServiceEndpoint {
     std::string authority;  // HOST:PORT, with brackets around an IPv6 address
     bool terminating = false;
     bool serving = false;
+    std::vector<std::string> more_authorities{};  // of its other ports and pods
 };
 
 struct EndpointSlice {
@@ -33,8 +34,15 @@ struct EndpointSlice {
 // Skips the ports and endpoints that cannot be used.
 EndpointSlice parse_endpoint_slice(std::string_view text);
 
+// The numbers of a range such as 8000-8007. Empty for any other name or number of a port.
+Result<std::vector<std::int64_t>> port_range(std::string_view port);
+
+// Joins the pods of each group of a LeaderWorkerSet, which are named LEADER, LEADER-1, LEADER-2 and so on,
+// into one endpoint with the leader's name. A group serves only if it has `size` pods that do.
+std::vector<ServiceEndpoint> join_groups(std::vector<ServiceEndpoint> pods, std::int64_t size);
+
 // One endpoint per pod, sorted by name. IPv4 is preferred. `port` is the name of a Service port or a port
-// number on the pods. The default is the only port, or else the one named metrics or http.
+// number or range on the pods. The default is the only port, or else the one named metrics or http.
 Result<std::vector<ServiceEndpoint>> service_endpoints(const std::map<std::string, EndpointSlice>& slices,
                                                        const std::optional<std::string>& port);
 

@@ -13,6 +13,7 @@
 
 #include "core/result.hpp"
 #include "core/role.hpp"
+#include "wire/kube/argument_limits.hpp"
 
 namespace dynaplan::wire {
 
@@ -55,6 +56,7 @@ struct GraphPool {
     std::optional<ScaleSubresource> scale{};
     bool serving_known = true;
     bool has_old_replicas = false;
+    ArgumentLimits limits{};
 };
 
 struct WorkerGraph {

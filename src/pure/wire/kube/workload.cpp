@@ -38,6 +38,23 @@ std::optional<std::string> template_gpus(const json& pod) {
     return total ? std::optional{std::to_string(*total)} : std::nullopt;
 }
 
+// Of the first container that has one of the flags, or else of the first container.
+ArgumentLimits template_limits(const json& pod) {
+    std::optional<ArgumentLimits> first;
+    for (const json& container : items_at(pod, {"spec", "containers"})) {
+        std::vector<std::string> items;
+        for (const char* list : {"command", "args"}) {
+            for (const json& item : items_at(container, {list})) {
+                if (item.is_string()) items.push_back(item.get<std::string>());
+            }
+        }
+        ArgumentLimits limits = limits_of_arguments(items);
+        if (limits.has_flag) return limits;
+        if (!first) first = std::move(limits);
+    }
+    return first.value_or(ArgumentLimits{});
+}
+
 void read_workload_templates(const json& object, GraphPool& pool) {
     const json* pod = at_path(object, {"spec", "template"});
     if (const json* group = at_path(object, {"spec", "leaderWorkerTemplate"})) {
@@ -50,6 +67,7 @@ void read_workload_templates(const json& object, GraphPool& pool) {
     }
     if (pod == nullptr) return;
     pool.gpus = template_gpus(*pod);
+    pool.limits = template_limits(*pod);
     pool.power_annotation = text_at(*pod, {"metadata", "annotations", power_limit_annotation});
 }
 

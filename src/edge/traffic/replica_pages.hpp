@@ -1,0 +1,48 @@
+// A replica whose data-parallel ranks have a page each: collects one round of its pages, and joins what they
+// say.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "port/scrape_targets.hpp"
+#include "traffic/scrape_loop.hpp"
+#include "wire/metrics/engine_reader.hpp"
+
+namespace dynaplan::traffic {
+
+struct TimedPage {
+    std::string_view text;
+    Seconds at{};
+};
+
+class PageRound {
+public:
+    struct Outcome {
+        ScrapeResult result = ScrapeResult::ok;
+        std::string error{};
+        std::vector<TimedPage> pages{};  // without an error; valid until the next call
+    };
+    // Returns the outcome once each page of the target has a new result. One failure fails the round.
+    std::optional<Outcome> add(const port::ScrapeTarget&, std::size_t page, ScrapeResult,
+                               const std::string& text, Seconds at);
+
+private:
+    struct Slot {
+        bool fresh = false;
+        ScrapeResult result{};
+        std::string text{};
+        Seconds at{};
+    };
+    std::vector<Slot> slots_;
+};
+
+// Moves the ranks, reports and notices of the other pages into the first. Each server may number its ranks
+// from 0, so they are numbered again in the order of the pages. A single page stays as it is.
+void join_pages(std::span<wire::EngineScrape>);
+
+}  // namespace dynaplan::traffic
