@@ -13,13 +13,13 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
-from dynamo_rig.comparison import Statements, compare  # noqa: E402
+from base_rig.comparison import Statements, compare  # noqa: E402
 from dynamo_rig.deployment import Deployment  # noqa: E402
-from dynamo_rig.installation import Unavailable, install, require_programs  # noqa: E402
-from dynamo_rig.isolation import map_isolated  # noqa: E402
-from dynamo_rig.load import Shape  # noqa: E402
+from base_rig.installation import Unavailable, install, require_programs  # noqa: E402
+from base_rig.isolation import map_isolated  # noqa: E402
+from base_rig.load import Shape  # noqa: E402
 from dynamo_rig.planner import FPMS_ONLY, FRONTEND_SOURCE  # noqa: E402
-from dynamo_rig.probe import get, require, series  # noqa: E402
+from base_rig.probe import get, require, series  # noqa: E402
 from dynamo_rig.servers import FRONTEND_PORT, QUEUEING_ROUTER, REJECTING_ROUTER  # noqa: E402
 
 REACTION_LIMIT_S = 120
@@ -116,7 +116,7 @@ def main() -> None:
         parser.error(f"unknown measurements: {', '.join(unknown)}; see --help")
     try:
         require_programs("etcd")
-        dynamo = install()
+        dynamo = install("dynamo")
         jobs = [(name, seed, dynamo, options) for name in MEASUREMENTS if name.startswith(tuple(options.names) or "")
                 for seed in dict.fromkeys(options.seeds)]
         for lines in map_isolated(measure, jobs, options.jobs):

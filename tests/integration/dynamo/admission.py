@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dynamo_rig.load import Shape
+from base_rig.load import Shape
 from dynamo_rig.planner import FPMS_ONLY
 from dynamo_rig.servers import KV_ROUTER, QUEUEING_ROUTER, REJECTING_ROUTER
 from rig import Rig

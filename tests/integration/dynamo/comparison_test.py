@@ -24,8 +24,8 @@ import compare_planners  # noqa: E402
 import manual  # noqa: E402
 from dynamo_replay import report, results, runner  # noqa: E402
 from dynamo_replay.results import Result, Run  # noqa: E402
-from dynamo_rig.installation import Unavailable  # noqa: E402
-from dynamo_rig.isolation import map_isolated  # noqa: E402
+from base_rig.installation import Unavailable  # noqa: E402
+from base_rig.isolation import map_isolated  # noqa: E402
 
 DYNAPLAN = os.path.abspath(os.environ["DYNAPLAN"])
 MEASURE, REGENERATE = (shlex.split(text)[1:] for place, text in manual.commands() if place.startswith(report.PAGE))

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dynamo_rig.probe import wait_for
+from base_rig.probe import wait_for
 from rig import Rig
 
 

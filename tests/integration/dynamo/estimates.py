@@ -4,7 +4,7 @@ import re
 import statistics
 from collections.abc import Sequence
 
-from dynamo_rig.load import Shape
+from base_rig.load import Shape
 from dynamo_rig.planner import FPMS_ONLY
 from dynamo_rig.servers import KV_ROUTER
 from rig import Rig

@@ -2,8 +2,8 @@
 
 import json
 
-from dynamo_rig.load import ITL_MS, TTFT_MS
-from dynamo_rig.processes import stop
+from base_rig.load import ITL_MS, TTFT_MS
+from base_rig.processes import stop
 from rig import Rig
 
 RATE = 0.7

@@ -1,7 +1,7 @@
 """Dynamo's planner and Dynaplan take turns, while one scheduler keeps running. A higher minimum forces each decision."""
 
 from dynamo_rig.planner import start_dynamo_planner
-from dynamo_rig.processes import stop
+from base_rig.processes import stop
 from rig import Rig
 
 RATE = 0.4

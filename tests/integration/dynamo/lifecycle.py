@@ -2,9 +2,9 @@
 
 import time
 
-from dynamo_rig.load import Shape
-from dynamo_rig.probe import wait_for
-from dynamo_rig.processes import stop
+from base_rig.load import Shape
+from base_rig.probe import wait_for
+from base_rig.processes import stop
 from dynamo_rig.servers import start_etcd
 from rig import Rig
 

@@ -1,7 +1,7 @@
 """The quick closed loop. It waits for states and asserts nothing about latency, so it also passes on a busy machine."""
 
 from dynamo_rig.planner import FRONTEND_SOURCE
-from dynamo_rig.probe import require, wait_for
+from base_rig.probe import require, wait_for
 from rig import Rig
 
 LIMIT_S = 240
@@ -41,10 +41,7 @@ def up_and_down(rig: Rig, *, prefill: int, rate: float, **config: object) -> Non
     ids = [decision.id for decision in rig.scheduler.decisions]
     rig.expect("Dynamo's client reads each decision once", ids == sorted(set(ids)), ids)
     rig.expect("decodes every FPM", wait_for(lambda: has_decoded_all(rig), 30), rig.planner.state()["bus"])
-    status = rig.planner.stop()
-    rig.expect("exits cleanly", status == 0, status)
-    replay = rig.processes.run([rig.program, "replay", "journal"])
-    rig.expect("the journal replays", replay.returncode == 0, replay.stdout if replay.returncode else 0)
+    rig.expect_clean_end()
 
 
 CHECKS = {

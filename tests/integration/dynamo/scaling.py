@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dynamo_rig.demo import Demo
+from dynamo_rig.demo import run as run_demo
 from dynamo_rig.planner import FPMS_ONLY
 from rig import Rig
 
@@ -24,7 +24,7 @@ def up_and_down(rig: Rig, *, disaggregated: bool, rate: float) -> None:
 
 
 def demo(rig: Rig) -> None:
-    outcome = Demo(rig).run()
+    outcome = run_demo(rig)
     sizes, agreement = outcome.sizes, outcome.agreement
     rig.expect("scales up and down", sizes[0] < max(sizes) > sizes[-1], sizes)
     rig.expect("90% of requests are in time once scale-ups are ready", outcome.once_ready.attainment >= 0.9, outcome.once_ready)

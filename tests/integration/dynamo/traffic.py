@@ -2,9 +2,9 @@
 
 from collections.abc import Callable
 
-from dynamo_rig.load import Shape
+from base_rig.load import Shape
 from dynamo_rig.planner import FRONTEND_SOURCE
-from dynamo_rig.probe import wait_for
+from base_rig.probe import wait_for
 from dynamo_rig.servers import KV_ROUTER, start_prometheus
 from rig import Rig
 
@@ -41,7 +41,7 @@ def wake(rig: Rig, source: Source, *, other_model: bool = False) -> None:
     """A frontend without any model counts no request, so only a fleet beside another model can return from zero."""
     rig.start_dynamo()
     if other_model:
-        rig.processes.start("other-model", [rig.dynamo.python, "-m", "dynamo.mocker", "--model-path", rig.dynamo.tokenizer,
+        rig.processes.start("other-model", [rig.dynamo.python, "-m", "dynamo.mocker", "--model-path", rig.dynamo.prefix / "tokenizer",
                                             "--model-name", "other", "--endpoint", "dyn://other.backend.generate"], {})
     rig.start_dynaplan(min_endpoint=0, **source(rig))
     rig.load.run(0.4, 25, even=True)
