@@ -22,6 +22,8 @@ fuzz_targets = {
   'prometheus': files('prometheus_target.cpp'),
   'lease': files('lease_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),
+  'worker_list': files('worker_list_target.cpp'),
+  'arguments': files('arguments_target.cpp'),
   'proxy': files('proxy_target.cpp'),
   'metrics_text': files('metrics_text_target.cpp'),
   'gateway_series': files('gateway_series_target.cpp'),

@@ -52,6 +52,10 @@ std::string try_history(std::string_view bytes);
 std::string try_metrics_text(std::string_view bytes);
 // A series of the gateway settings: it selects a sample that has its labels.
 std::string try_gateway_series(std::string_view bytes);
+// A router's response to GET /workers.
+std::string try_worker_list(std::string_view bytes);
+// The command line of an engine's container.
+std::string try_arguments(std::string_view bytes);
 // The /metrics pages of an engine.
 std::string try_engine_page(std::string_view bytes);
 // A Kubernetes Lease with its decision annotation.
@@ -65,7 +69,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 23> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 25> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -85,6 +89,8 @@ inline constexpr std::array<Target, 23> targets{{{"fpm", try_fpm},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
                                                  {"proxy", try_proxy},
+                                                 {"worker_list", try_worker_list},
+                                                 {"arguments", try_arguments},
                                                  {"gateway_series", try_gateway_series},
                                                  {"exec_credential", try_exec_credential},
                                                  {"metrics_text", try_metrics_text}}};
