@@ -106,8 +106,12 @@ public:
         if (!timing.doubt.empty()) pass->info.warnings.push_back(timing.doubt);
         const wire::RequestTraceInfo& info = pass->info;
         if (info.numbered_by_record) numbered_by_record_.insert(index);
-        if (info.failure)
-            return tl::unexpected{TraceError{{locate(index, *info.failure)}, info.format.has_value()}};
+        if (info.failure && !info.format) {
+            unrecognized_.emplace_back(path, locate(index, *info.failure));
+            out_.files.pop_back();
+            return may_have_side_files() ? TraceResult<void>{} : refuse_unrecognized(0);
+        }
+        if (info.failure) return tl::unexpected{TraceError{{locate(index, *info.failure)}, true}};
         recognized_ = recognized_ || info.format;
         collect_problems(index, info);
         if (pass->rows == 0 || !info.format) return {};
@@ -120,6 +124,7 @@ public:
     }
 
     TraceResult<RequestFiles> finish() {
+        if (const auto skipped = skip_side_files(); !skipped) return tl::unexpected{skipped.error()};
         const std::uint64_t rows = valid_rows_ + invalid_.count + outliers_.count;
         find_period();
         if (invalid_.count > 0) out_.first_defect = invalid_.examples.front();
@@ -153,8 +158,31 @@ private:
         return tl::unexpected{TraceError{{std::move(message)}, recognized_}};
     }
 
+    [[nodiscard]] TraceResult<void> refuse_unrecognized(std::size_t index) const {
+        return tl::unexpected{TraceError{{unrecognized_[index].second}, false}};
+    }
+
+    // AIPerf writes raw responses, server metrics and more as JSON lines, beside and below its one trace.
+    [[nodiscard]] bool may_have_side_files() const {
+        return out_.assumptions.empty() || out_.format == wire::RequestFormat::aiperf;
+    }
+
+    TraceResult<void> skip_side_files() {
+        for (std::size_t i = 0; i < unrecognized_.size(); ++i) {
+            const std::string& path = unrecognized_[i].first;
+            const auto is_beside = [&path](const RequestFiles::File& trace) {
+                return path.starts_with(trace.path.substr(0, trace.path.rfind('/') + 1));
+            };
+            if (out_.format != wire::RequestFormat::aiperf || std::ranges::none_of(out_.files, is_beside))
+                return refuse_unrecognized(i);
+            out_.warnings.push_back(path + ": skipped, because it is not AIPerf's export of requests");
+        }
+        return {};
+    }
+
     [[nodiscard]] std::string locate(std::size_t file, const wire::RowProblem& problem) const {
         const std::string& path = out_.files[file].path;
+        if (problem.line == 0) return prefix(path) + problem.message;
         std::string place = path.empty() ? "line " : path + ":";
         if (numbered_by_record_.contains(file)) place = prefix(path) + "record ";
         return fmt::format("{}{}: {}", place, problem.line, problem.message);
@@ -262,7 +290,8 @@ private:
     bool aggregated_ = false;
     bool recognized_ = false;
     std::string first_path_;
-    wire::RequestTraceInfo first_;  // of the first file with rows
+    wire::RequestTraceInfo first_;                                   // of the first file with rows
+    std::vector<std::pair<std::string, std::string>> unrecognized_;  // the path and the error of such files
     std::set<std::size_t> numbered_by_record_;
     std::set<std::string> reported_;  // shards repeat the same assumptions and warnings
     std::uint64_t valid_rows_ = 0;

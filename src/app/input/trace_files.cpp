@@ -75,6 +75,11 @@ Result<std::vector<std::string>> find_trace_files(const std::string& source) {
     if (fs::is_directory(status)) {
         for (const char* name : {"*.jsonl", "*.jsonl.gz"})
             search.match(source, std::vector<std::string>{"**", name});
+        // The reports of GuideLLM and inference-perf. The reader says what to do about the summary.
+        for (const char* name :
+             {"benchmarks.json", "per_request_lifecycle_metrics.json", "summary_lifecycle_metrics.json"}) {
+            if (search.found().empty()) search.match(source, std::vector<std::string>{name});
+        }
     } else if (has_glob(source)) {
         search.match(source.starts_with('/') ? "/" : "", split(source));
     } else {

@@ -201,8 +201,10 @@ RequestLayout detect_columns(const std::vector<std::string>& names, const std::v
     auto& time = layout.index[time_column];
     if (const auto hour = position_of_name(folded, "hour"); hour && time && folded[*time] == "date")
         time = hour;
-    if (const auto other = std::ranges::find_if(names, is_time_name); !time && other != names.end())
-        time = static_cast<std::size_t>(other - names.begin());
+    for (const auto fits : {is_instant_name, is_time_name}) {
+        if (const auto other = std::ranges::find_if(names, fits); !time && other != names.end())
+            time = static_cast<std::size_t>(other - names.begin());
+    }
     return layout;
 }
 
@@ -238,6 +240,33 @@ bool is_time_name(std::string_view name) {
     return folded.ends_with("time") || folded.find("timestamp") != std::string::npos || folded == "minute" ||
            folded == "hour" || folded == "day" || name.starts_with("t_") ||
            std::ranges::any_of(ends, ends_name);
+}
+
+bool is_instant_name(std::string_view name) {
+    const std::string folded = fold_name(name.substr(name.rfind('.') + 1));
+    if (folded.ends_with("starttimeoffset") || folded.ends_with("startoffset") ||
+        folded.ends_with("arrivaloffset"))
+        return true;
+    return is_time_name(name) &&
+           (folded.find("timestamp") != std::string::npos || folded.find("arriv") != std::string::npos);
+}
+
+bool is_failure_field(std::string_view field_name, const RawCell& cell) {
+    const std::string name = fold_name(field_name);
+    const std::string text = fold_name(cell.text);
+    const double number = cell.number.value_or(parse_cell_number(text, '.').value_or(0.0));
+    if (name.starts_with("error") || name.ends_with("error"))
+        return number != 0.0 || !(is_missing_value(text) || text == "false");
+    if (!name.ends_with("status") && !name.ends_with("code")) return name == "success" && text == "false";
+    return (number >= 400.0 && number < 600.0) || text.starts_with("err") || text.starts_with("fail") ||
+           text.starts_with("cancel") || text.starts_with("time") || text.starts_with("reject");
+}
+
+bool has_failure_column(const std::vector<std::string>& names, const CellAt& cell_at) {
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        if (is_failure_field(names[i], cell_at(i))) return true;
+    }
+    return false;
 }
 
 std::string list_names(const std::vector<std::string>& names) {

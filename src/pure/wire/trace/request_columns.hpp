@@ -78,6 +78,8 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
 
 // Whether the column may hold times, as "finish_time" or "sent_at" does.
 bool is_time_name(std::string_view name);
+// Whether the name suggests a point in time and not a duration, as "arrival_timestamp" or "StartOffset" does.
+bool is_instant_name(std::string_view name);
 
 // For messages: quoted, and cut off after the first few.
 std::string list_names(const std::vector<std::string>& names);
@@ -98,7 +100,13 @@ struct RawRow {
 };
 // The cell of a column of RequestLayout::names.
 using CellAt = std::function<RawCell(std::size_t)>;
+// Whether any field of the row reports a failure. This is slow, so few rows are asked.
+using HasFailed = std::function<bool()>;
 // The row comes without cells.
-using TakeRawRow = std::function<void(RawRow, const CellAt&)>;
+using TakeRawRow = std::function<void(RawRow, const CellAt&, const HasFailed&)>;
+
+// Whether the field has an error, or the status of a request that was not served.
+bool is_failure_field(std::string_view field_name, const RawCell& cell);
+bool has_failure_column(const std::vector<std::string>& names, const CellAt& cell_at);
 
 }  // namespace dynaplan::wire

@@ -125,6 +125,39 @@ struct RivalTimes {
     }
 };
 
+// Requests are rarely this far apart in a trace.
+constexpr double slow_request_gap_s = 100.0;
+// With fewer times, one stray row can decide their quartiles and their order.
+constexpr std::size_t distinct_times_min = 5;
+
+// Names each unit below `assumed` in which a gap of this many ticks is usual between rows.
+std::string advise_finer_units(double gap, const TimeUnit& assumed, bool periods,
+                               const RequestTraceOptions& options) {
+    const double shortest_s = periods ? 1.0 : 1e-3;
+    const double longest_s = periods ? 86'400.0 : slow_request_gap_s;
+    std::string choices;
+    for (const char* symbol : {"ms", "us", "ns"}) {
+        const double ticks = find_time_unit(symbol)->ticks;
+        const double gap_s = gap / ticks;
+        if (ticks <= assumed.ticks || gap_s < shortest_s || gap_s > longest_s) continue;
+        choices.append(choices.empty() ? "" : ", or ")
+            .append(options.name("time-unit") + " " + symbol + " if they are " +
+                    significant_digits(gap_s, 3) + " s apart");
+    }
+    return "set " + (choices.empty() ? "the unit with " + options.name("time-unit") : choices);
+}
+
+// Durations fall about as often as they rise. Arrivals that were logged at their end fall now and then.
+bool mostly_rises(const std::vector<double>& times) {
+    std::size_t rises = 0;
+    std::size_t falls = 0;
+    for (std::size_t i = 1; i < times.size(); ++i) {
+        rises += times[i] > times[i - 1] ? 1 : 0;
+        falls += times[i] < times[i - 1] ? 1 : 0;
+    }
+    return rises >= distinct_times_min && rises > 4 * falls;
+}
+
 std::string unused_numeric_columns(const RequestValues::Sample& sample, const RequestLayout& layout) {
     constexpr std::size_t shown = 10;
     std::vector<std::string> names;
@@ -139,6 +172,35 @@ std::string unused_numeric_columns(const RequestValues::Sample& sample, const Re
 }
 
 }  // namespace
+
+// Nothing states the unit of these relative times. An unlikely pace under the default gets a warning, and an
+// impossible one an error.
+RequestValues::Inferred RequestValues::assume_default_unit(const RawRow& first, const SampleSpacing& times) {
+    constexpr double request_gap_max_s = 7 * 86'400.0;  // no service that is worth scaling is that idle
+    const bool milliseconds = layout_.format == RequestFormat::mooncake;
+    unit_ = find_time_unit(milliseconds ? "ms" : "s");
+    const double gap_s = times.gap / unit_->ticks;
+    const std::string pace = "rows are " + significant_digits(gap_s) + " s apart";
+    const std::string finer = advise_finer_units(times.gap, *unit_, layout_.has_count(), options_);
+    const bool impossible =
+        times.low / unit_->ticks > request_time_max_s || (!layout_.has_count() && gap_s > request_gap_max_s);
+    if (impossible && times.distinct >= distinct_times_min)
+        return problem(first, time_column,
+                       "cannot be in " + std::string{unit_->name} + ", in which " + pace + "; " + finer);
+    bool unlikely = times.count >= 10 && gap_s >= slow_request_gap_s;
+    std::string advice = finer;
+    if (milliseconds && !unlikely) {
+        unlikely = times.count >= 20 && (times.fractional || times.high - times.low < 5000.0);
+        advice = "if the unit is seconds, set " + options_.name("time-unit") + " s";
+    } else if (layout_.has_count()) {
+        unlikely = gap_s >= 1000.0 && (std::fmod(gap_s, 300.0) != 0.0 || std::fmod(gap_s, 1000.0) == 0.0);
+    }
+    info_.unit_assumed = !unlikely;
+    if (unlikely)
+        info_.warnings.push_back("assuming time in " + std::string{unit_->name} + ", " + pace + "; " +
+                                 advice);
+    return {};
+}
 
 // Of several times of a request, the earliest is its arrival. Times in other JSON objects are about something
 // else.
@@ -232,10 +294,16 @@ RequestValues::Inferred RequestValues::check_time_column(const Sample& sample) {
     if (layout_.columns[time_column].chosen) return {};
     const std::string set = "; set " + options_.name("columns") + " ";
     const std::string& own = layout_.columns[time_column].name;
-    if (layout_.columns[time_column].unsure && !joined_dates_ && info_.clock == TraceClock::relative)
-        return problem(sample.front(), time_column,
-                       "may be a duration, and no column has dates or Unix times" + set +
-                           "time=NAME to name the arrival time");
+    if (layout_.columns[time_column].unsure && !joined_dates_ && info_.clock == TraceClock::relative) {
+        std::vector<double> times;
+        for (const RawRow& row : sample) {
+            if (const auto at = seconds(row)) times.push_back(*at);
+        }
+        if (!is_instant_name(own) || !mostly_rises(times))
+            return problem(sample.front(), time_column,
+                           "may be a duration, and no column has dates or Unix times" + set +
+                               "time=NAME to name the arrival time");
+    }
     bool only_days = info_.clock == TraceClock::dates && !layout_.has_count();
     for (const RawRow& row : sample) only_days = only_days && is_midnight(seconds(row).value_or(0.0));
     if (info_.clock != TraceClock::relative && !only_days) return {};

@@ -1,11 +1,14 @@
 #include "wire/trace/request_json.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "wire/base/cell_text.hpp"
+#include "wire/base/dom_fields.hpp"
 #include "wire/base/dom_parser.hpp"
+#include "wire/known/known_files.hpp"
 
 namespace dynaplan::wire {
 
@@ -13,42 +16,6 @@ namespace {
 
 namespace dom = simdjson::dom;
 using KeyPath = std::vector<std::string>;
-using MaybeElement = std::optional<dom::element>;
-
-MaybeElement member_at(MaybeElement parent, std::string_view key) {
-    dom::element found;
-    if (!parent || parent->at_key(key).get(found) != simdjson::SUCCESS) return std::nullopt;
-    return found;
-}
-
-std::string_view string_at(MaybeElement parent, std::string_view key) {
-    std::string_view text;
-    const auto child = member_at(parent, key);
-    return child && child->get(text) == simdjson::SUCCESS ? text : std::string_view{};
-}
-
-std::vector<dom::element> array_items(MaybeElement element) {
-    std::vector<dom::element> items;
-    dom::array array;
-    if (!element || element->get(array) != simdjson::SUCCESS) return items;
-    for (const dom::element item : array) items.push_back(item);
-    return items;
-}
-
-// Of an object, or of a list of {"key": ..., "value": ...}, which is how OpenTelemetry writes attributes.
-std::vector<std::pair<std::string_view, dom::element>> members_of(dom::element element) {
-    std::vector<std::pair<std::string_view, dom::element>> members;
-    if (dom::object object; element.get(object) == simdjson::SUCCESS) {
-        for (const dom::key_value_pair member : object) members.emplace_back(member.key, member.value);
-    } else if (dom::array array; element.get(array) == simdjson::SUCCESS) {
-        for (const dom::element item : array) {
-            const MaybeElement value = member_at(item, "value");
-            if (!value || string_at(item, "key").empty()) return {};
-            members.emplace_back(string_at(item, "key"), *value);
-        }
-    }
-    return members;
-}
 
 // A field of null is null.
 MaybeElement descendant_at(MaybeElement element, const KeyPath& path) {
@@ -140,18 +107,9 @@ bool may_be_count(MaybeElement element) {
     return is_missing_value(cell.text) || (cell.text.front() >= '0' && cell.text.front() <= '9');
 }
 
-// Whether a field has an error, or the status of a request that was not served.
 bool reports_failure(dom::element record) {
     return std::ranges::any_of(leaves_of(record), [record](const KeyPath& path) {
-        const std::string name = fold_name(dotted_name(path));
-        const RawCell cell = raw_cell(descendant_at(record, path));
-        const std::string text = fold_name(cell.text);
-        const double number = cell.number.value_or(parse_cell_number(text, '.').value_or(0.0));
-        if (name.starts_with("error") || name.ends_with("error"))
-            return number != 0.0 || !(is_missing_value(text) || text == "false");
-        if (!name.ends_with("status") && !name.ends_with("code")) return name == "success" && text == "false";
-        return (number >= 400.0 && number < 600.0) || text.starts_with("err") || text.starts_with("fail") ||
-               text.starts_with("cancel") || text.starts_with("time") || text.starts_with("reject");
+        return is_failure_field(dotted_name(path), raw_cell(descendant_at(record, path)));
     });
 }
 
@@ -166,49 +124,6 @@ bool is_record_map(dom::element element) {
     return a.size() >= 3 && std::ranges::equal(a, b, same_key) &&
            std::ranges::all_of(members_of(element),
                                [](const auto& member) { return member.second.is_object(); });
-}
-
-// The "split" and "columns" layouts of DataFrame.to_json.
-bool is_data_frame(dom::element root) {
-    const auto rows = array_items(member_at(root, "data"));
-    if (member_at(root, "columns") && !rows.empty() && rows.front().is_array()) return true;
-    const auto columns = members_of(root);
-    return columns.size() >= 2 && std::ranges::all_of(columns, [](const auto& column) {
-               const auto cells = members_of(column.second);
-               return !cells.empty() && parse_cell_number(cells.front().first, '.');
-           });
-}
-
-bool is_benchmark_result(dom::element root) {
-    return member_at(root, "total_input_tokens") && member_at(root, "completed") &&
-           (member_at(root, "num_prompts") || member_at(root, "backend"));
-}
-
-// Explains files that are often mistaken for a request trace. Empty for others.
-std::string_view explain_other_json(dom::element root) {
-    if (member_at(member_at(root, "data"), "resultType") || member_at(root, "resultType"))
-        return "this is a Prometheus query result, which does not have request counts and token lengths "
-               "together; read from the server instead: dynaplan simulate http://HOST:9090 --period 7d";
-    if (member_at(root, "experiments"))
-        return "this is a GenAI-Perf export, which has texts but no token counts; use AIPerf's "
-               "profile_export.jsonl, or tokenize the texts and write a CSV with the columns time,isl,osl";
-    if (member_at(member_at(root, "input_sequence_length"), "avg"))
-        return "this is an AIPerf or GenAI-Perf summary without single requests; use AIPerf's "
-               "profile_export.jsonl";
-    if (is_benchmark_result(root) &&
-        (member_at(root, "dataset_name") || string_at(root, "backend").starts_with("sglang")))
-        return "this is a result of SGLang's bench_serving, which has no arrival times; simulate its load "
-               "with "
-               "`dynaplan simulate constant --rate RATE --isl ISL --osl OSL`";
-    if (is_benchmark_result(root))
-        return "this is a benchmark result without per-request start_times, input_lens and output_lens; run "
-               "a current `vllm bench serve` with --save-result --save-detailed";
-    if (string_at(member_at(root, "event"), "schema").starts_with("dynamo.fpm."))
-        return "this is an FPM trace, which has forward passes but no requests; use `dynaplan replay` or "
-               "`dynaplan simulate --engine-trace`";
-    if (is_data_frame(root))
-        return "this looks like a pandas DataFrame; write it with to_json(orient=\"records\") or to_csv()";
-    return {};
 }
 
 // Where a value is in its document.
@@ -255,6 +170,7 @@ struct RecordShape {
     std::size_t inherited = 0;          // this many of the first paths start at the holder of the list
     bool parallel_arrays = false;
     bool may_be_summary = false;  // of records that it contains
+    bool lacks_lengths = false;   // as a failed request does, or a summary of unused kinds of tokens
     std::string span_name{};      // of the first record, if it is an OpenTelemetry span
 
     [[nodiscard]] MaybeElement field(std::optional<std::size_t> index, MaybeElement record,
@@ -309,6 +225,10 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
     shape.parallel_arrays = time && time->is_array();
     shape.may_be_summary =
         !shape.parallel_arrays && (layout.has_count() || layout.columns[isl_column].derived);
+    shape.lacks_lengths = std::ranges::all_of(std::array{isl_column, osl_column}, [&](TraceColumn c) {
+        const MaybeElement tokens = shape.field(layout.index[c], record, holder);
+        return !tokens || tokens->is_null();
+    });
     // An optional field of the wrong shape is unrelated.
     for (const TraceColumn c : {count_column, date_column}) {
         if (!layout.index[c] || layout.columns[c].chosen) continue;
@@ -330,6 +250,10 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
         layout.format =
             parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
     layout.format = fixed.value_or(layout.format);
+    if (is_inference_perf_record(record)) {
+        layout.format = RequestFormat::inference_perf;
+        layout.count_unknown = false;
+    }
     if (member_at(record, "startTimeUnixNano")) {
         layout.format = RequestFormat::otlp;
         shape.span_name = string_at(record, "name");
@@ -338,12 +262,14 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
 }
 
 // Unless `best` is a record already, replaces it by the first listed one, or by a closer miss. A summary
-// gives way to the rows inside it, and to single requests anywhere.
+// gives way to the rows inside it, and to single requests anywhere. A record without lengths gives way to
+// rows inside it that have some.
 void search_lists(dom::element root, bool inherit, const RequestTraceOptions& options, ShapeMatch& best) {
     constexpr std::size_t shapes_max = 1000;
     std::set<std::size_t> tried;  // hashes of places and field names
     for_each_listed(root, {}, [&](MaybeElement item, const JsonPlace& place) {
-        if ((best && !best->may_be_summary) || tried.size() == shapes_max) return true;
+        if ((best && !best->may_be_summary && !best->lacks_lengths) || tried.size() == shapes_max)
+            return true;
         if (!item || !item->is_object()) return true;
         std::string fields = place.name;
         for (const KeyPath& path : leaves_of(*item)) fields.append(",").append(dotted_name(path));
@@ -351,7 +277,8 @@ void search_lists(dom::element root, bool inherit, const RequestTraceOptions& op
         ShapeMatch match = match_record(*item, inherit ? place.holder : std::nullopt, options);
         const auto improves = [&] {
             const bool inside = place.name.starts_with(best->list.value_or(""));
-            return place.name != best->list && (inside || !match->may_be_summary);
+            if (place.name == best->list) return false;
+            return best->may_be_summary ? inside || !match->may_be_summary : inside && !match->lacks_lengths;
         };
         if (match && (!best || improves())) {
             match->list = place.name;
@@ -363,6 +290,31 @@ void search_lists(dom::element root, bool inherit, const RequestTraceOptions& op
         }
         return false;
     });
+}
+
+// The closest miss may be the object around the records, so its message also gives their fields.
+void name_longest_list(dom::element root, std::string& message) {
+    constexpr std::size_t fields_min = 3;                               // a time and two lengths
+    std::map<std::string, std::pair<std::size_t, dom::element>> lists;  // the length and the first item
+    for_each_listed(root, {}, [&lists](MaybeElement item, const JsonPlace& place) {
+        if (item && item->is_object() && !place.name.empty())
+            ++lists.try_emplace(place.name, 0, *item).first->second.first;
+        return false;
+    });
+    std::size_t longest = 1;
+    std::string addition;
+    for (const auto& [name, list] : lists) {
+        if (list.first <= longest) continue;
+        std::vector<std::string> fields;
+        for (const KeyPath& path : leaves_of(list.second)) fields.push_back(dotted_name(path));
+        if (fields.size() < fields_min) continue;
+        longest = list.first;
+        const std::string array = "the array " + quote_cell(name);
+        addition = message.starts_with("in " + array)
+                       ? ""
+                       : "; the records in " + array + " have " + list_names(fields);
+    }
+    message += addition;
 }
 
 }  // namespace
@@ -377,6 +329,7 @@ struct RequestJson::State {
     dom::element root;
     RecordShape shape;
     std::uint64_t records = 0;
+    ReportedRequests reported;
     std::vector<std::string> arrays_read;
 };
 
@@ -420,10 +373,11 @@ void RequestJson::State::emit_record(MaybeElement record, MaybeElement holder, s
         layout.has_count() || layout.format == RequestFormat::dynamo ||
         layout.format == RequestFormat::otlp || shape.field(layout.index[isl_column], record, holder) ||
         shape.field(layout.index[osl_column], record, holder) || (record && reports_failure(*record));
-    take(std::move(row), [&](std::size_t i) {
+    const auto cell_at = [&](std::size_t i) {
         RawCell cell = raw_cell(shape.field(i, record, holder));
         return other_isl && !cell.number && i == layout.index[isl_column] ? raw_cell(other_isl) : cell;
-    });
+    };
+    take(std::move(row), cell_at, [&] { return record && reports_failure(*record); });
 }
 
 void RequestJson::State::emit_parallel_arrays(MaybeElement record) {
@@ -437,9 +391,11 @@ void RequestJson::State::emit_parallel_arrays(MaybeElement record) {
             error = quote_cell(shape.layout.names[*i]) + " is not an array of length " + std::to_string(size);
     }
     for (std::size_t row = 0; row < size; ++row) {
-        take({.line = ++records, .error = error, .lengths_optional = true}, [&](std::size_t i) {
+        const auto cell_at = [&](std::size_t i) {
             return columns[i].size() == size ? raw_cell(columns[i][row]) : RawCell{};
-        });
+        };
+        take({.line = ++records, .error = error, .lengths_optional = true}, cell_at,
+             [&] { return has_failure_column(shape.layout.names, cell_at); });
     }
 }
 
@@ -461,18 +417,28 @@ LayoutMatch RequestJson::open(const RequestTraceOptions& options) {
         0, R"(this JSON array has no objects; expected records such as {"time": 0, "isl": 900, "osl": 90})"}};
     if (root.is_object() && !is_record_map(root)) best = match_record(root, {}, options);
     // The date, rate and token totals of a whole benchmark look like one row.
-    if (best && !best->parallel_arrays && is_benchmark_result(root) && !options.columns)
-        best = tl::unexpected{LayoutMismatch{}};
+    const bool totals = has_run_totals(root) && !options.columns;
+    if (best && !best->parallel_arrays && totals) best = tl::unexpected{LayoutMismatch{}};
     search_lists(root, false, options, best);
     if (!best) search_lists(root, true, options, best);
+    if (best && totals && best->list == "") best = tl::unexpected{LayoutMismatch{}};
+    if (best && is_guidellm_report(root)) {
+        best->layout.format = RequestFormat::guidellm;
+        best->layout.count_unknown = false;
+        if (!best->list.value_or("").starts_with(guidellm_lists)) best = tl::unexpected{LayoutMismatch{}};
+    }
     if (best) return (state_->shape = std::move(*best)).layout;
     const std::string_view other = explain_other_json(root);
-    return tl::unexpected{other.empty() ? best.error()
-                                        : LayoutMismatch{LayoutMismatch::certain, std::string{other}}};
+    // A mistake in the option is no fault of the report.
+    if (!other.empty() && !(options.columns && is_guidellm_report(root) && best.error().score > 0))
+        return tl::unexpected{LayoutMismatch{LayoutMismatch::certain, std::string{other}}};
+    name_longest_list(root, best.error().message);
+    return tl::unexpected{best.error()};
 }
 
 void RequestJson::emit(std::uint64_t line) {
     State& s = *state_;
+    if (s.shape.layout.format == RequestFormat::guidellm) s.reported.add_guidellm(s.root);
     if (!s.shape.list) return s.emit_record(s.root, {}, line);
     for_each_listed(s.root, {}, [&s](MaybeElement item, const JsonPlace& place) {
         return s.emit_if_record(item, place);
@@ -484,6 +450,7 @@ bool RequestJson::may_be_failed_request() const {
     return std::ranges::any_of(members_of(state_->root), is_null) || reports_failure(state_->root);
 }
 
+const ReportedRequests& RequestJson::reported() const { return state_->reported; }
 bool RequestJson::has_list() const { return state_->shape.list.has_value(); }
 bool RequestJson::has_arrays() const { return state_->shape.list || state_->shape.parallel_arrays; }
 const std::vector<std::string>& RequestJson::arrays_read() const { return state_->arrays_read; }

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/known/known_files.hpp"
 #include "wire/trace/request_columns.hpp"
 
 namespace dynaplan::wire {
@@ -33,6 +34,8 @@ public:
     [[nodiscard]] bool has_arrays() const;
     // The first few nested arrays that had records.
     [[nodiscard]] const std::vector<std::string>& arrays_read() const;
+    // Both counts are 0 unless the format states how many requests there were.
+    [[nodiscard]] const ReportedRequests& reported() const;
 
 private:
     struct State;

@@ -124,7 +124,8 @@ void RequestTable::emit(std::uint64_t number) {
                     " (extra: " + quote_cell(cells_[header_.size()]) +
                     "); quote values that contain the separator";
     }
-    take_(std::move(row), [this](std::size_t i) { return RawCell{std::string{cell(i)}}; });
+    const auto cell_at = [this](std::size_t i) { return RawCell{std::string{cell(i)}}; };
+    take_(std::move(row), cell_at, [&] { return has_failure_column(header_, cell_at); });
 }
 
 }  // namespace dynaplan::wire

@@ -17,6 +17,8 @@ std::string_view to_string(RequestFormat format) {
         case RequestFormat::vllm_bench: return "vLLM benchmark JSON";
         case RequestFormat::json: return "plain JSON";
         case RequestFormat::otlp: return "OTLP JSON";
+        case RequestFormat::guidellm: return "GuideLLM JSON";
+        case RequestFormat::inference_perf: return "inference-perf JSON";
     }
     return "unknown";
 }

@@ -18,19 +18,21 @@ namespace dynaplan::wire {
 
 // Recognized by column or field names.
 enum class RequestFormat : std::uint8_t {
-    mooncake,       // JSON lines: timestamp in ms, input_length, output_length
-    ragpulse,       // the same names, but the timestamp is a text and counts seconds
-    llmservingsim,  // JSON lines: arrival_time_ns, input_toks, output_toks
-    dynamo,         // JSON lines: dynamo.request.trace.v1
-    azure,          // table: TIMESTAMP, ContextTokens, GeneratedTokens
-    burstgpt,       // table: Timestamp, Request tokens, Response tokens
-    servegen,       // table of windows: t_s, rate_rps, isl_mean, osl_mean
-    plain,          // table of windows or requests: time, requests, isl, osl, or other usual names
-    bailian,        // Mooncake's names with chat_id and parent_chat_id; the timestamp is in seconds
-    aiperf,         // profile_export.jsonl
-    vllm_bench,     // parallel arrays: start_times, input_lens, output_lens
-    json,           // other JSON with usual names
-    otlp,           // OpenTelemetry spans with token counts as attributes
+    mooncake,        // JSON lines: timestamp in ms, input_length, output_length
+    ragpulse,        // the same names, but the timestamp is a text and counts seconds
+    llmservingsim,   // JSON lines: arrival_time_ns, input_toks, output_toks
+    dynamo,          // JSON lines: dynamo.request.trace.v1
+    azure,           // table: TIMESTAMP, ContextTokens, GeneratedTokens
+    burstgpt,        // table: Timestamp, Request tokens, Response tokens
+    servegen,        // table of windows: t_s, rate_rps, isl_mean, osl_mean
+    plain,           // table of windows or requests: time, requests, isl, osl, or other usual names
+    bailian,         // Mooncake's names with chat_id and parent_chat_id; the timestamp is in seconds
+    aiperf,          // profile_export.jsonl
+    vllm_bench,      // parallel arrays: start_times, input_lens, output_lens
+    json,            // other JSON with usual names
+    otlp,            // OpenTelemetry spans with token counts as attributes
+    guidellm,        // benchmarks.json
+    inference_perf,  // per_request_lifecycle_metrics.json; the times are seconds of a monotonic clock
 };
 std::string_view to_string(RequestFormat format);  // as it is shown: "Mooncake JSONL"
 
@@ -51,7 +53,7 @@ enum class TraceClock : std::uint8_t {
 };
 
 struct RowProblem {
-    std::uint64_t line = 0;
+    std::uint64_t line = 0;  // 0: the whole file
     std::string message{};
     bool outlier = false;  // the time is well-formed, but cannot belong to this trace
     bool operator==(const RowProblem&) const = default;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "wire/base/cell_text.hpp"
+#include "wire/known/known_files.hpp"
 #include "wire/trace/json_splitter.hpp"
 #include "wire/trace/request_json.hpp"
 #include "wire/trace/request_table.hpp"
@@ -42,21 +43,6 @@ std::string_view binary_kind(std::string_view start) {
     return start.find('\0') != std::string_view::npos ? "binary or UTF-32" : "";
 }
 
-// Explains text that is often mistaken for a request trace. Empty for other lines.
-std::string explain_other_text(std::string_view line) {
-    const auto has = [line](std::string_view text) { return line.find(text) != std::string_view::npos; };
-    const std::string history = " from Prometheus: dynaplan simulate http://HOST:9090 --period 7d";
-    if (has(" HTTP/1.") || has(" HTTP/2"))
-        return "this is an HTTP access log, which has no token counts; log each request as JSON with its "
-               "time, prompt_tokens and completion_tokens, or read the engines' metrics" +
-               history;
-    if (line.starts_with("# TYPE "))
-        return "this is a page of metrics, which has no history; read that" + history;
-    if (has("generation throughput: ") || has("gen throughput (token/s): "))
-        return "this is an engine's log, which has no single requests; read the engines' metrics" + history;
-    return {};
-}
-
 }  // namespace
 
 class RequestTraceReader::State {
@@ -84,6 +70,7 @@ public:
             reject(lines_.number(), "the JSON document is truncated, or has an unclosed quote or bracket");
         if (!info_.failure && !values_ && closest_line_ > 0) reject();
         if (!info_.failure && !sample_.empty()) settle();
+        if (!info_.failure) check_sampling();
         if (!json_.arrays_read().empty())
             info_.assumptions.push_back("records in " + list_names(json_.arrays_read()));
         info_.damage = lines_.damage();
@@ -97,10 +84,24 @@ public:
 
 private:
     TakeRawRow row_taker() {
-        return [this](RawRow row, const CellAt& cell_at) {
-            values_->fill(row, cell_at);
+        return [this](RawRow row, const CellAt& cell_at, const HasFailed& has_failed) {
+            values_->fill(row, cell_at, has_failed);
             add_row(std::move(row));
         };
+    }
+
+    // A sample would pass for a much lighter load.
+    void check_sampling() {
+        const auto [counted, listed] = json_.reported();
+        if (listed >= counted) return;
+        const std::string message =
+            "the report lists only " + std::to_string(listed) + " of its " + std::to_string(counted) +
+            " requests, so the load would be too low; run GuideLLM without sample_size in --metrics";
+        if (options_.skip_bad_rows) {
+            info_.warnings.push_back(message);
+        } else {
+            info_.failure = {0, message + ", or use --skip-bad-rows to continue without the others"};
+        }
     }
 
     void read_lines() {
@@ -214,6 +215,8 @@ private:
         const std::string_view text = trim_cell(line);
         if (options_.header_line == 0 && is_comment_line(text)) return;
         if (continues_document(text)) return resume_document(text);
+        if (const auto summary = preamble_.empty() ? explain_summary_text(text) : ""; !summary.empty())
+            return reject(number, std::string{summary});
         const bool bracket = starts_json(text);
         const bool is_json = bracket && json_.parse(text);
         if (is_json) {

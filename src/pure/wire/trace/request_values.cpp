@@ -15,7 +15,16 @@ constexpr double serial_day_1970 = 25'569.0;
 constexpr double serial_day_2010 = 40'179.0;
 constexpr double serial_day_2050 = 54'789.0;
 
+// The mean of this many is within a few percent of the trace's, even if lengths vary as much as they are
+// long.
+constexpr std::size_t request_lengths_kept = 1000;
+
 constexpr std::string_view single_requests_note = "one request per row";
+
+// In any decimal notation.
+bool is_zero_text(std::string_view text) {
+    return text.starts_with('0') && text.find_first_not_of("0.,") == std::string_view::npos;
+}
 
 // Compares two ways to read the same cells.
 struct ReadingVotes {
@@ -41,7 +50,15 @@ struct ReadingVotes {
 
 }  // namespace
 
-void RequestValues::fill(RawRow& row, const CellAt& cell_at) {
+void KnownLengths::add(double tokens, bool of_period) {
+    latest_.push_front(tokens);
+    if (latest_.size() > (of_period ? 1 : request_lengths_kept)) latest_.pop_back();
+    borrowed_ = 0;
+}
+
+double KnownLengths::borrow() { return latest_[borrowed_++ % latest_.size()]; }
+
+void RequestValues::fill(RawRow& row, const CellAt& cell_at, const HasFailed& has_failed) {
     const auto cell = [&cell_at](std::optional<std::size_t> index) {
         return index ? cell_at(*index) : RawCell{};
     };
@@ -49,6 +66,12 @@ void RequestValues::fill(RawRow& row, const CellAt& cell_at) {
     std::ranges::transform(layout_.cached, row.cached.begin(), cell);
     for (const std::size_t index : layout_.unused) row.unused.push_back(cell_at(index));
     normalize(row);
+    // Tools write 0 for the lengths that a failure kept them from measuring.
+    for (const TraceColumn c : {isl_column, osl_column}) {
+        RawCell& tokens = row.cells[c];
+        const bool zero = tokens.number ? *tokens.number == 0.0 : is_zero_text(tokens.text);
+        if (zero && !layout_.has_count() && has_failed()) tokens = {};
+    }
 }
 
 void RequestValues::normalize(RawRow& row) {
@@ -262,7 +285,7 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
                                      std::string{unit_->name} + ", set the unit with " +
                                      options_.name("time-unit"));
         }
-    } else if (format == bailian || format == vllm_bench || format == burstgpt) {
+    } else if (format == bailian || format == vllm_bench || format == burstgpt || format == inference_perf) {
         unit_ = find_time_unit("s");
     } else if (in_serial_range && times.fractional && times.gap > 0.0 && times.gap < over_an_hour &&
                !counted_seconds) {
@@ -271,11 +294,12 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
                            "is ambiguous: it may be seconds or a spreadsheet date; set " +
                                options_.name("time-unit") + " to s or days");
         unit_ = days;
-    } else {
-        assume_default_unit(times);
+    } else if (auto assumed = assume_default_unit(sample.front(), times); !assumed) {
+        return assumed;
     }
     serial_dates_ = unit_ == days && in_serial_range;
-    if (unit_ == by_magnitude || serial_dates_ || format == vllm_bench || format == aiperf)
+    if (unit_ == by_magnitude || serial_dates_ || format == vllm_bench || format == aiperf ||
+        format == inference_perf)
         info_.clock = TraceClock::absolute;
     if (format == dynamo) info_.clock = TraceClock::dates;
     info_.time_unit = unit_->symbol;
@@ -285,26 +309,6 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
     if (options_.date_order)
         info_.warnings.push_back(options_.name("date-order") + " has no effect on numeric times");
     return {};
-}
-
-// Nothing states the unit of these relative times, so warn if the default gives an unlikely pace.
-void RequestValues::assume_default_unit(const SampleSpacing& times) {
-    const bool milliseconds = layout_.format == RequestFormat::mooncake;
-    unit_ = find_time_unit(milliseconds ? "ms" : "s");
-    bool unlikely = times.count >= 10 && times.gap >= 100.0;
-    if (milliseconds) {
-        unlikely = times.count >= 20 && (times.fractional || times.high - times.low < 5000.0);
-    } else if (layout_.has_count()) {
-        unlikely = times.gap >= 1000.0 &&
-                   (std::fmod(times.gap, 300.0) != 0.0 || std::fmod(times.gap, 1000.0) == 0.0);
-    }
-    info_.unit_assumed = !unlikely;
-    if (unlikely) {
-        info_.warnings.push_back("assuming time in " + std::string{unit_->name} + ", rows are " +
-                                 significant_digits(times.gap / unit_->ticks) + " s apart; if the unit is " +
-                                 (milliseconds ? "seconds" : "milliseconds") + ", set " +
-                                 options_.name("time-unit") + (milliseconds ? " s" : " ms"));
-    }
 }
 
 RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
@@ -337,11 +341,13 @@ RequestValues::Inferred RequestValues::infer_rows(const Sample& sample) {
         const bool unsure = layout_.columns[isl_column].unsure || layout_.columns[osl_column].unsure;
         if (layout_.has_count() && unsure) quiet_ = sample;
     }
-    // The first rows may lack their lengths.
-    for (const RawRow& row : sample) {
+    // The first rows may lack their lengths, and then take those of the next ones.
+    for (auto at = sample.rbegin(); at != sample.rend(); ++at) {
+        const RawRow& row = *at;
         for (const TraceColumn c : {isl_column, osl_column}) {
-            if (last_length_[c] || count_of(row) == 0.0) continue;
-            if (const auto value = length(row, c, count_of(row))) last_length_[c] = *value;
+            if (count_of(row) == 0.0) continue;
+            if (const auto value = length(row, c, count_of(row)))
+                known_lengths_[c].add(*value, layout_.has_count());
         }
     }
     return {};
@@ -442,14 +448,13 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     for (const TraceColumn c : {isl_column, osl_column}) {
         const auto value = length(row, c, *count);
         if (!value) {
-            if (!missing(c) || !row.lengths_optional || !last_length_[c])
+            if (!missing(c) || !row.lengths_optional || known_lengths_[c].empty())
                 return tl::unexpected{value.error()};
             carried = value.error();
         }
-        (c == isl_column ? out.isl : out.osl) = value.value_or(last_length_[c].value_or(0.0));
+        if (value) known_lengths_[c].add(*value, layout_.has_count());
+        (c == isl_column ? out.isl : out.osl) = value ? *value : known_lengths_[c].borrow();
     }
-    last_length_[isl_column] = out.isl;
-    last_length_[osl_column] = out.osl;
     if (!saw_cached_ && cached_tokens(row) > 0.0) {
         saw_cached_ = true;
         info_.assumptions.push_back("isl includes " + std::string{cached_token_names[0]} + " and " +

@@ -2,6 +2,7 @@
 // from a sample, so that one odd row cannot change them. Internal to RequestTraceReader.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,21 @@ namespace dynaplan::wire {
 
 struct SampleSpacing;
 
+// Lends lengths to rows that lack them. Failures come in runs, so each further one takes an earlier length:
+// one length for the whole run would move the trace's mean.
+class KnownLengths {
+public:
+    // The length of a period is a mean already, so only the last one is kept.
+    void add(double tokens, bool of_period);
+    [[nodiscard]] bool empty() const { return latest_.empty(); }
+    // Requires a length.
+    double borrow();
+
+private:
+    std::deque<double> latest_;  // the newest first
+    std::size_t borrowed_ = 0;   // since the last one was added
+};
+
 class RequestValues {
 public:
     using Sample = std::vector<RawRow>;
@@ -23,7 +39,7 @@ public:
         : layout_{std::move(layout)}, options_{options}, info_{info} {}
 
     // Puts the cells into a row. Call it first, on every row.
-    void fill(RawRow& row, const CellAt& cell_at);
+    void fill(RawRow& row, const CellAt& cell_at, const HasFailed& has_failed);
     // Fails if the sample is ambiguous. Updates its rows if it chooses another time column.
     Inferred infer(Sample& sample);
     // Whether the row must wait for a second call of `infer`, with a sample of such rows. Totals and means
@@ -39,7 +55,6 @@ private:
     Inferred infer_date_order(const Sample& sample);
     bool infer_year_first(const Sample& sample);
     Inferred infer_unit(const Sample& sample);
-    void assume_default_unit(const SampleSpacing& times);
     Inferred infer_rows(const Sample& sample);
     void infer_late_totals(const Sample& sample);
     void note_aggregates();
@@ -47,6 +62,7 @@ private:
     [[nodiscard]] bool has_compact_dates(const Sample& sample) const;
 
     // In request_doubts.cpp.
+    Inferred assume_default_unit(const RawRow& first, const SampleSpacing& times);
     void choose_time_column(Sample& sample);
     Inferred choose_totals(const Sample& sample);
     Inferred check_time_column(const Sample& sample);
@@ -77,7 +93,7 @@ private:
     bool saw_cached_ = false;
     bool saw_aggregate_ = false;
     Sample quiet_;  // the first sample, while it is open whether lengths are totals
-    PerColumn<std::optional<double>> last_length_{};
+    PerColumn<KnownLengths> known_lengths_{};
 };
 
 }  // namespace dynaplan::wire

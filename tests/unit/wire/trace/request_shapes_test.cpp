@@ -116,6 +116,99 @@ TEST_CASE("request traces: GuideLLM's successful, errored and incomplete request
     CHECK(result.assumes(R"(records in "benchmarks.requests.successful", "benchmarks.requests.errored")"));
 }
 
+TEST_CASE("request traces: a summary with null for unused kinds of tokens gives way to its requests") {
+    check_requests(R"({"runs":[{"start_time":1,"images":{"tokens":{"input":null,"output":null}},"log":[)" +
+                       flat_records(0, 6) + "]}]}",
+                   6);
+}
+
+TEST_CASE("request traces: a GuideLLM report must list the requests that it counts") {
+    const auto report = [](int listed, int counted) {
+        const auto benchmark = [&](int first) {
+            return R"({"type_":"generative_benchmark","metrics":{"request_totals":{"total":)" +
+                   std::to_string(counted) +
+                   R"(},"image":{"tokens":{"input":null,"output":null}}},"requests":{"successful":[)" +
+                   spelled(R"({"request_start_time":@,"prompt_tokens":$,"output_tokens":9})", first,
+                           first + listed) +
+                   R"(],"errored":[],"incomplete":[],"total":null},"start_time":1776758399})";
+        };
+        return R"({"metadata":{"guidellm_version":"0.8.1"},"benchmarks":[)" + benchmark(0) + "," +
+               benchmark(listed) + "]}";
+    };
+    for (const TraceReaderLimits limits : {request_trace_limits, TraceReaderLimits{4000}}) {
+        check_requests(report(50, 50), 100, limits);
+        // Its totals leave out the warm-up.
+        check_requests(report(50, 40), 100, limits);
+        CHECK(read_shape(report(50, 70), {}, limits)
+                  .failure()
+                  .starts_with("the report lists only 100 of its 140 requests"));
+    }
+    const ShapeResult sample = read_shape(report(5, 70), {.skip_bad_rows = true});
+    CHECK(sample.info.format == RequestFormat::guidellm);
+    CHECK(sample.rows == spelled_requests(10));
+    CHECK(sample.info.warnings.at(0).starts_with("the report lists only 10 of its 140 requests"));
+    CHECK(read_shape(report(0, 0)).failure().find("lists no requests") != std::string::npos);
+    CHECK(read_shape(report(5, 5), {.columns = "isl=prompt"}).failure().find("isl=NAME") !=
+          std::string::npos);
+}
+
+TEST_CASE("request traces: a length of 0 is missing if its request failed") {
+    const ShapeRows carried{spelled_request(0, 100), spelled_request(1, 100), spelled_request(2, 102)};
+    const auto between = [](const std::string& served, const std::string& other) {
+        return spelled(served, 0, 1) + spelled(other, 1, 2) + spelled(served, 2, 3);
+    };
+    const std::string served = "{\"time\":@,\"isl\":$,\"osl\":9}\n";
+    CHECK(read_shape(between(served, "{\"time\":@,\"isl\":0,\"osl\":null,\"error\":{\"type\":\"reset\"}}\n"))
+              .rows == carried);
+    CHECK(read_shape("time,status,isl,osl\n" + between("@,success,$,9\n", "@,failure,0,0.0\n")).rows ==
+          carried);
+    CHECK(read_shape(R"({"start_times":[)" + spelled("@", 0, 3) +
+                     R"(],"input_lens":[100,100,102],"output_lens":[9,0,9],"errors":["","timeout",""]})")
+              .rows == carried);
+    CHECK(read_shape(between(served, "{\"time\":@,\"isl\":0,\"osl\":9,\"error\":null}\n")).rows.at(1).isl ==
+          0.0);
+    CHECK(read_shape("time,status,isl,osl\n" + between("@,200,$,9\n", "@,200,$,0\n")).rows.at(1).osl == 0.0);
+}
+
+TEST_CASE("request traces: a run of failed requests takes the lengths of as many earlier ones") {
+    const ShapeResult result =
+        read_shape("time,isl,osl\n" + spelled("@,$,9\n", 0, 4, "") + spelled("@,,\n", 4, 7, ""));
+    CHECK(ShapeRows(result.rows.begin() + 4, result.rows.end()) ==
+          ShapeRows{spelled_request(4, 103), spelled_request(5, 102), spelled_request(6, 101)});
+    const ShapeResult first =
+        read_shape("time,isl,osl\n" + spelled("@,,\n", 0, 2, "") + spelled("@,$,9\n", 2, 4, ""));
+    CHECK(first.rows == ShapeRows{spelled_request(0, 102), spelled_request(1, 103), spelled_request(2, 102),
+                                  spelled_request(3, 103)});
+}
+
+TEST_CASE("request traces: an impossible pace is an error that names the units which fit") {
+    const auto read = [](const char* zeros, const RequestTraceOptions& options = {}) {
+        return read_shape(
+            "StartTimeOffset,isl,osl\n" + spelled("~" + std::string{zeros} + ",$,9\n", 1, 21, ""), options);
+    };
+    CHECK(read("000000000").failure().ends_with("; set --time-unit ns if they are 1 s apart"));
+    CHECK(read("0000000").failure().ends_with(
+        "--time-unit us if they are 10 s apart, or --time-unit ns if they are 0.01 s apart"));
+    CHECK(read("000000000", {.time_unit = "ns"}).rows.at(19).at == at_seconds(20.0));
+    CHECK(read("00000").info.warnings.at(0).find("--time-unit us if they are 0.1 s apart") !=
+          std::string::npos);
+}
+
+TEST_CASE("request traces: a column that is named like an instant is the arrival if it rises") {
+    const std::string header = "wait_time,arrival_timestamp,isl,osl\n";
+    CHECK(read_shape(header + spelled("3,~.5,$,9\n", 0, 9, "")).rows.at(8).at == at_seconds(8.5));
+    CHECK(read_shape(header + spelled("3,~.5,$,9\n3,0.2,$,9\n", 0, 9, ""))
+              .failure()
+              .find("may be a duration") != std::string::npos);
+}
+
+TEST_CASE("request traces: an error gives the fields of the records, although their container fits better") {
+    const std::string text =
+        R"({"created":1,"id":"a","requests":[)" + spelled(R"({"a":@,"b":$,"c":9})", 0, 6) + "]}";
+    CHECK(read_shape(text).failure().ends_with(R"(the records in the array "requests" have "a", "b", "c")"));
+    CHECK(read_shape(text, {.columns = "time=a,isl=b,osl=c"}).rows == spelled_requests(6));
+}
+
 TEST_CASE("request traces: results take the time of their period, and a period without any has no traffic") {
     const std::string result = R"({"input_tokens":900,"output_tokens":90,"num_model_requests":3})";
     const ShapeResult usage =
@@ -354,6 +447,16 @@ TEST_CASE("request traces: a file that cannot be a trace is named") {
     CHECK(names("[2026-04-21 08:00:00] Decode batch, #running-req: 1, gen throughput (token/s): 9.5\n",
                 "engine's log"));
     CHECK(names("# HELP up Up.\n# TYPE up gauge\nup 1\n", "page of metrics"));
+    CHECK(names("benchmarks:\n- config:\n", "benchmarks.json"));
+    CHECK(names("Run Info,Run Info,Timings,Tokens,Tokens\nID,Index,Start Time,Input Tokens,Output Tokens\n",
+                "benchmarks.json"));
+    CHECK(names("Metric,avg,min,max\n", "profile_export.jsonl"));
+    CHECK(names(R"({"metadata":{"request_start_ns":1},"responses":[]})", "profile_export.jsonl"));
+    CHECK(names(R"({"load_summary":{"count":9},"successes":{"prompt_len":{"mean":9}}})",
+                "per_request_lifecycle_metrics.json"));
+    CHECK(names(
+        R"([{"session_id":"a","start_time":1,"num_events_completed":2,"total_input_tokens":9,"total_output_tokens":9}])",
+        "per_request_lifecycle_metrics.json"));
     CHECK(names("1776758400,900,9\n", "--header-line 0"));
     CHECK(names(
         R"({"backend":"vllm","dataset_name":"random","completed":1,"total_input_tokens":9,"input_lens":[9],"output_lens":[9]})",
