@@ -92,7 +92,8 @@ class RealPrometheus(HistoryCase):
             for series, result in expected.items():
                 with self.subTest(fleet=fleet, series=series):
                     self.assertEqual(self.forecast(*self.source(fleet), "--series", series, says=says), result)
-        self.assertEqual(self.forecast(*self.source("classifier")), expected["num_req"])
+        one_token = {"trace": expected["num_req"]["trace"] | {"mean_osl": 1}}
+        self.assertEqual(self.forecast(*self.source("classifier")), expected["num_req"] | one_token)
 
     def test_simulate_equals_the_same_traffic_as_a_table(self) -> None:
         history, table = (json.loads(self.dynaplan("simulate", *source, *QUICK, "--json").stdout)
@@ -275,12 +276,12 @@ class Verdict(HistoryCase):
     def test_a_budget_that_is_too_small_is_not_called_a_saving(self) -> None:
         done = self.dynaplan("simulate", "constant", "--rate", "15", "--osl", "50", "--minutes", "4", "--seeds", "1",
                              "--set", "max_gpu_budget=2")
-        self.assertRegex(done.stdout.splitlines()[-1], "misses the targets too often.*max_gpu_budget")
+        self.assertRegex(done.stdout, r"misses the targets too often.*max_gpu_budget.*\nAgainst ")
 
     def test_a_budget_that_was_not_reached_is_not_blamed(self) -> None:
         done = self.dynaplan("simulate", "constant", "--rate", "15", "--osl", "50", "--minutes", "4", "--seeds", "1",
-                             "--set", "max_gpu_budget=100", "--prefill", "1", "--startup", "600")
-        self.assertRegex(done.stdout.splitlines()[-1], "misses the targets too often to compare costs. Check the startup time")
+                             "--set", "max_gpu_budget=100", "--prefill", "1", "--startup", "180")
+        self.assertRegex(done.stdout, r"misses the targets too often to compare costs. Check the startup time.\nAgainst ")
 
 
 class OtherServers(HistoryCase):

@@ -140,11 +140,19 @@ class SimulateProgram(unittest.TestCase):
         for other in (verdict["static"], verdict["hpa"]):
             self.assertAlmostEqual(other["saving"], 1 - said["rows"][0]["gpu_hours"] / other["gpu_hours"], places=4)
 
-    def test_the_last_line_says_when_autoscaling_does_not_help(self) -> None:
+    def test_the_verdict_begins_by_saying_when_autoscaling_does_not_help(self) -> None:
         light = ("constant", "--rate", "0.5", "--osl", "10", "--minutes", "3", "--seeds", "2")
-        self.assertRegex(self.simulate(*light).stdout, r"Autoscaling would not pay .*\(1 prefill, 1 decode\).*\n$")
-        self.assertRegex(self.simulate(*light, "--set", "ttft=2").stdout, r"Autoscaling cannot meet these targets.*\n$")
+        self.assertRegex(self.simulate(*light).stdout, r"\n\nAutoscaling would not pay .*\(1 prefill, 1 decode\).*\nAgainst ")
+        self.assertRegex(self.simulate(*light, "--set", "ttft=2").stdout, r"\n\nAutoscaling cannot meet these targets.*\nAgainst ")
         self.assertNotIn("verdict", json.loads(self.simulate(*light, "--no-baselines", "--json").stdout))
+
+    def test_a_run_in_which_no_new_replica_could_serve_is_too_short(self) -> None:
+        light = ("constant", "--rate", "0.5", "--osl", "10", "--minutes", "1.5", "--seeds", "1")
+        verdict = self.result(*light)["verdict"]
+        self.assertEqual(verdict["outcome"], "too_short")
+        self.assertRegex(verdict["text"], r"^This run of 90 s is too short for a verdict.* startup time of 120 s")
+        self.assertNotIn("pay", verdict["text"])
+        self.assertEqual(self.result(*light, "--startup", "20")["verdict"]["outcome"], "does_not_pay")
 
     def test_a_seed_means_the_same_run_with_any_number_of_threads(self) -> None:
         one = self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "1", "--json").stdout

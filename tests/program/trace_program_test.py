@@ -89,6 +89,59 @@ class Traces(unittest.TestCase):
         self.assert_read(table("time,isl,osl", "{day:.8f},900,9"), "spreadsheet days")
         self.assert_read(table("time,rate,isl,osl", "{s},0.05,1.2 K,9").replace(",9", ",NaN", 2), "lengths in 2 rows", requests=60)
 
+    def test_both_commands_print_what_they_read(self) -> None:
+        periods = "time,requests,isl,osl\n" + "".join(f"{60 * m},{(1, 3)[m % 2]},{(100, 500)[m % 2]},{(50, 10)[m % 2]}\n" for m in MINUTES)
+        read = {"requests": 40, "span_s": 1200, "mean_isl": 400, "mean_osl": 20}
+        line = "read 40 requests over 20 min, mean ISL 400.0, mean OSL 20.0"
+        forecast = self.run_on(periods, *FORECAST)
+        self.assertEqual(json.loads(forecast.stdout)["trace"], read)
+        self.assertIn(line, forecast.stderr)
+        changed = ("--scale", "9", "--speed", "2", "--minutes", "0.3")
+        self.assertEqual(json.loads(self.run_on(periods, *SIMULATE, *changed).stdout)["trace"], {**read, "text": line})
+        self.assertIn(f" in 18 s, 1 seed\n{line}\n", self.run_on(periods, *SIMULATE[:-1], *changed).stdout)
+        self.assertIn(line, self.run_on(periods, "forecast", "trace", code=1).stderr)
+
+    def test_the_manual_shows_the_totals_of_its_first_trace(self) -> None:
+        page = (ROOT / "docs/reference/traces.md").read_text()
+        shown = page.split("```csv requests.csv\n")[1].split("```")[0]
+        printed = self.run_on(shown, "forecast", "trace", "--interval", "30", *FORECAST[4:]).stderr
+        self.assertIn(printed.splitlines()[1], [line.strip() for line in page.splitlines() if line.startswith("    read ")])
+
+    def read_folder(self, files: dict[str, str], code: int = 0) -> subprocess.CompletedProcess:
+        folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        for name, text in files.items():
+            (folder / name).parent.mkdir(exist_ok=True)
+            (folder / name).write_text(text)
+        return self.run_on("", "forecast", str(folder), "--interval", "1", *FORECAST[4:], code=code)
+
+    def test_the_directory_of_inference_perf(self) -> None:
+        def entry(i: int) -> dict:
+            tokens = 300 if i % 3 else 0
+            return {"start_time": 43_200 + i / 4 + i * i % 7 / 100, "end_time": 43_202 + i / 4,  # 12 hours after the machine started
+                    "info": {"request_metrics": {"text": {"input_tokens": tokens}}, "input_tokens": tokens,
+                             "response_metrics": {"output_tokens": 50} if tokens else None},
+                    "error": None if tokens else {"error_type": "HTTP Error 503", "error_msg": ""}}
+
+        summary = {"summary_lifecycle_metrics.json": json.dumps({"load_summary": {}, "successes": {}, "failures": {}}, indent=2)}
+        done = self.read_folder({**summary, "per_request_lifecycle_metrics.json": json.dumps([entry(i) for i in range(161)], indent=2)})
+        self.assertIn("read 161 requests over 40 s, mean ISL 300.0, mean OSL 50.0", done.stderr)
+        self.assertEqual(done.stderr.count("warning"), 1)
+        self.assertIn("carried over missing lengths in 54 rows", done.stderr)
+        self.assertIn("report.request_lifecycle.per_request", self.read_folder(summary, code=1).stderr)
+
+    def test_only_the_directory_of_aiperf_may_have_other_json_lines(self) -> None:
+        starts = [{"metadata": {"request_start_ns": (EPOCH + s) * 10**9}} for s in range(20)]
+        lengths = {"metrics": {"input_sequence_length": {"value": 900}, "output_sequence_length": {"value": 9}}}
+        raw = jsonl({**start, "responses": [], "error": None} for start in starts)
+        others = {"profile_export_raw.jsonl": raw, "raw_records/0.jsonl": raw, "gpu_telemetry_export.jsonl": '{"timestamp_ns": 1}\n'}
+        export = jsonl({**start, **lengths} for start in starts)
+        done = self.read_folder({"profile_export.jsonl": export, **others})
+        self.assertEqual(json.loads(done.stdout)["trace"]["requests"], 20)
+        self.assertEqual(done.stderr.count(": skipped"), 3)
+        self.assertIn("use profile_export.jsonl", self.read_folder({"profile_export_raw.jsonl": raw}, code=1).stderr)
+        for trace in ({"a.jsonl": PLAIN}, {"z.jsonl": PLAIN}, {"run/profile_export.jsonl": export}):
+            self.assertIn("unrecognized trace format", self.read_folder({**trace, **others}, code=1).stderr)
+
     def assert_same(self, plain: str, *texts: str) -> None:
         expected = json.loads(self.run_on(plain, *SIMULATE, "--minutes", "3").stdout)["rows"]
         for text in texts:

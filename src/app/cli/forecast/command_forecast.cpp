@@ -96,12 +96,13 @@ std::string horizon_text(const Arguments& a) {
 // The traffic that came, beside what each predictor had said. The page is that of the report, with a script
 // of its own (observe/page/forecast.js).
 Result<void> write_page(const std::vector<ForecastTrial>& rows, const std::vector<double>& values,
-                        const Arguments& a) {
-    nlohmann::ordered_json data{{"values", values},
-                                {"interval_s", a.interval_s},
-                                {"quantile", a.quantile},
-                                {"about", a.series + " of " + a.trace + ", " + horizon_text(a)},
-                                {"unit", a.series == "num_req" ? "requests" : "tokens"}};
+                        const Arguments& a, const TraceTotals& totals) {
+    nlohmann::ordered_json data{
+        {"values", values},
+        {"interval_s", a.interval_s},
+        {"quantile", a.quantile},
+        {"about", a.series + " of " + a.trace + ", " + horizon_text(a) + "; " + totals.text()},
+        {"unit", a.series == "num_req" ? "requests" : "tokens"}};
     for (const ForecastTrial& r : rows) {
         const std::string about =
             fmt::format("MAPE {:.1f} %; {:.1f} % of actual values were at or below the p{:g} forecast",
@@ -131,13 +132,14 @@ std::string text(const std::vector<ForecastTrial>& rows, const Arguments& a) {
     return out;
 }
 
-std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a, Seconds unknown) {
+std::string json(const std::vector<ForecastTrial>& rows, const Arguments& a, const TrafficHistory& history) {
     nlohmann::ordered_json out{{"series", a.series},
                                {"interval_s", a.interval_s},
                                {"horizon", a.horizon},
                                {"quantile", a.quantile},
                                {"evaluated", rows.front().score.evaluated},
-                               {"unknown_s", unknown.count()}};
+                               {"unknown_s", history.unknown.count()},
+                               {"trace", history.totals.json<nlohmann::ordered_json>()}};
     for (const ForecastTrial& r : rows) {
         out["predictors"].push_back({{"predictor", r.predictor},
                                      {"mape", r.score.mape},
@@ -176,7 +178,7 @@ int run(const Arguments& a) {
     if (!history) return tell_failure("forecast", history.error().message);
     tell_lines("", history->assumptions);
     tell_lines("warning: ", history->remarks());
-    tell_lines("", {history->summary()});
+    tell_lines("", {history->totals.text(), history->summary()});
     const std::vector<double> values = values_of(history->traffic.windows, a.series);
     constexpr std::size_t values_least = 16;
     if (values.size() < values_least)
@@ -194,9 +196,9 @@ int run(const Arguments& a) {
         if (interrupted()) return exit_code::interrupted;
     }
     progress.clear();
-    if (const auto written = a.html ? write_page(rows, values, a) : Result<void>{}; !written)
+    if (const auto written = a.html ? write_page(rows, values, a, history->totals) : Result<void>{}; !written)
         return tell_failure("forecast", written.error().message);
-    print_output(a.json ? json(rows, a, history->unknown) : text(rows, a));
+    print_output(a.json ? json(rows, a, *history) : text(rows, a));
     return exit_code::done;
 }
 

@@ -126,7 +126,16 @@ FleetResult result_of(const ordered_json& row) {
             row["attainment"].get<double>()};
 }
 
-void add_baselines(ordered_json& out, const Comparison::Baselines& b, bool at_budget,
+RunFacts facts_of(const trial::Setup& setup, bool at_budget) {
+    RunFacts run{.length = setup.length, .at_budget = at_budget};
+    for (const Role role : all_roles) {
+        if (has_role(setup.fleet.mode, role))
+            run.startup = std::max(run.startup, setup.fleet.role[role].startup.typical);
+    }
+    return run;
+}
+
+void add_baselines(ordered_json& out, const Comparison::Baselines& b, const RunFacts& run,
                    const std::vector<Input>& inputs) {
     const ordered_json hpa = hpa_row(b.hpa);
     const ordered_json fixed = static_row("best static fleet", b.best_static);
@@ -144,7 +153,7 @@ void add_baselines(ordered_json& out, const Comparison::Baselines& b, bool at_bu
     }
     const ScalingVerdict v =
         judge_scaling(result_of(rows[0]), result_of(static_row("static fleet", b.comparable_static)),
-                      result_of(hpa), result_of(ample).attainment, at_budget, inputs);
+                      result_of(hpa), result_of(ample).attainment, run, inputs);
     ordered_json verdict{{"outcome", v.outcome},
                          {"text", fmt::format("{}", fmt::join(v.sentences, " "))},
                          {"sentences", v.sentences}};
@@ -231,6 +240,10 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
                      {"seeds", options.seeds},
                      {"inputs", inputs},
                      {"notes", s.remarks.notes}};
+    if (s.totals) {
+        out["trace"] = s.totals->json<ordered_json>();
+        out["trace"]["text"] = s.totals->text();
+    }
     for (const Comparison::Policy& p : comparison.policies) {
         out["rows"].push_back(row_of(p.name, p.outcomes));
         out["rows"].back()["policy"] = true;
@@ -240,7 +253,8 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
         out["notes"].push_back(
             fmt::format("{} reached max_gpu_budget ({} GPUs); --set max_gpu_budget=-1 removes this limit",
                         comparison.policies.front().name, setup.planner.max_gpu_budget));
-    if (comparison.baselines) add_baselines(out, *comparison.baselines, at_budget, s.remarks.inputs);
+    if (comparison.baselines)
+        add_baselines(out, *comparison.baselines, facts_of(setup, at_budget), s.remarks.inputs);
     return line_of(out) + "\n";
 }
 
@@ -250,9 +264,6 @@ std::string simulation_page(const std::string& summary, const Comparison& compar
     for (const Comparison::Policy& p : comparison.policies)
         data["courses"].push_back(course_of(p.name, p.outcomes.front()));
     if (comparison.baselines) {
-        data["notes"].push_back(
-            fmt::format("The smallest static fleet with comparable SLO attainment has {}. {}",
-                        data["verdict"]["static"].value("about", ""), data["verdict"].value("text", "")));
         data["courses"].push_back(course_of("tuned HPA", comparison.baselines->hpa.front().outcome));
         data["courses"].push_back(
             course_of("clairvoyant schedule", comparison.baselines->clairvoyant.front()));

@@ -219,6 +219,7 @@ private:
         made_.assumptions = workload.assumptions;
         made_.unknown = workload.unknown;
         made_.omitted = workload.omitted;
+        made_.totals = workload.totals;
         start_ = workload.start;
         for (const std::string& warning : workload.warnings) remarks_.warnings.push_back(warning);
         const sim::TrafficConfig& traffic = workload.traffic;

@@ -39,6 +39,7 @@ struct Simulation {
     std::vector<std::string> assumptions;  // how the request trace was read
     Seconds unknown{0.0};                  // see Workload
     Seconds omitted{0.0};
+    std::optional<TraceTotals> totals;
 };
 
 // All that is wrong, one line each, in the error's message.

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/input/trace_totals.hpp"
 #include "core/plural.hpp"
 
 namespace dynaplan::app {
@@ -26,10 +27,11 @@ std::string about_text(const ordered_json& row) {
 
 std::string introduction(const ordered_json& s) {
     std::string out = fmt::format(
-        "{}: {} in {:.0f} min, {}\n{}, {}, startup time {:g} s; targets TTFT {:g} ms, ITL {:g} ms\n",
+        "{}: {} in {}, {}\n{}{}, {}, startup time {:g} s; targets TTFT {:g} ms, ITL {:g} ms\n",
         text_at(s, "workload"), pluralized(s["rows"][0]["requests"].get<std::int64_t>(), "request"),
-        number_at(s, "length_s") / 60.0, pluralized(s["seeds"].get<std::int64_t>(), "seed"),
-        text_at(s, "mode"), text_at(s, "engines"), number_at(s, "startup_s"), number_at(s, "target_ttft_ms"),
+        span_text(Seconds{number_at(s, "length_s")}), pluralized(s["seeds"].get<std::int64_t>(), "seed"),
+        s.contains("trace") ? text_at(s["trace"], "text") + "\n" : "", text_at(s, "mode"),
+        text_at(s, "engines"), number_at(s, "startup_s"), number_at(s, "target_ttft_ms"),
         number_at(s, "target_itl_ms"));
     for (const ordered_json& note : s["notes"]) out += note.get<std::string>() + "\n";
     return out + "\n";
@@ -126,7 +128,9 @@ constexpr const char* legend =
     "silent: longest time above target with no scaling and no stated reason.\n";
 
 std::string verdict_text(const ordered_json& verdict) {
+    const auto sentences = verdict["sentences"].get<std::vector<std::string>>();
     std::string out =
+        "\n" + sentences.front() +
         "\nAgainst the smallest static fleet with comparable SLO attainment, and an HPA tuned in "
         "hindsight:\n";
     for (const char* key : {"policy", "static", "hpa"}) {
@@ -134,7 +138,7 @@ std::string verdict_text(const ordered_json& verdict) {
         out += fmt::format("  {:<12} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", text_at(r, "name"),
                            number_at(r, "gpu_hours"), 100.0 * number_at(r, "attainment"), about_text(r));
     }
-    for (const ordered_json& sentence : verdict["sentences"]) out += sentence.get<std::string>() + "\n";
+    for (std::size_t i = 1; i < sentences.size(); ++i) out += sentences[i] + "\n";
     return out;
 }
 

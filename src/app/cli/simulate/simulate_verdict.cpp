@@ -6,6 +6,8 @@
 #include <cmath>
 #include <utility>
 
+#include "app/input/trace_totals.hpp"
+
 namespace dynaplan::app {
 
 namespace {
@@ -13,6 +15,9 @@ namespace {
 constexpr double worthwhile_saving = 0.05;
 constexpr double tolerated_attainment_loss = 0.03;
 constexpr double failing_share = 0.5;  // of the reachable attainment
+// The initial fleet is sized for the load of up to this period. A replica that is ordered later must get to
+// serve.
+constexpr Seconds presized_period{60.0};
 
 std::string difference_text(const ScalingVerdict& verdict, const FleetResult& other) {
     const double percent = std::round(100.0 * verdict.saving(other));
@@ -47,7 +52,7 @@ double ScalingVerdict::saving(const FleetResult& other) const {
 }
 
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable, bool at_budget, const std::vector<Input>& inputs) {
+                             double reachable, const RunFacts& run, const std::vector<Input>& inputs) {
     ScalingVerdict verdict{policy, fixed, hpa};
     const auto cheaper = [&](const FleetResult& r) {
         return r.gpu_hours <= (1.0 - worthwhile_saving) * fixed.gpu_hours;
@@ -62,11 +67,18 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
             "Autoscaling cannot meet these targets: even the overprovisioned fleet attains only {:.1f} %. "
             "Check ttft, itl and the engine.",
             100.0 * reachable);
+    } else if (run.length < presized_period + run.startup) {
+        verdict.outcome = "too_short";
+        conclusion = fmt::format(
+            "This run of {} is too short for a verdict, which needs a minute more than the startup time of "
+            "{:g} s. "
+            "Simulate a period with busy and quiet times, such as a day.",
+            span_text(run.length), run.startup.count());
     } else if (policy.attainment < failing_share * reachable) {
         verdict.outcome = "misses_targets";
         conclusion = fmt::format(
             "This configuration misses the targets too often to compare costs. Check {}the startup time.",
-            at_budget ? "max_gpu_budget, which does not limit the baselines, and " : "");
+            run.at_budget ? "max_gpu_budget, which does not limit the baselines, and " : "");
     } else if (!cheaper(policy)) {
         verdict.outcome = "does_not_pay";
         conclusion =
@@ -87,14 +99,13 @@ ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed
         verdict.outcome = "trade_off";
         conclusion = "Autoscaling would pay only if the lower SLO attainment is acceptable.";
     }
-    verdict.sentences = {difference_text(verdict, fixed), difference_text(verdict, hpa)};
+    verdict.sentences = {conclusion, difference_text(verdict, fixed), difference_text(verdict, hpa)};
     if (policy.attainment < reachable - tolerated_attainment_loss)
         verdict.sentences.push_back(
             fmt::format("The overprovisioned fleet attains {:.1f} %.", 100.0 * reachable));
     if (const auto names = assumed_names(inputs); !names.empty())
         verdict.sentences.push_back(
             fmt::format("Assumed, and not measured on your deployment: {}.", fmt::join(names, ", ")));
-    verdict.sentences.push_back(conclusion);
     return verdict;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "app/cli/simulate/simulate_inputs.hpp"
+#include "core/units.hpp"
 
 namespace dynaplan::app {
 
@@ -18,12 +19,18 @@ struct FleetResult {
     double attainment = 0.0;
 };
 
+struct RunFacts {
+    Seconds length{0.0};
+    Seconds startup{0.0};  // of the slowest role
+    bool at_budget = false;
+};
+
 struct ScalingVerdict {
     FleetResult policy{};
     FleetResult fixed{};
     FleetResult hpa{};
-    std::string outcome{};  // pays, does_not_pay, trade_off, misses_targets or targets_unreachable
-    std::vector<std::string> sentences{};
+    std::string outcome{};  // pays, does_not_pay, trade_off, misses_targets, too_short or targets_unreachable
+    std::vector<std::string> sentences{};  // the conclusion first
 
     // The share of the other fleet's GPU-hours that the policy saves. Negative if it uses more.
     [[nodiscard]] double saving(const FleetResult& other) const;
@@ -31,6 +38,6 @@ struct ScalingVerdict {
 
 // `fixed` is the cheapest comparable static fleet. `reachable` is the attainment with ample capacity.
 ScalingVerdict judge_scaling(const FleetResult& policy, const FleetResult& fixed, const FleetResult& hpa,
-                             double reachable, bool at_budget, const std::vector<Input>& inputs);
+                             double reachable, const RunFacts& run, const std::vector<Input>& inputs);
 
 }  // namespace dynaplan::app

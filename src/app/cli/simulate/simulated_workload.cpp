@@ -113,7 +113,9 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     // Keep the simulated rows, and the time of the next one: --scale spreads copies up to it.
     std::vector<sim::ListedRequests>& entries = workload.traffic.trace.entries;
     std::optional<Seconds> next;
+    TraceTotals& totals = workload.totals.emplace(TraceTotals{end});
     const auto read = trace->for_each([&](const wire::Arrivals& row) {
+        totals.add(row.requests, row.isl, row.osl);
         const Seconds at = row.at - trace->period.first;
         if (at <= workload.length * o.speed) {
             entries.push_back({at, row.length, row.requests, row.isl, row.osl});
@@ -137,6 +139,9 @@ Result<Workload> make_workload(const WorkloadOptions& o, const ReadRecording& re
             fmt::format("{0}: contains no requests in its traffic metrics or FPMs; add a request trace: "
                         "dynaplan simulate requests.csv --from {0}",
                         recording.source));
+    TraceTotals& totals = workload.totals.emplace(TraceTotals{recording.learnt.length()});
+    for (const sim::ListedRequests& row : workload.traffic.trace.entries)
+        totals.add(row.requests, row.isl, row.osl);
     workload.length = recording.learnt.length() / o.speed;
     if (o.minutes) workload.length = std::min(workload.length, Seconds{60.0 * *o.minutes});
     workload.about = "journal " + recording.source;

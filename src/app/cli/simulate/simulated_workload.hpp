@@ -9,6 +9,7 @@
 #include "app/cli/simulate/simulated_recording.hpp"
 #include "app/config/config_app.hpp"
 #include "app/input/prometheus_history.hpp"
+#include "app/input/trace_totals.hpp"
 #include "core/result.hpp"
 #include "core/units.hpp"
 #include "sim/arrivals.hpp"
@@ -40,10 +41,11 @@ struct Workload {
     std::string about;                  // "conversation.jsonl (Mooncake JSONL)"
     std::vector<std::string> warnings;  // what of the trace is not used
     std::vector<std::string> assumptions;
-    Seconds unknown{0.0};            // gaps in the history
-    Seconds omitted{0.0};            // of the trace, after the end of the run
-    std::optional<TimePoint> start;  // Unix time, if the trace has one
-    trial::Measurements measured;    // by Prometheus
+    Seconds unknown{0.0};               // gaps in the history
+    Seconds omitted{0.0};               // of the trace, after the end of the run
+    std::optional<TimePoint> start;     // Unix time, if the trace has one
+    std::optional<TraceTotals> totals;  // of the whole trace, before --scale, --speed and --minutes
+    trial::Measurements measured;       // by Prometheus
 };
 
 inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step, spike, onoff";

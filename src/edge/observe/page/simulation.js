@@ -104,15 +104,22 @@ function decisionCards({data, time, panels: shown}) {
   });
 }
 
+function verdictParagraphs({verdict}) {
+  if (!verdict) return [];
+  const [conclusion, ...details] = verdict.sentences;
+  return [element('p', [element('strong', conclusion)]),
+    element('p', [`The smallest static fleet with comparable SLO attainment has ${verdict.static.about}.`, ...details].join(' '))];
+}
+
 function drawSimulation(data) {
   const simulated = new Simulated(data);
   document.title = 'Dynaplan simulation';
   document.querySelector('h1').textContent = 'Dynaplan simulation';
-  document.getElementById('run').textContent = [data.workload, data.mode, data.engines, `startup time ${data.startup_s} s`].join('  ·  ');
+  document.getElementById('run').textContent = [data.workload, data.trace?.text, data.mode, data.engines, `startup time ${data.startup_s} s`].filter(Boolean).join('  ·  ');
   document.getElementById('figures').replaceChildren();
   const notes = document.getElementById('notes');
-  notes.hidden = !data.notes.length;
-  notes.replaceChildren(...data.notes.map((note) => element('p', note)));
+  notes.replaceChildren(...verdictParagraphs(data), ...data.notes.map((note) => element('p', note)));
+  notes.hidden = !notes.children.length;
   document.getElementById('panels').replaceChildren(comparisonCard(data), ...simulated.panels.map(chartCard), inputsCard(data), ...decisionCards(simulated));
   connectReset(simulated.time);
   return () => simulated.panels.forEach((panel) => simulated.draw(panel));
