@@ -10,8 +10,8 @@ from .deployment import FROM_ZERO, ITL_MS, TTFT_MS, Deployment
 from .device import Device
 from .engine import Engine
 
-# Requests per second, and seconds.
-STEPS = ((1.0, 50), (2.0, 60), (3.6, 60), (5.2, 60), (1.0, 40), (0, 30))
+# Requests per second, and seconds. Each rise clearly exceeds what the fleet carries until then.
+STEPS = ((1.0, 50), (2.8, 90), (5.4, 90), (1.0, 40), (0, 30))
 SHAPE = Shape(isl=2400, osl=20, shared_prefix=2000, spread=0.5)
 ENGINE = Engine(device=Device(context_token_ms=0.0002))
 

@@ -1,18 +1,18 @@
 """vLLM replicas behind vllm-router, with a scheduler that adds and drains them through the router's API."""
 
 import functools
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 
 from base_rig.deployment import BaseDeployment
 from base_rig.installation import Installation
-from base_rig.load import Load
+from base_rig.load import ENTRY_PORT, Load
 from base_rig.planner import Dynaplan
 from base_rig.probe import get, require
 
 from .engine import Engine
-from .fleet import ENVIRONMENT, FIRST_PORT, ROUTER_METRICS_PORT, TARGET_FILE, Fleet, url
+from .fleet import BALANCED, ENVIRONMENT, FIRST_PORT, ROUTER_METRICS_PORT, Fleet, url
 from .scheduler import Scheduler
 
 TTFT_MS = 2500
@@ -22,7 +22,7 @@ START_LIMIT_S = 300
 # No batch limits: Dynaplan has to learn them.
 CONFIG: Mapping[str, object] = {
     "mode": "agg", "decode_engine_num_gpu": 1, "max_gpu_budget": 6, "startup_time_s": STARTUP_S,
-    "scrape": {"targets": [{"file": TARGET_FILE}]},
+    "scrape": {"targets": [{"workers": url(ENTRY_PORT) + "/workers"}]},
 }
 # The router wakes the fleet, which goes to zero after 30 s without a request.
 FROM_ZERO: Mapping[str, object] = {
@@ -41,9 +41,9 @@ class Deployment(BaseDeployment):
     def __exit__(self, *_: object) -> None:
         self._cleanup.close()
 
-    def start_vllm(self, replicas: int, engine: Engine = Engine()) -> None:
+    def start_vllm(self, replicas: int, engine: Engine = Engine(), routing: Sequence[str] = BALANCED) -> None:
         """Returns when the router has that many replicas."""
-        self.fleet = Fleet(self.processes, self.vllm, engine)
+        self.fleet = Fleet(self.processes, self.vllm, engine, routing)
         self._cleanup.callback(self.fleet.close)
         ports = range(FIRST_PORT, FIRST_PORT + replicas)
         for port in ports:

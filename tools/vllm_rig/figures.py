@@ -14,7 +14,7 @@ from .capacity import true_capacity
 from .deployment import Deployment
 from .device import Device
 from .engine import Engine
-from .fleet import FIRST_PORT
+from .fleet import FIRST_PORT, ROUND_ROBIN
 
 SETTLE_S = 75  # Dynaplan's window of 60 s then holds no request that met a cold replica.
 SAMPLES = 10
@@ -91,7 +91,7 @@ def mean(pairs: Iterable[tuple[float | None, float]]) -> Pair:
 def measure(deployment: Deployment, scenario: Scenario) -> Figures:
     load = deployment.load
     truth = true_capacity(scenario.engine, scenario.shape, load.itl_target_ms)
-    deployment.start_vllm(scenario.replicas + scenario.paused, scenario.engine)
+    deployment.start_vllm(scenario.replicas + scenario.paused, scenario.engine, ROUND_ROBIN)
     deployment.start_dynaplan(advisory=True)
     if scenario.paused:
         load.run(scenario.rate, 20, scenario.shape)

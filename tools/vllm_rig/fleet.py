@@ -1,10 +1,11 @@
-"""vLLM replicas behind vllm-router, and the target file that lists them. A replica is named by its port."""
+"""vLLM replicas behind vllm-router. A replica is named by its port."""
 
 import dataclasses
 import json
 import os
 import signal
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import quote
 
@@ -17,7 +18,9 @@ from .engine import Engine, write_model
 
 FIRST_PORT = 8100
 ROUTER_METRICS_PORT = 29000
-TARGET_FILE = "targets.txt"
+# The default policy sends all requests with one prefix to one replica, until that is 64 requests ahead. A batch here has only 16.
+BALANCED = ("--policy", "cache_aware", "--balance-abs-threshold", "1", "--balance-rel-threshold", "1.1")
+ROUND_ROBIN = ("--policy", "round_robin")
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {
     "VLLM_NO_USAGE_STATS": "1", "DO_NOT_TRACK": "1", "HF_HUB_OFFLINE": "1", "VLLM_HOST_IP": "127.0.0.1", "NO_COLOR": "1",
@@ -31,22 +34,19 @@ def url(port: int) -> str:
 
 
 class Fleet:
-    def __init__(self, processes: Processes, vllm: Installation, engine: Engine) -> None:
+    def __init__(self, processes: Processes, vllm: Installation, engine: Engine, routing: Sequence[str]) -> None:
         self.routed: set[int] = set()
-        self._folder = processes.folder
         self._engine = engine
         self._groups: dict[int, int] = {}
-        self._listed: set[int] = set()
         self._sockets = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # The folder's path may be too long for them.
-        write_model(self._folder / MODEL)
-        self._write_targets()
+        write_model(processes.folder / MODEL)
         self._nursery = processes.start("nursery", [vllm.python, "-m", "vllm_rig.nursery", MODEL], {
             "PYTHONPATH": os.pathsep.join([str(HERE.parent), str(HERE / "plugin")]), "TMPDIR": self._sockets.name,
             "VLLM_USE_V2_MODEL_RUNNER": "0" if vllm.is_before(0, 33) else "1",  # The scheduler then works as it does for a GPU.
             "VLLM_CACHE_ROOT": str(vllm.prefix / "cache"), "TIMED_GPU": json.dumps(dataclasses.asdict(engine.device))}, piped=True)
         processes.start("router", [vllm.python, "-m", "vllm_router.launch_router", "--host", "127.0.0.1", "--port", ENTRY_PORT,
                                    "--prometheus-host", "127.0.0.1", "--prometheus-port", ROUTER_METRICS_PORT,
-                                   "--policy", "round_robin", "--log-level", "warning"])
+                                   *routing])
         require("vllm-router", lambda: get(ENTRY_PORT, "/liveness"))
         self._read_answer()
 
@@ -60,24 +60,16 @@ class Fleet:
         return call("GET", port, "/health")[0] == 200
 
     def admit(self, port: int) -> None:
-        """Lists a healthy replica for Dynaplan, and routes requests to it."""
         self._ask_router("POST", "/workers", json.dumps({"url": url(port)}))
         self.routed.add(port)
-        self._listed.add(port)
-        self._write_targets()
 
     def cordon(self, port: int) -> None:
-        """The replica gets no new requests, and stays listed."""
+        """The replica gets no new requests, and finishes its running ones."""
         self._ask_router("DELETE", "/workers/" + quote(url(port), safe=""))
         self.routed.remove(port)
 
     def kill(self, port: int) -> None:
         os.killpg(self._groups.pop(port), signal.SIGKILL)
-
-    def remove(self, port: int) -> None:
-        self._listed.discard(port)
-        self._write_targets()
-        self.kill(port)
 
     def close(self) -> None:
         self._nursery.communicate()  # closes its stdin
@@ -93,8 +85,3 @@ class Fleet:
         status, text = call(method, ENTRY_PORT, path, body)
         if status != 200:
             raise ChildProcessError(f"vllm-router answered {method} {path} with {status}: {text}")
-
-    def _write_targets(self) -> None:
-        draft = self._folder / "targets.new"
-        draft.write_text(json.dumps([url(port) for port in sorted(self._listed)]))
-        draft.rename(self._folder / TARGET_FILE)

@@ -66,7 +66,7 @@ class Scheduler:
             self._starting[port] = time.monotonic()
             fleet.launch(port)
         while self._starting and len(fleet.routed) + len(self._starting) > self.wanted:
-            fleet.remove(self._starting.popitem()[0])
+            fleet.kill(self._starting.popitem()[0])
         while len(fleet.routed) > self.wanted:
             port = max(fleet.routed, key=lambda port: (port in named, port))
             self._draining[port] = time.monotonic()
@@ -83,7 +83,7 @@ class Scheduler:
         for port, since in list(self._draining.items()):
             seconds = time.monotonic() - since
             if seconds >= DRAIN_LIMIT_S or seconds >= TRANSIT_S and is_drained(port):
-                self._fleet.remove(port)
+                self._fleet.kill(port)
                 del self._draining[port]
                 self._note(f"replica {port} stops after a drain of {seconds:.0f} s")
 
