@@ -1,0 +1,40 @@
+"""Closed loops that judge the latency at the client and the size of the fleet."""
+
+import functools
+from dataclasses import replace
+
+from base_rig.load import Shape
+from rig import Rig
+from vllm_rig import demo, figures
+from vllm_rig.engine import Engine
+
+# The rate before and after a step, the most replicas at the end, the requests, and the engine.
+STEPS = {
+    "scale": (1.2, 4.8, 4, figures.PLAIN, Engine()),
+    "scale-prefix": (1.2, 3.6, 3, figures.LARGE_PREFIX, figures.CHEAP_CONTEXT),
+    "scale-prefix-fills-cache": (1.2, 3.6, 3, figures.LARGE_PREFIX, figures.PREFIX_FILLS_CACHE),
+    "scale-prefix-control": (1.2, 3.6, 3, replace(figures.PLAIN, isl=260), figures.CHEAP_CONTEXT),  # the same work without a prefix
+    "scale-small-cache": (0.25, 1, 5, figures.LONG_OUTPUT, figures.SMALL_CACHE),
+    "scale-impatient": (0.6, 2.4, 5, replace(figures.PLAIN, patience_s=2.5), figures.SMALL_BATCH),
+}
+
+
+def step_up(low: float, high: float, most: int, shape: Shape, engine: Engine, rig: Rig) -> None:
+    rig.start_vllm(1, engine)
+    rig.start_dynaplan()
+    rig.load.run(low, 60, shape)
+    rig.load.run(high, 180, shape)
+    rig.snapshot("end")
+    rig.expect_in_time("the last minute has 90% in time", 60)
+    rig.expect(f"ends with at most {most} replicas", rig.wanted() <= most, rig.scheduler.decisions)
+
+
+def run_demo(rig: Rig) -> None:
+    outcome = demo.run(rig)
+    sizes, agreement = outcome.sizes, outcome.agreement
+    rig.expect("goes from zero to several replicas and back", sizes[0] == sizes[-1] == 0 and max(sizes) > 1, sizes)
+    rig.expect("90% of requests are in time once scale-ups are ready", outcome.once_ready.attainment >= 0.9, outcome.once_ready)
+    rig.expect("the measured attainment is within 5 points of the client's", agreement and agreement.mean_gap <= 0.05, agreement)
+
+
+CHECKS = {"demo": run_demo, **{name: functools.partial(step_up, *step) for name, step in STEPS.items()}}
