@@ -16,7 +16,10 @@ constexpr double min_fixed_s = 60.0;          // of equal requests in flight pro
 constexpr double pass_change_factor = 1.15;   // if the pass time changed this much meanwhile
 constexpr double fixed_memory_s = 3600.0;     // the pass time rarely changes, so proof is rare
 constexpr double max_unsteady_s = 240.0;      // longer than a change in the number of clients
-constexpr double variance_window_s = 40.0;    // 8 intervals
+constexpr double same_rate_share = 0.05;  // far less than such a change of the pass time gives those clients
+constexpr double variance_window_s = 40.0;  // 8 intervals
+
+bool pass_changed(double a, double b) { return std::max(a, b) > pass_change_factor * std::min(a, b); }
 
 }  // namespace
 
@@ -40,10 +43,17 @@ void InFlight::close(const Work& work, const Cost& cost, double clients, double 
     }
     steady_s_ += work.elapsed;
     unsteady_s_ = steady_s_ > min_steady_s ? 0.0 : unsteady_s_ + work.elapsed;
-    const bool changed =
-        std::max(pass_s_, first_pass_s_) > pass_change_factor * std::min(pass_s_, first_pass_s_);
+    const bool changed = pass_changed(pass_s_, first_pass_s_);
     fixed_for_s_ = changed && steady_s_ >= min_fixed_s ? fixed_memory_s : fixed_for_s_ - work.elapsed;
     if (unsteady_s_ > max_unsteady_s) fixed_for_s_ = 0.0;
+    // Clients with a fixed concurrency get tokens faster from faster passes. Others keep their rate.
+    if (steady_s_ > min_steady_s) {
+        const double rate = ratio(work.decodes, work.elapsed);
+        if (pass_changed(pass, settled_pass_s_) && std::abs(rate - settled_rate_) < same_rate_share * rate)
+            fixed_for_s_ = 0.0;
+        settled_pass_s_ = pass;
+        settled_rate_ = rate;
+    }
 
     // Few requests, or long ones, leave any load level.
     const double kv = ratio(work.kv * pass, work.elapsed);

@@ -32,6 +32,7 @@ public:
     void archive(Archive& a) {
         a(held_, held_before_, passes_at_held_, admissions_, pinned_s_, varying_s_, kv_, kv_variance_,
           requests_, steady_s_, first_pass_s_, pass_s_, fixed_for_s_, unsteady_s_);
+        a.added(settled_pass_s_, settled_rate_);
     }
 
 private:
@@ -51,6 +52,8 @@ private:
     double pass_s_ = 0.0;
     double fixed_for_s_ = 0.0;
     double unsteady_s_ = 0.0;
+    double settled_pass_s_ = 0.0;  // of the last interval with steady requests in flight,
+    double settled_rate_ = 0.0;    // and its tokens per second
 };
 
 }  // namespace dynaplan::plan::pipeline
