@@ -102,11 +102,17 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
     if (count == 0.0) return {};
     PassFit result;
     result.fixed_measured_ = smallest <= std::max(2.0, varied_share * largest);
-    // A bend needs samples on both sides. Beyond the samples, the last slope goes on.
+    // A bend needs samples on both sides, and of three sizes: any curve fits two. Beyond the samples, the
+    // last slope goes on.
+    const bool curved = !prefill && std::ranges::any_of(samples, [&](const PassSample& s) {
+        return s.seconds > 0.0 && smallest < varied_share * s.shape.batch &&
+               s.shape.batch < varied_share * largest;
+    });
     const auto decode_terms = [&](const PassShape& s) {
         const auto up_to = [&](double bend) {
-            return smallest < varied_share * bend && bend < varied_share * largest ? std::min(s.batch, bend)
-                                                                                   : 0.0;
+            return curved && smallest < varied_share * bend && bend < varied_share * largest
+                       ? std::min(s.batch, bend)
+                       : 0.0;
         };
         return Terms{1.0, s.batch, s.kv, up_to(bend_batches[0]), up_to(bend_batches[1])};
     };
