@@ -678,6 +678,7 @@ components:
             estimated_attainment: {type: number, description: "The estimate from FPMs and unserved demand, also while `attainment` is measured."}
             gain: {type: number, description: "The error budget's factor on drift and headroom, 0.2 to 3."}
             learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
+            extrapolated_from: {type: number, description: "The largest lasting batch, if the stated capacity needs a much larger one."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}

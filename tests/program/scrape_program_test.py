@@ -90,7 +90,7 @@ class Scaling(ScrapeCase):
         self.assertEqual(planner.state()["discovery"]["workers"], {"decode": 2})
         self.assertEqual(planner.stop(), 0)
         self.assertNotRegex(planner.err.text, r"(?i)prometheus|FPM|forward-pass|bus\.")
-        self.assertEqual(planner.err.text.count("capabilities.decode.max_num_seqs"), 1)
+        self.assertNotIn("capabilities", planner.err.text)
         self.run_program("replay", "journal")
 
     def test_rejections_and_latency_come_from_the_pages(self):
@@ -102,6 +102,25 @@ class Scaling(ScrapeCase):
         measured = until(lambda: (m := planner.state().get("measured")) and m.get("rejected_rps") and m.get("attainment") and m, "outcomes")
         self.assertLess(measured["attainment"], 0.8)
         self.assertGreater(measured["ttft_ms"], 0)
+        self.assertEqual(planner.stop(), 0)
+        self.run_program("replay", "journal")
+
+    def test_lengths_and_a_wrong_limit_come_from_the_pages(self):
+        planner = self.serve([self.engine(12).url], {"advisory": True, "capabilities.decode.max_num_seqs": 2})
+        planner.err.until(r"(max_num_seqs is given as 2, but an engine has run at least)")
+        until(lambda: 35 < (planner.state()["traffic"]["osl"] or 0) < 45, "the output length")
+        self.assertAlmostEqual(planner.metric("dynamo_planner_observed_input_sequence_tokens"), 200, delta=10)
+        self.assertEqual(planner.stop(), 0)
+        self.assertEqual(planner.err.text.count("capabilities.decode.max_num_seqs"), 1)
+
+    def test_a_paused_engine_is_no_replica_and_its_requests_are_misses(self):
+        engines = [self.engine(10, seed=seed) for seed in range(2)]
+        planner = self.serve([engine.url for engine in engines], {"advisory": True, "itl": 100})
+        planner.wait_ready(2)
+        engines[0].pause()
+        planner.wait_ready(1)
+        planner.wait_remark("asleep or paused")
+        until(lambda: ((planner.state().get("measured") or {}).get("attainment") or 1) < 0.75, "misses")
         self.assertEqual(planner.stop(), 0)
         self.run_program("replay", "journal")
 

@@ -17,6 +17,9 @@ foreach loops : [['default preset', default_preset_test, '*never start*,*a crash
     test(loops[0] + ', sample', loops[1], args: '--test-case=' + loops[2], suite: 'sim', timeout: 120)
   endif
 endforeach
+scraped_vllm_test = executable('scraped_vllm_test', 'scraped_vllm_test.cpp', include_directories: include_directories('..'),
+  dependencies: [plan_dep, wire_dep, test_dep])
+test('scraped vLLM', scraped_vllm_test, suite: 'sim', timeout: 300)
 recording_test = executable('recording_test', 'recording_test.cpp', dependencies: [wire_dep, test_dep])
 test('make_recording', recording_test, suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})

@@ -3,15 +3,19 @@
     engine = FakeVllm(rate=40)      # requests per second; one engine serves about 25, or about 15 at an ITL of 30 ms
     engine.url, engine.port, engine.worker_id
     engine.rate = 0
+    engine.pause()                  # as POST /pause does; requests then fail inside their stream
     engine.fault = "hang"           # or "html", "loading", "disconnect", "truncated", an HTTP status, or None
     engine.close()
 
 The engine is a continuous batcher whose passes are computed when it is scraped, so it uses no CPU in between.
+Its series, bucket bounds and HTTP counters are those of vLLM 0.33. vllm_model.hpp also has that scheduler's habits.
 """
 
+import bisect
 import collections
 import contextlib
 import http.server
+import itertools
 import random
 import socket
 import threading
@@ -20,8 +24,13 @@ import time
 ISL, OSL, MAX_BATCH, MAX_PROMPTS, KV_TOKENS = 200, 40, 128, 10, 160_000
 COUNTERS = ("prompt_tokens_total", "generation_tokens_total", "prefix_cache_queries_total", "prefix_cache_hits_total",
             "num_preemptions_total", "request_success_total")
-HISTOGRAMS = ("iteration_tokens_total", "inter_token_latency_seconds", "time_to_first_token_seconds", "request_prompt_tokens",
-              "request_generation_tokens", "request_prefill_time_seconds")
+HISTOGRAMS = {  # with the finite bounds of those whose buckets the planner reads
+    "time_to_first_token_seconds": (0.001, 0.005, 0.01, 0.02, 0.04, 0.06, 0.08, 0.1, 0.25, 0.5, 0.75, 1.0, 2.5, 5.0, 7.5, 10.0, 20.0, 40.0,
+                                    80.0, 160.0, 640.0, 2560.0),
+    "request_time_per_output_token_seconds": (0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 0.75, 1.0, 2.5, 5.0, 7.5, 10.0, 20.0,
+                                              40.0, 80.0),
+    "iteration_tokens_total": (), "inter_token_latency_seconds": (), "request_prompt_tokens": (), "request_generation_tokens": (),
+    "request_prefill_time_seconds": (), "request_params_n": ()}
 LABELS = 'engine="0",model_name="demo"'
 
 
@@ -31,12 +40,16 @@ class Batcher:
         self.now = self.arrived_until = time.monotonic()
         self.waiting = collections.deque()  # arrival times
         self.running = []  # tokens generated so far
+        self.first_tokens = collections.deque()  # of the running requests: the time, and that of the prefill
+        self.buckets = {name: [0] * (len(bounds) + 1) for name, bounds in HISTOGRAMS.items()}
+        self.paused = False
         self.totals = collections.defaultdict(float)
         self.max_in_flight = None  # more requests are answered with 503
 
     def observe(self, name: str, value: float, count: int = 1) -> None:
         self.totals[name + "_sum"] += value * count
         self.totals[name + "_count"] += count
+        self.buckets[name][bisect.bisect_left(HISTOGRAMS[name], value)] += count
 
     def kv_tokens(self) -> int:
         return ISL * len(self.running) + sum(self.running)
@@ -45,7 +58,9 @@ class Batcher:
         end = time.monotonic()
         arrival, self.arrived_until = self.arrived_until, end
         while rate > 0 and (arrival := arrival + self.random.expovariate(rate)) < end:
-            if self.max_in_flight and len(self.waiting) + len(self.running) >= self.max_in_flight:
+            if self.paused:
+                self.totals["answers"] += 1
+            elif self.max_in_flight and len(self.waiting) + len(self.running) >= self.max_in_flight:
                 self.totals["rejected"] += 1
             else:
                 self.waiting.append(arrival)
@@ -66,15 +81,21 @@ class Batcher:
         self.running += [1] * len(started)
         for arrival in started:
             self.observe("time_to_first_token_seconds", self.now - arrival)
+            self.first_tokens.append((self.now, seconds))
+        for _ in range(finished):
+            first_at, prefill_s = self.first_tokens.popleft()
+            self.observe("request_time_per_output_token_seconds", (self.now - first_at) / (OSL - 1))
+            self.observe("request_prefill_time_seconds", prefill_s)
         self.observe("iteration_tokens_total", prompt_tokens + decodes + len(started))
         self.observe("inter_token_latency_seconds", seconds, decodes)
         self.observe("request_prompt_tokens", ISL, finished)
         self.observe("request_generation_tokens", OSL, finished)
-        self.observe("request_prefill_time_seconds", seconds, finished)
+        self.observe("request_params_n", 1, finished)
         self.totals["prompt_tokens_total"] += prompt_tokens
         self.totals["prefix_cache_queries_total"] += prompt_tokens
         self.totals["generation_tokens_total"] += decodes + len(started)
         self.totals["request_success_total"] += finished
+        self.totals["answers"] += finished
 
     def page(self) -> str:
         lines = ["# TYPE vllm:cache_config_info gauge",
@@ -86,12 +107,20 @@ class Batcher:
         for name in COUNTERS:
             reason = ',finished_reason="length"' if name == "request_success_total" else ""
             lines += [f"# TYPE vllm:{name} counter", f"vllm:{name}{{{LABELS}{reason}}} {self.totals[name]}"]
-        for name in HISTOGRAMS:
-            count = self.totals[name + "_count"]
-            lines += [f"# TYPE vllm:{name} histogram", f'vllm:{name}_bucket{{{LABELS},le="+Inf"}} {count}',
-                      f"vllm:{name}_count{{{LABELS}}} {count}", f"vllm:{name}_sum{{{LABELS}}} {self.totals[name + '_sum']}"]
-        if self.totals["rejected"]:
-            lines.append(f'http_requests_total{{handler="/v1/completions",method="POST",status="5xx"}} {self.totals["rejected"]}')
+        lines += [f'vllm:prompt_tokens_by_source_total{{{LABELS},source="local_compute"}} {self.totals["prompt_tokens_total"]}',
+                  f'vllm:engine_sleep_state{{{LABELS},sleep_state="awake"}} 1.0',
+                  f"http_response_size_bytes_count {self.totals['answers'] + self.totals['rejected']}",
+                  f"process_open_fds {40.0 + len(self.running) + len(self.waiting)}"]
+        for name, bounds in HISTOGRAMS.items():
+            lines.append(f"# TYPE vllm:{name} histogram")
+            for bound, count in zip((*bounds, "+Inf"), itertools.accumulate(self.buckets[name])):
+                lines.append(f'vllm:{name}_bucket{{{LABELS},le="{bound}"}} {float(count)}')
+            lines += [f"vllm:{name}_{part}{{{LABELS}}} {self.totals[f'{name}_{part}']}" for part in ("count", "sum")]
+        calls = (("/v1/completions", "2xx", self.totals["answers"]), ("/v1/completions", "5xx", self.totals["rejected"]),
+                 ("/pause", "2xx", float(self.paused)))
+        for handler, status, count in calls:
+            if count:
+                lines.append(f'http_requests_total{{handler="{handler}",method="POST",status="{status}"}} {count}')
         return "\n".join(lines) + "\n"
 
 
@@ -160,6 +189,14 @@ class FakeVllm(http.server.ThreadingHTTPServer):
         with self.lock:
             self.batcher.advance(self.rate)
             return self.batcher.page() + self.padding
+
+    def pause(self) -> None:
+        with self.lock:
+            self.batcher.advance(self.rate)
+            self.batcher.totals["answers"] += len(self.batcher.running) + len(self.batcher.waiting)
+            self.batcher.running, self.batcher.paused = [], True
+            self.batcher.waiting.clear()
+            self.batcher.first_tokens.clear()
 
     def restart(self) -> None:
         """Resets the counters and drops all requests."""

@@ -27,6 +27,8 @@ public:
         itl_s_ += batch * pass.wall_time;
         computed_ += static_cast<double>(s.sum_prefill_tokens);
         prefilling_s_ += static_cast<double>(s.num_prefill_requests) * pass.wall_time;
+        // vLLM schedules a prompt while the decode pass before it runs, and counts that wait as prefill.
+        if (style_ == PageStyle::vllm && batch > 0.0) prefilling_s_ += finished * gauges_.wall_time;
         if (finished > 0.0) {
             prompt_tokens_ = computed_;
             prefill_s_ = prefilling_s_;

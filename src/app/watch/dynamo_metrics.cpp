@@ -4,6 +4,8 @@
 #include <span>
 #include <string>
 
+#include "runtime/engine_findings.hpp"
+
 namespace dynaplan::app {
 
 namespace {
@@ -78,10 +80,11 @@ void add_observed(Exposition& out, const runtime::Service& service) {
     gauge(out, "dynamo_planner_observed_request_duration_seconds",
           "Mean time from arrival to the last token.",
           t && t->request_duration ? std::optional{t->request_duration->count()} : std::nullopt);
-    gauge(out, "dynamo_planner_observed_input_sequence_tokens", "Mean input length.",
-          of([](const Traffic& x) { return x.isl; }));
-    gauge(out, "dynamo_planner_observed_output_sequence_tokens", "Mean output length.",
-          of([](const Traffic& x) { return x.osl; }));
+    runtime::EngineLengths lengths;
+    if (service.traffic_source() == nullptr) lengths = runtime::engine_lengths(service.diagnostics());
+    if (t) lengths = {t->isl, t->osl};
+    gauge(out, "dynamo_planner_observed_input_sequence_tokens", "Mean input length.", lengths.isl);
+    gauge(out, "dynamo_planner_observed_output_sequence_tokens", "Mean output length.", lengths.osl);
 }
 
 void add_found(Exposition& out, const runtime::TickValues& found, const PlannerConfig& config) {

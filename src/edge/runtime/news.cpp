@@ -45,8 +45,10 @@ std::vector<NewsLine> News::look() {
             look_at_recommendation(role, lines);
             look_at_target(role, lines);
             look_at_capability(role, lines);
-            if (const auto& why = service_.diagnostics()->why.role[role]; why && why->stages)
+            if (const auto& why = service_.diagnostics()->why.role[role]; why && why->stages) {
                 trial_logs_[role].update(role, *why->stages, tick_at_, lines);
+                wrong_limits_.update(role, why->stages->capacity, lines);
+            }
         }
     }
     return lines;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "port/bus_counts.hpp"
+#include "runtime/engine_findings.hpp"
 #include "runtime/news_line.hpp"
 #include "runtime/service.hpp"
 #include "runtime/trial_log.hpp"
@@ -62,6 +63,7 @@ private:
     PerRole<std::optional<Replicas>> logged_recommendation_;  // empty: no change is recommended
     PerRole<std::optional<Millis>> logged_unreachable_;       // the target
     PerRole<TrialLog> trial_logs_;
+    WrongLimitLog wrong_limits_;
 };
 
 }  // namespace dynaplan::runtime

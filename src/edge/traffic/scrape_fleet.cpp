@@ -138,7 +138,10 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
     engine.read_at = engine.reached_at = now;
     if (!scrape->model.empty()) model_ = std::move(scrape->model);
     engine.idle = shows_no_request(*scrape);
-    if (scrape->asleep) return sleep(engine, now);
+    if (scrape->asleep) {
+        add_outcomes(engine, *scrapes, scrape->role, now);  // a router may go on sending it requests
+        return sleep(engine, now);
+    }
     for (const std::string& notice : scrape->notices) options_.on_notice(notice);
     for (const FpmArrived& report : scrape->reports) engine.reported_at[report.fpm.dp_rank] = now;
     Seconds oldest_report = now;
@@ -154,12 +157,7 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
         ++counts_.decoded;
         emit(std::move(report));
     }
-    for (std::size_t i = 0; i < scrapes->size(); ++i) {
-        const auto& outcome = (*scrapes)[i].outcome;
-        if (!outcome) continue;
-        const std::string& source = i == 0 ? engine.target.worker_id : engine.target.more_urls[i - 1];
-        for (EventBody& event : outcomes_.add(source, scrape->role, *outcome, now)) emit(std::move(event));
-    }
+    add_outcomes(engine, *scrapes, scrape->role, now);
     if (scrape->reset)
         return fail(engine, ScrapeResult::reset,
                     "counters decreased: the engine restarted, or the URL leads to more than one engine",
@@ -173,6 +171,15 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
     engine.error.clear();
     if (std::exchange(engine.log_success, false))
         log(false, engine.target.worker_id + " is up (" + std::string{scrape->engine} + ")", now);
+}
+
+void ScrapeFleet::add_outcomes(const Engine& engine, const std::vector<wire::EngineScrape>& scrapes, Role role, Seconds now) {
+    for (std::size_t i = 0; i < scrapes.size(); ++i) {
+        const auto& outcome = scrapes[i].outcome;
+        if (!outcome) continue;
+        const std::string& source = i == 0 ? engine.target.worker_id : engine.target.more_urls[i - 1];
+        for (EventBody& event : outcomes_.add(source, role, *outcome, now)) emit(std::move(event));
+    }
 }
 
 void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& error, Seconds now) {
@@ -221,7 +228,7 @@ void ScrapeFleet::sleep(Engine& engine, Seconds now) {
     engine.health = Health::down;
     engine.log_success = ever_up_ = true;
     const std::string remark =
-        engine.target.worker_id + " is asleep, and counts as a replica again when it wakes up";
+        engine.target.worker_id + " is asleep or paused, and counts as a replica again when it wakes up";
     if (std::exchange(engine.error, remark) != remark) log(false, remark, now);
 }
 

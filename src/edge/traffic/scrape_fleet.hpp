@@ -94,6 +94,7 @@ private:
     Result<std::vector<wire::EngineScrape>> parse(Engine&, std::span<const TimedPage>, Seconds now) const;
     void read(Engine&, std::span<const TimedPage>, Seconds now);
     void fail(Engine&, ScrapeResult, const std::string& error, Seconds now);
+    void add_outcomes(const Engine&, const std::vector<wire::EngineScrape>&, Role, Seconds now);
     void sleep(Engine&, Seconds now);
     void join(Engine&, Member);
     void leave(Engine&);

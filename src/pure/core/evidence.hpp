@@ -22,10 +22,12 @@ struct LatencyHistogram {
 // Outcomes since the previous event of this kind, `window` ago. An empty member is not measured.
 struct LatencyObserved {
     Seconds window{0.0};
-    std::optional<LatencyHistogram> ttft{};  // one observation per request
-    std::optional<LatencyHistogram> itl{};   // one observation per token
-    std::optional<double> pending{};         // requests without a first token now, wherever they wait
-    bool from_engines = false;               // so without the wait in front of them
+    std::optional<LatencyHistogram> ttft{};         // one observation per request
+    std::optional<LatencyHistogram> itl{};          // one observation per token
+    std::optional<double> pending{};                // requests without a first token now, wherever they wait
+    bool from_engines = false;                      // so without the wait in front of them
+    std::optional<LatencyHistogram> request_itl{};  // the mean ITL of each request that ended
+    std::optional<double> abandoned{};              // stopped being pending without a first token
     bool operator==(const LatencyObserved&) const = default;
 };
 

@@ -13,6 +13,9 @@ struct PassTotals {
     double kv_tokens = 0.0;      // KV tokens of the decode batches, summed over the passes
     double running = 0.0;        // requests in progress at the second scrape
     double accept_length = 1.0;  // tokens that a request gains in a pass; more with speculative decoding
+    double shared_tokens = 0.0;  // of each request's KV tokens; the cache holds them once for all requests
+    double sequences = 1.0;      // that `requests` counts for one request of a client
+    double pass_tokens = 0.0;    // the token limit of a pass is at least this
     bool operator==(const PassTotals&) const = default;
 };
 

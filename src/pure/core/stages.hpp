@@ -75,7 +75,16 @@ struct DemandResult {
     std::optional<double> margin{};  // the part of `forecast` that covers past rises and lost replicas
     std::optional<MarginParts> margin_parts{};
     std::optional<double>
-        burst_floor{};  // the load of recurring bursts, which the forecast does not go below
+        burst_floor{};                 // the load of recurring bursts, which the forecast does not go below
+    bool rejected_at_engines = false;  // `rejected_rps` is their count, with requests that got no token
+    std::optional<double> isl{};       // mean tokens of a request, as far as this role's engines show them
+    std::optional<double> osl{};
+};
+
+// A batch limit that was given for the engines, and the one that they show.
+struct WrongLimit {
+    double given = 0.0;
+    double seen = 0.0;  // a lower bound if it is above `given`
 };
 
 struct CapacityResult {
@@ -87,6 +96,10 @@ struct CapacityResult {
     std::optional<double> gain{};                  // the error budget's factor on drift and headroom
     // 0..1. A trial has shown that a replica serves only this load; `utilization` includes it.
     std::optional<double> learned_limit{};
+    // The largest batch that was seen, if the stated capacity needs a larger one.
+    std::optional<double> extrapolated_from{};
+    std::optional<WrongLimit> wrong_max_num_seqs{};
+    std::optional<WrongLimit> wrong_max_num_batched_tokens{};
 };
 
 struct StageResult {

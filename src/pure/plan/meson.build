@@ -14,7 +14,7 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
 plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_state.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
-  'pipeline/measure/meter_latency.cpp', 'pipeline/measure/symptoms.cpp')
+  'pipeline/measure/meter_latency.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
 plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
   'pipeline/demand/load_series.cpp', 'pipeline/demand/recurrence.cpp', 'pipeline/demand/rise_margin.cpp',
   'pipeline/demand/traffic.cpp')

@@ -6,6 +6,7 @@
 
 #include "runtime/api/outcomes_json.hpp"
 #include "runtime/decision_json.hpp"
+#include "runtime/engine_findings.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
 
@@ -135,6 +136,9 @@ ordered_json traffic(const Service& service) {
     const port::TrafficAnswer answer = readings.last ? readings.last->answer : port::TrafficAnswer{};
     std::optional<Traffic> known;
     if (answer.traffic.is_known()) known = answer.traffic.value();
+    const EngineLengths lengths = known               ? EngineLengths{known->isl, known->osl}
+                                  : source == nullptr ? engine_lengths(service.diagnostics())
+                                                      : EngineLengths{};
     const auto value = [&known](auto member) {
         return known ? ordered_json((*known).*member) : ordered_json(nullptr);
     };
@@ -144,8 +148,8 @@ ordered_json traffic(const Service& service) {
         {"reason", answer.reason},
         {"window_s", readings.last ? ordered_json(readings.last->window.count()) : ordered_json(nullptr)},
         {"num_req", value(&Traffic::num_req)},
-        {"isl", value(&Traffic::isl)},
-        {"osl", value(&Traffic::osl)},
+        {"isl", or_null(lengths.isl)},
+        {"osl", or_null(lengths.osl)},
         {"kv_hit_rate", known ? or_null(known->kv_hit_rate) : ordered_json(nullptr)},
         {"accept_length", known ? or_null(known->accept_length) : ordered_json(nullptr)},
         {"read_at", time(readings.read_at)},

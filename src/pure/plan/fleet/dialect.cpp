@@ -31,7 +31,7 @@ constexpr double accept_evidence = 200.0;
 constexpr double limit_evidence =
     10.0;  // limited passes in a period; fewer may be cancelled requests or cache hits
 constexpr double cache_in_use = 0.02;
-constexpr double assumed_pass_tokens = 2048.0;  // the smallest default of the scraped engines
+constexpr double usual_scrape_s = 1.0;   // what the first report of a scraped engine covers
 constexpr double full_mean_share = 0.5;  // of the token limit; many passes behind such a mean were full
 constexpr double fewest_passes = 1e-3;
 
@@ -101,6 +101,8 @@ PassFacts mean_pass(const PassTotals& t) {
     facts.started = mean(t.requests);
     facts.prompts = facts.shape.has_prefill() ? facts.started : 0.0;
     facts.cached = mean(t.cached_tokens);
+    facts.shared = std::min(t.shared_tokens, facts.shape.kv / std::max(fewest_passes, facts.shape.batch));
+    facts.sequences = capped(std::max(1.0, t.sequences));
     return facts;
 }
 
@@ -202,6 +204,7 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
         e.passed_at = now;
     }
     facts.running = facts.shape.batch + facts.prompts;
+    facts.longest_s = elapsed + delivery_jitter_s;
     e.counter = pass.counter_id;
     conclude(e, queue, batch_before, now, facts);
     return facts;
@@ -214,6 +217,7 @@ PassFacts Dialect::read(const EngineObservation& report, const PassTotals& total
     if (elapsed > silent_after_) e.baseline = false;
     const double batch_before = e.last.batch;
     PassFacts facts = mean_pass(totals);
+    facts.longest_s = std::max(elapsed.count(), usual_scrape_s) / std::max(1.0, facts.weight);
     // The load during a silence has already been inferred from the other engines.
     if (elapsed > silent_after_) facts.weight /= std::max(1.0, elapsed.count());
     if (facts.shape.batch > 0.0)

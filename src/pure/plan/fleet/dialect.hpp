@@ -62,6 +62,9 @@ struct PassFacts {
     double cached = 0.0;     // prefix cache hits in tokens; known only without a continued prompt
     bool averaged = false;   // the mean of `weight` passes rather than a sample of them
     double running = 0.0;    // requests in the batch, prompts included
+    double shared = 0.0;     // of each decoding request's KV tokens; the cache holds them once
+    double sequences = 1.0;  // that `started` counts for one request of a client
+    double longest_s = 0.0;  // the time of a pass, if the engine did nothing else since its last report
     Backlog queue_growth;
     double batch_growth = 0.0;
 };
@@ -91,6 +94,8 @@ public:
             a.added(paused, dropped_s);
         }
     };
+
+    static constexpr double assumed_pass_tokens = 2048.0;  // the smallest default of the scraped engines
 
     // A report never stands for a gap longer than `silent_after`.
     Dialect(EngineKind kind, Seconds silent_after) : kind_{kind}, silent_after_{silent_after} {}

@@ -29,7 +29,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     for (const Role role : roles_) {
         RoleState& s = state(role);
         RoleStages& c = stages[role];
-        c.demand = s.demand.run(c.tick, traffic_.advice(role), config_);
+        c.demand = s.demand.run(c.tick, advice(role), config_);
         if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
         if (c.tick.rules.has(Rule::learned_limit))
@@ -114,6 +114,13 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
     return whole ? std::optional{work} : std::nullopt;
 }
 
+// Rates are stated in the requests of clients. A traffic reading counts those; the engines may count samples.
+TrafficAdvice Pipeline::advice(Role role) const {
+    TrafficAdvice advice = traffic_.advice(role);
+    if (advice.request_scale == 1.0) advice.request_scale = state(role).meter.client_share();
+    return advice;
+}
+
 RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     RoleState& s = state(role);
     const WorkerCounts counts = in.worker_counts.value_or(WorkerCounts{});
@@ -143,8 +150,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     if (const auto until = evidence_.readable_until(); until < in.now && until > in.now - idle_time(config_))
         tick.gateway_silent_since = until;
     const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
-    tick.request_load = (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) /
-                        traffic_.advice(role).request_scale;
+    tick.request_load =
+        (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead =
         std::min(in.startup_expected, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;

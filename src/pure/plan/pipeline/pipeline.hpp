@@ -83,6 +83,7 @@ private:
     }
 
     [[nodiscard]] std::optional<PerRole<Work>> measure(const TickInput&, PerRole<RoleStages>&);
+    [[nodiscard]] TrafficAdvice advice(Role) const;
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
     void find_misses(PerRole<RoleStages>&) const;
     void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);

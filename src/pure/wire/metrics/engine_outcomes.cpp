@@ -16,6 +16,8 @@ constexpr double most_doublings = 24.0;  // from 1 ms
 constexpr double peak_kept = 0.999;      // per scrape
 constexpr double errors_kept = 0.99;
 constexpr double clear_excess = 3.0;
+constexpr double requests_kept = 0.95;        // per scrape with requests
+constexpr double least_streamed_share = 0.1;  // of the requests; fewer do not speak for the rest
 
 // Without buckets, the observations of one engine and scrape count at their mean.
 LatencyCounts counts_at_mean(double count, double seconds) {
@@ -29,13 +31,12 @@ LatencyCounts counts_at_mean(double count, double seconds) {
     return {{{bound(step - 1.0), 0.0}, {bound(step), count}}, ms};
 }
 
-LatencyCounts counts_in_buckets(const EnginePage& before, const EnginePage& now, double seconds) {
+LatencyCounts counts_in_buckets(const PageBuckets& before, const PageBuckets& now, double seconds) {
     LatencyCounts out{{}, 1e3 * seconds};
     double below = 0.0;
-    for (const auto& [bound, up_to] : now.ttft_buckets) {
-        const auto earlier = before.ttft_buckets.find(bound);
-        const double count =
-            std::max(0.0, up_to - (earlier == before.ttft_buckets.end() ? 0.0 : earlier->second) - below);
+    for (const auto& [bound, up_to] : now) {
+        const auto earlier = before.find(bound);
+        const double count = std::max(0.0, up_to - (earlier == before.end() ? 0.0 : earlier->second) - below);
         out.by_bound[std::round(bound * 1e9) / 1e6] += count;  // so that 2.2 s is exactly 2,200 ms
         below += count;
     }
@@ -72,29 +73,58 @@ std::optional<LatencyHistogram> histogram_from(const std::optional<LatencyCounts
     return out;
 }
 
+double level(const EnginePage& page, Quantity q) { return page.total(q).value_or(0.0); }
+
+double increase_between(const EnginePage& before, const EnginePage& now, Quantity q) {
+    return std::max(0.0, level(now, q) - level(before, q));
+}
+
 }  // namespace
+
+// Without streaming, SGLang's TTFT covers the first decode passes too, which its ITL then omits. Where a
+// label tells such requests apart, the streamed ones stand for them.
+std::optional<LatencyCounts> OutcomeReader::first_tokens(const EnginePage& before, const EnginePage& now) {
+    using enum Quantity;
+    const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
+    const double streamed = std::max(0.0, increase(requests) - increase(unstreamed));
+    if (increase(requests) > 0.0) {
+        requests_ = requests_kept * requests_ + increase(requests);
+        streamed_ = requests_kept * streamed_ + streamed;
+    }
+    const bool mixed = !now.total(unstreamed) &&
+                       level(now, decode_tokens) - level(now, itl_count) >
+                           2.0 * (std::max(level(now, requests), level(now, admitted)) + level(now, running));
+    if (!now.total(ttft_seconds) || mixed || streamed_ < least_streamed_share * requests_)
+        return std::nullopt;
+    LatencyCounts counts =
+        now.ttft_buckets.size() < 2
+            ? counts_at_mean(streamed, increase(ttft_seconds))
+            : counts_in_buckets(before.ttft_buckets, now.ttft_buckets, increase(ttft_seconds));
+    const double weight = streamed_ > 0.0 ? requests_ / streamed_ : 1.0;
+    for (auto& entry : counts.by_bound) entry.second *= weight;
+    counts.sum_ms *= weight;
+    return counts;
+}
 
 EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& now, Role role) {
     using enum Quantity;
-    const auto level = [](const EnginePage& page, Quantity q) { return page.total(q).value_or(0.0); };
-    const auto increase = [&](Quantity q) { return std::max(0.0, level(now, q) - level(before, q)); };
+    const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
     EngineOutcome out;
-    // Without streaming, SGLang's TTFT covers the first decode passes too, which its ITL then omits.
-    const bool unstreamed =
-        level(now, decode_tokens) - level(now, itl_count) >
-        2.0 * (std::max(level(now, requests), level(now, admitted)) + level(now, running));
-    if (now.total(ttft_seconds) && !unstreamed && !(role == Role::prefill && now.engine->decode_has_ttft)) {
-        out.ttft = now.ttft_buckets.size() < 2 ? counts_at_mean(increase(requests), increase(ttft_seconds))
-                                               : counts_in_buckets(before, now, increase(ttft_seconds));
-        // An engine that counts first tokens when their request ends would make them look overdue.
-        if (!now.total(pass_seconds)) out.pending = level(now, waiting);
-    }
+    if (role != Role::prefill || !now.engine->decode_has_ttft) out.ttft = first_tokens(before, now);
+    // An engine that counts first tokens when their request ends would make them look overdue.
+    if (out.ttft && !now.total(pass_seconds)) out.pending = level(now, waiting);
+    if (role == Role::decode && now.request_itl_buckets.size() > 1 && now.total(request_itl_seconds))
+        out.request_itl = counts_in_buckets(before.request_itl_buckets, now.request_itl_buckets,
+                                            increase(request_itl_seconds));
+    const double lost = losses_.count(before, now).value_or(0.0);
+    // A preempted request is pending too, and stops being so without a first token.
+    out.abandoned = lost + increase(preemptions);
     if (role == Role::decode && now.total(itl_seconds))
         out.itl = counts_at_mean(increase(itl_count) + increase(accepted_tokens), increase(itl_seconds));
     const double held =
         std::max(level(before, running) + level(before, waiting), level(now, running) + level(now, waiting));
     const double rejected = rejections(increase(errors), held);
-    if (now.total(errors)) out.rejected = rejected;
+    if (now.total(errors) || lost > 0.0) out.rejected = rejected + lost;
     return out;
 }
 
@@ -122,6 +152,8 @@ std::vector<EventBody> FleetOutcomes::add(const std::string& worker_id, Role rol
     if (now - *opened_at_ >= outcome_window) events = close(now);
     add_counts(ttft_[role], outcome.ttft);
     add_counts(itl_, outcome.itl);
+    add_counts(request_itl_, outcome.request_itl);
+    abandoned_[role] += outcome.abandoned.value_or(0.0);
     if (outcome.rejected) rejected_ = rejected_.value_or(0.0) + *outcome.rejected;
     if (outcome.pending) {
         Pending& last = pending_[role].try_emplace(worker_id, Pending{0.0, now, now}).first->second;
@@ -143,6 +175,11 @@ std::vector<EventBody> FleetOutcomes::close(Seconds now) {
                             histogram_from(ttft[first], first == Role::prefill ? decode_ttft_ms_ : 0.0),
                             histogram_from(std::exchange(itl_, std::nullopt), 0.0), 0.0, true};
     for (const auto& entry : pending_[first]) *latency.pending += entry.second.requests;
+    const auto request_itl = std::exchange(request_itl_, std::nullopt);
+    if (request_itl && total_count(*request_itl) > 0.0)
+        latency.request_itl = histogram_from(request_itl, 0.0);
+    if (const double abandoned = std::exchange(abandoned_, {})[first]; abandoned > 0.0)
+        latency.abandoned = abandoned;
     std::vector<EventBody> events;
     if (latency.ttft || latency.itl) events.emplace_back(std::move(latency));
     if (rejected_)

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/event.hpp"
-#include "wire/metrics/engine_page.hpp"
+#include "wire/metrics/engine_losses.hpp"
 
 namespace dynaplan::wire {
 
@@ -23,13 +23,18 @@ struct EngineOutcome {
     std::optional<LatencyCounts> itl;
     std::optional<double> pending;  // waiting for their first token now
     std::optional<double> rejected;
+    std::optional<LatencyCounts> request_itl{};  // the mean of each request that ended
+    std::optional<double> abandoned{};           // stopped pending without a first token
 };
 
 class OutcomeReader {
 public:
     [[nodiscard]] EngineOutcome read(const EnginePage& before, const EnginePage& now, Role);
+    // The engine's counters have started again.
+    void reset() { losses_ = {}; }
 
 private:
+    [[nodiscard]] std::optional<LatencyCounts> first_tokens(const EnginePage& before, const EnginePage& now);
     [[nodiscard]] double rejections(double errors, double held);
 
     struct Errors {  // decayed sums
@@ -39,6 +44,9 @@ private:
     double peak_held_ = 0.0;
     Errors at_peak_;
     Errors below_;
+    EngineLosses losses_;
+    double requests_ = 0.0;  // decayed sums
+    double streamed_ = 0.0;
 };
 
 // Adds up the engines of a deployment.
@@ -59,6 +67,8 @@ private:
     std::optional<Seconds> opened_at_;
     PerRole<std::optional<LatencyCounts>> ttft_;
     std::optional<LatencyCounts> itl_;
+    std::optional<LatencyCounts> request_itl_;
+    PerRole<double> abandoned_;
     std::optional<double> rejected_;  // stays once seen, so that the events cover all of the time
     PerRole<std::map<std::string, Pending>> pending_;
     double decode_ttft_ms_ = 0.0;  // the latest mean

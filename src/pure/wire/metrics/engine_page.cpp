@@ -23,7 +23,46 @@ using EngineRows = std::vector<std::pair<const EngineTraits*, const SeriesRow*>>
 struct EngineSample {
     const EngineRows* rows;
     MetricsLine line;
+    double bound = 0.0;  // of a bucket, whose line has no labels
 };
+
+bool is_bucket(Quantity q) { return q == Quantity::ttft_bucket || q == Quantity::request_itl_bucket; }
+
+// Without streaming, SGLang's first token comes with many more, so its time is no TTFT.
+constexpr std::string_view streaming_label = "is_streaming";
+
+// A quote inside a value is escaped, so the text of a label cannot be part of one.
+std::string_view label_in(std::string_view line, std::string_view name) {
+    for (std::size_t at = line.find(name, 1); at != std::string_view::npos; at = line.find(name, at + 1)) {
+        const std::string_view rest = line.substr(at + name.size());
+        if (rest.starts_with("=\"") && (line[at - 1] == '{' || line[at - 1] == ',' || line[at - 1] == ' '))
+            return rest.substr(2, rest.find('"', 2) - 2);
+    }
+    return {};
+}
+
+// Buckets are most of the lines that count, and need only their bound. Parsing all labels costs far more.
+std::optional<EngineSample> bucket_sample(std::string_view line, std::string_view name,
+                                          const EngineRows* rows) {
+    const std::string_view labels =
+        line.substr(name.size(), line.substr(0, line.rfind(" # ")).rfind('}') - name.size());
+    std::string_view rest = line.substr(std::min(line.size(), name.size() + labels.size() + 1));
+    rest.remove_prefix(std::min(rest.find_first_not_of(" \t"), rest.size()));
+    const auto value = parse_metric_value(rest.substr(0, rest.find_first_of(" \t")));
+    const auto bound = parse_metric_value(label_in(labels, "le"));
+    if (!value || !bound || !(*bound >= 0.0) || label_in(labels, streaming_label) == "false")
+        return std::nullopt;
+    EngineSample sample{rows, {}, *bound};
+    sample.line.name = name;
+    sample.line.value = *value;
+    return sample;
+}
+
+std::optional<EngineSample> sample_of(std::string_view line, std::string_view name, const EngineRows* rows) {
+    if (is_bucket(rows->front().second->quantity)) return bucket_sample(line, name, rows);
+    auto parsed = parse_metrics_line(line);
+    return parsed ? std::optional{EngineSample{rows, std::move(*parsed)}} : std::nullopt;
+}
 
 // Gateways and OpenMetrics escaping turn the colon into an underscore.
 const EngineRows* rows_named(std::string_view name) {
@@ -64,9 +103,9 @@ Result<std::vector<EngineSample>> engine_samples(std::string_view text) {
             rows = rows_named(name);
         }
         if (rows == nullptr) continue;
-        auto sample = parse_metrics_line(line);
-        if (sample && std::isfinite(sample->value) && sample->value >= 0.0)
-            samples.push_back({rows, std::move(*sample)});
+        auto sample = sample_of(line, name, rows);
+        if (sample && std::isfinite(sample->line.value) && sample->line.value >= 0.0)
+            samples.push_back(std::move(*sample));
     }
     return samples;
 }
@@ -103,6 +142,16 @@ bool is_health_check(const MetricLabels& labels) {
     });
 }
 
+bool selects(const SeriesRow& row, const MetricLabels& labels) {
+    const std::string_view value = label(labels, row.label);
+    if (!value.starts_with(row.value)) return false;
+    if (row.quantity == Quantity::errors) return !is_health_check(labels);
+    if (row.quantity == Quantity::ttft_seconds) return label(labels, streaming_label) != "false";
+    // Paths below a handler, such as /v1/messages/count_tokens, generate nothing.
+    return row.label != "handler" || (value == row.value && label(labels, "method") == "POST" &&
+                                      label(labels, "status").starts_with('2'));
+}
+
 // -1 if the label is absent or not a count.
 std::int64_t count_label(const MetricLabels& labels, std::string_view name) {
     return std::max<std::int64_t>(-1, parse_exact<std::int64_t>(label(labels, name)).value_or(-1));
@@ -129,20 +178,20 @@ class EnginePageBuilder {
 public:
     explicit EnginePageBuilder(const EngineTraits& engine) { page_.engine = &engine; }
 
-    Result<void> add(const SeriesRow& row, const MetricsLine& series) {
+    Result<void> add(const SeriesRow& row, const EngineSample& sample) {
+        const MetricsLine& series = sample.line;
         const MetricLabels& labels = series.labels;
-        if (!label(labels, row.label).starts_with(row.value)) return {};
-        if (row.quantity == Quantity::errors && is_health_check(labels)) return {};
+        if (!selects(row, labels)) return {};
         if (series.value > largest_sample)
             return failure(std::string{series.name} + ": value is out of range");
         if (row.name == cache_info) {
             cache_labels_ = labels;
             return {};
         }
-        if (row.quantity == Quantity::ttft_bucket) {
-            const auto bound = parse_metric_value(label(labels, "le"));
-            if (bound >= 0.0 && page_.ttft_buckets.size() < max_buckets)
-                page_.ttft_buckets[*bound] += series.value;
+        if (is_bucket(row.quantity)) {
+            PageBuckets& buckets =
+                row.quantity == Quantity::ttft_bucket ? page_.ttft_buckets : page_.request_itl_buckets;
+            if (buckets.size() < max_buckets) buckets[sample.bound] += series.value;
             return {};
         }
         const std::int64_t rank = count_label(labels, page_.engine->rank_label);
@@ -195,9 +244,8 @@ private:
     static constexpr std::size_t max_buckets = 200;
     static constexpr std::size_t max_model_bytes = 256;
 
-    // Errors are counted for the whole server, and also before its engine has seen a request.
     Quantities* quantities_of(std::int64_t rank, Quantity quantity) {
-        if (quantity == Quantity::errors) return &page_.shared;
+        if (of_http_server(quantity)) return &page_.shared;
         if (rank < 0) return page_.ranks.size() == 1 ? &page_.ranks.begin()->second : &page_.shared;
         const auto found = page_.ranks.find(rank);
         return found == page_.ranks.end() ? nullptr : &found->second;
@@ -218,7 +266,7 @@ private:
     [[nodiscard]] tl::unexpected<Error> missing(const SeriesRow& row) const {
         const EngineTraits& engine = *page_.engine;
         return failure("invalid or missing series " + std::string{engine.prefix} +
-                       (engine.prefix.empty() ? "" : ":") + std::string{row.name} + "; " +
+                       std::string{engine.separator} + std::string{row.name} + "; " +
                        std::string{engine.remedy});
     }
 
@@ -255,8 +303,7 @@ Result<EnginePage> parse_engine_page(std::string_view text) {
     for (const EngineSample& sample : *samples) {
         for (const auto& [owner, row] : *sample.rows) {
             if (owner != *engine) continue;
-            if (const auto added = builder.add(*row, sample.line); !added)
-                return tl::unexpected{added.error()};
+            if (const auto added = builder.add(*row, sample); !added) return tl::unexpected{added.error()};
         }
     }
     return builder.finish();

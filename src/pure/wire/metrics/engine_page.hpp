@@ -25,6 +25,9 @@ struct Quantities {
     void set(Quantity q, double value) { values[static_cast<std::size_t>(q)] = value; }
 };
 
+// Of all ranks: the observations up to each bound in seconds.
+using PageBuckets = std::map<double, double>;
+
 struct EnginePage {
     static constexpr std::size_t max_ranks = 1024;
     const EngineTraits* engine = nullptr;
@@ -32,7 +35,8 @@ struct EnginePage {
     std::string model;                         // empty if the page names none
     std::map<std::int64_t, Quantities> ranks;  // not empty
     Quantities shared;                         // counted for all ranks together
-    std::map<double, double> ttft_buckets;     // of all ranks: the requests up to each bound in seconds
+    PageBuckets ttft_buckets;
+    PageBuckets request_itl_buckets;
 
     [[nodiscard]] std::optional<double> total(Quantity) const;
 };

@@ -58,13 +58,6 @@ std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape&
     const auto lacks = [&](const char* what, const std::string& remedy) {
         notices.push_back(std::string{page.engine->name} + " metrics do not include " + what + "; " + remedy);
     };
-    if (scrape.role == Role::decode && !configured.max_num_seqs && !scrape.capabilities.max_num_seqs)
-        lacks("the batch size limit, which is learned only once requests queue",
-              setting + "max_num_seqs to the value of " + std::string{page.engine->sequences_flag});
-    if ((options.aggregated || scrape.role == Role::prefill) && !configured.max_num_batched_tokens &&
-        !scrape.capabilities.max_num_batched_tokens)
-        lacks("the token limit of a pass",
-              setting + "max_num_batched_tokens to the value of " + std::string{page.engine->tokens_flag});
     if (q.has(Quantity::kv_usage) && !scrape.capabilities.max_kv_tokens && !configured.max_kv_tokens)
         lacks("the KV cache size", setting + "max_kv_tokens");
     if (page.engine->itl_at_end && !options.input_length)
@@ -77,6 +70,17 @@ std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape&
 }
 
 }  // namespace
+
+// No gauge shows that vLLM is paused, but its HTTP server counts the calls. A first token ends any doubt.
+void EngineReader::follow_pauses(const EnginePage& page, bool first) {
+    using enum Quantity;
+    const auto rose = [&](Quantity q) { return page.total(q).value_or(0.0) > last_.total(q).value_or(0.0); };
+    if (first) {
+        paused_ = page.shared[pauses] > page.shared[resumes] && page.total(running) == 0.0;
+    } else {
+        paused_ = !rose(resumes) && (rose(pauses) || (paused_ && !rose(requests)));
+    }
+}
 
 void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape& out) {
     out.outcome = outcomes_.read(last_, page, out.role);
@@ -124,8 +128,10 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     for (const auto& rank : page->ranks) out.ranks.push_back(rank.first);
     out.capabilities = capabilities_on(page->ranks.begin()->second, options_.capabilities[out.role]);
     out.notices = notices_for(*page, out, options_);
-    out.asleep = page->total(Quantity::awake) == 0.0;
     out.reset = pages_ > 0 && restarted(last_, *page);
+    follow_pauses(*page, pages_ == 0 || out.reset);
+    out.asleep = paused_ || page->total(Quantity::awake) == 0.0;
+    if (out.asleep) windows_.clear();  // a pause is no long pass
     if (out.reset) {
         if (reset_at_ > at - resets_apart) unstable_until_ = at + resets_apart;
         reset_at_ = at;
@@ -135,6 +141,7 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     // Counters that return to their level before a reset were only missing. Their jump is not new work.
     const bool returned = before_reset_ && !restarted(*before_reset_, *page);
     if (returned) before_reset_.reset();
+    if (out.reset || returned || unstable_until_ > at) outcomes_.reset();
     if (unstable_until_ > at) {
         out.notices.push_back("the counters of " + options_.worker_id +
                               " reset repeatedly, so its load is unknown; if it is a load balancer, scrape "

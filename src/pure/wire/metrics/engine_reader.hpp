@@ -35,7 +35,7 @@ struct EngineScrape {
     std::vector<FpmArrived> reports;
     std::optional<EngineOutcome> outcome;  // empty in the same cases
     bool reset = false;
-    bool asleep = false;  // has released its GPU memory, and serves no request
+    bool asleep = false;  // or paused; it serves no request
     // What the page does not tell, each with the setting or engine flag that supplies it.
     std::vector<std::string> notices;
 };
@@ -49,6 +49,7 @@ public:
 
 private:
     void add_reports(const EnginePage&, Seconds at, EngineScrape& out);
+    void follow_pauses(const EnginePage&, bool first);
 
     EngineReaderOptions options_;
     EnginePage last_;
@@ -57,6 +58,7 @@ private:
     std::optional<Seconds> reset_at_;
     std::optional<Seconds> unstable_until_;
     std::int64_t pages_ = 0;
+    bool paused_ = false;
     std::map<std::int64_t, EngineWindow> windows_;
     OutcomeReader outcomes_;
 };

@@ -18,10 +18,20 @@ enum class Quantity : std::uint8_t {
     decode_tokens,
     accepted_tokens,  // draft tokens; not included in `itl_count`
     requests,
-    admitted,       // requests that the scheduler has seen, health probes included
-    ttft_seconds,   // summed over `requests`
-    ttft_bucket,    // kept apart, by upper bound
+    admitted,             // requests that the scheduler has seen, health probes included
+    ttft_seconds,         // summed over `requests`
+    ttft_bucket,          // kept apart, by upper bound
+    unstreamed,           // of `requests`; left out of `ttft_seconds` and its buckets
+    request_itl_seconds,  // the mean ITL of each request, summed over those that ended
+    request_itl_bucket,
+    samples,  // the parameter n, summed over the `sampled` requests
+    sampled,
+    preemptions,
     errors,         // responses that may be rejections
+    answers,        // to requests for tokens, also if the client left or the stream held an error
+    ended_answers,  // of any kind; its presence shows that an answer counts only when it ends
+    pauses,         // calls that stop the scheduler,
+    resumes,        // and that start it again
     prompt_tokens,  // including cached ones
     computed_tokens,
     cached_tokens,
@@ -34,6 +44,7 @@ enum class Quantity : std::uint8_t {
     deferred,    // included in `waiting`; for a transfer, a grammar, an adapter or a slot
     in_transit,  // neither running nor waiting for capacity, such as in a KV transfer
     awake,
+    open_files,    // of the HTTP server, its connections included
     pass_seconds,  // of the last pass
     kv_usage,      // 0 to 1
     kv_tokens,
@@ -71,8 +82,7 @@ struct EngineTraits {
     std::span<const SeriesRow> rows;
     std::string_view prefix;  // of its metrics, without the separator
     std::string_view rank_label{};
-    std::string_view sequences_flag{};  // the engine's own settings for its batch limits
-    std::string_view tokens_flag{};
+    std::string_view separator = ":";  // after the prefix, as the engine writes it
     std::string_view remedy = "check the engine's version, and that no proxy filters its metrics";
     double stale_gauges_s = 0.0;  // how long the gauges can still show requests on an idle engine
     bool itl_at_end = false;      // ITL is counted only when a request ends
@@ -80,6 +90,11 @@ struct EngineTraits {
         false;       // a decode engine gets each request at once, and so measures its whole TTFT
     int digits = 0;  // significant digits of its counters; 0: exact
 };
+
+// Counted for the whole server, and also before its engine has seen a request.
+constexpr bool of_http_server(Quantity q) {
+    return (q >= Quantity::errors && q <= Quantity::resumes) || q == Quantity::open_files;
+}
 
 // An engine without a prefix comes last.
 std::span<const EngineTraits> known_engines();

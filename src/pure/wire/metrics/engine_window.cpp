@@ -15,6 +15,11 @@ constexpr double longest_straddle_s = 1.0;   // of a pass that began before the 
 constexpr double longest_transfer_s = 60.0;  // KV that stays in use for longer is a stale gauge
 constexpr double usual_transfer_s = 1.0;     // of one request's KV from a prefill engine
 constexpr double usual_deferral_s = 0.05;    // to compile a grammar, or to load KV from a cache
+// Of the counted passes. The mean ITL exceeds the mean pass a little, because large batches take longer.
+constexpr double miscounted_share = 0.85;
+constexpr double share_smoothing = 0.2;  // per window
+constexpr double busy_window_s = 10.0;   // spans the pauses between some requests
+constexpr double span_windows = 10.0;    // the window that is left out of them then costs little
 // llama.cpp prints 6 digits. Beyond this many windows since its start, its mean batch hides a single window.
 constexpr double resolvable_windows = 10'000.0;
 
@@ -71,10 +76,8 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     if (t.passes > 0.0) {
         const double seconds =
             chunks ? in.elapsed + quiet_s_ : busy_seconds(in, t, queued > 0.0 && in.before[waiting] > 0.0);
-        t.seconds = std::min(seconds, unspent_s_);
-        // Each API server process of vLLM counts the passes of its own requests. The ITL is still right.
-        if (seconds > t.seconds && t.decodes > 0.0 && !in.engine.itl_at_end)
-            t.passes = std::max(1.0, t.passes * t.seconds / seconds);
+        t.pass_tokens = pass_tokens(in, t);
+        fit_into_window(in, seconds, t);
         work.mean.wall_time = quotient(t.seconds, t.passes);
         work.mean.scheduled = mean_scheduled(t);
     } else {
@@ -82,6 +85,8 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
         t = {};
     }
     t.running = in.now[running];
+    busy_share_ += (std::min(1.0, quotient(t.seconds, in.elapsed)) - busy_share_) *
+                   std::min(1.0, in.elapsed / busy_window_s);
     quiet_s_ = t.passes <= 0.0 && t.running > 0.0 ? quiet_s_ + in.elapsed : 0.0;
     // Gauges move only when a pass ends, so a long pass can span windows that look idle.
     unspent_s_ -= t.seconds;
@@ -99,6 +104,44 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     work.mean.queued.num_prefill_requests = whole_count(queued);
     work.mean.queued.sum_prefill_tokens = whole_count(queued * input_length(in));
     return work;
+}
+
+// An ITL that is too long for the window has two causes. Each API server process of vLLM counts the passes of
+// its own requests, so there were fewer passes. Or it holds the whole pause of a preempted request.
+void EngineWindow::fit_into_window(const WindowInput& in, double seconds, PassTotals& t) {
+    using enum Quantity;
+    const bool preempted = in.increase[preemptions] > 0.0;
+    t.seconds = std::min({seconds, unspent_s_, preempted ? in.elapsed + quiet_s_ : HUGE_VAL});
+    if (t.decodes > 0.0 && !in.engine.itl_at_end) {
+        const double largest_batch = std::max({in.before[running] + t.requests, in.now[running], 1.0});
+        const double fitting = preempted ? real_share_ : quotient(t.seconds, seconds, 1.0);
+        const double least = std::min(1.0, std::max(1.0, t.decodes / largest_batch) / t.passes);
+        const double share = fitting < miscounted_share ? std::max(fitting, least) : 1.0;
+        real_share_ += share_smoothing * (share - real_share_);
+        t.passes *= share;
+    }
+    if (in.kv_capacity > 0.0)
+        t.kv_tokens = std::min(t.kv_tokens, t.passes * in.kv_capacity + t.shared_tokens * t.decodes);
+}
+
+// A lower bound of the token limit: the mean pass of some seconds. A prompt may be counted long after its
+// first chunks, so the window with the most tokens is left out. Returns 0 between two such means.
+double EngineWindow::pass_tokens(const WindowInput& in, const PassTotals& t) {
+    using enum Quantity;
+    const Quantities& d = in.increase;
+    // vLLM counts only the passes that give some request a token.
+    const bool all_counted =
+        d.has(prefill_passes) || t.requests >= 2.0 * t.passes ||
+        (t.decodes >= 2.0 * t.passes && std::min(in.before[running], in.now[running]) >= continuous_requests);
+    if (!all_counted || !d.has(computed_tokens) || d[passes] + d[prefill_passes] <= 0.0) {
+        span_ = {};
+        return 0.0;
+    }
+    span_ = {span_.windows + 1.0, span_.passes + d[d.has(prefill_passes) ? prefill_passes : passes],
+             span_.tokens + t.prompt_tokens, std::max(span_.most_tokens, t.prompt_tokens)};
+    if (span_.windows < span_windows) return 0.0;
+    const Span span = std::exchange(span_, {});
+    return std::floor(quotient(span.tokens - span.most_tokens, span.passes));
 }
 
 // Deferred requests are a queue if they stay, and are more than the usual deferrals explain.
@@ -153,12 +196,16 @@ PassTotals EngineWindow::count(const WindowInput& in) {
     if (t.passes <= 0.0 && t.prompt_tokens > 0.0 && !in.engine.itl_at_end)
         t.passes = d.has(prefill_passes) ? d[prefill_passes] : t.requests;
 
-    const auto held = [&](const Quantities& q) {
-        return q.has(kv_tokens) ? q[kv_tokens] : q[kv_usage] * in.kv_capacity;
-    };
-    if (const double tokens = held(in.before) + held(in.now); tokens > 0.0)
-        context_ = quotient(tokens, in.before[running] + in.now[running], context_);
-    t.kv_tokens = t.decodes * (context_ > 0.0 ? context_ : input_length(in));
+    const double input = input_length(in);
+    const double computed = recent_[computed_tokens];
+    const double cached =
+        std::max(recent_[cached_tokens],
+                 d.has(computed_tokens) && in.prefills ? recent_[prompt_tokens] - computed : 0.0);
+    const double output = quotient(recent_[itl_count] + recent_[accepted_tokens], recent_[requests]);
+    context_.observe(in, {input, std::min(input, quotient(cached, recent_[requests])), output});
+    t.kv_tokens = t.decodes * (context_.tokens() > 0.0 ? context_.tokens() : input);
+    t.shared_tokens = context_.shared();
+    t.sequences = std::max(1.0, quotient(recent_[samples], recent_[sampled]));
     return t;
 }
 
@@ -199,7 +246,11 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bo
     if (!timed && continuous) return in.elapsed + quiet_s_;
     if (!timed && !d.has(Quantity::decode_tokens)) return 0.0;
     if (continuous && t.decodes >= t.passes) return decoding;
-    double concurrency = std::max(1.0, quotient(t.decodes + t.requests, t.passes));
+    // A prompt that finds the engine busy counts for one more pass: vLLM and SGLang schedule a pass ahead,
+    // and passes with prompts are the long ones.
+    const bool mixed = in.prefills && t.decodes > 0.0 && !in.engine.itl_at_end;
+    const double prompts = t.requests * (1.0 + (mixed ? busy_share_ : 0.0));
+    double concurrency = std::max(1.0, quotient(t.decodes + prompts, t.passes));
     // Prefill passes with more prompts take longer, so a prompt shares its time with more than the mean. This
     // is the excess for Poisson arrivals; behind a queue, passes are all full.
     if (t.decodes <= 0.0 && !queued) concurrency += (concurrency - 1.0) / concurrency;

@@ -5,7 +5,7 @@
 
 #include "core/fpm.hpp"
 #include "core/pass_totals.hpp"
-#include "wire/metrics/engine_counters.hpp"
+#include "wire/metrics/engine_context.hpp"
 
 namespace dynaplan::wire {
 
@@ -23,20 +23,33 @@ public:
 private:
     [[nodiscard]] PassTotals count(const WindowInput&);
     [[nodiscard]] bool count_chunks(const WindowInput&, PassTotals&);
+    void fit_into_window(const WindowInput&, double seconds, PassTotals&);
+    [[nodiscard]] double pass_tokens(const WindowInput&, const PassTotals&);
     [[nodiscard]] double queue(const WindowInput&) const;
     [[nodiscard]] double busy_seconds(const WindowInput&, const PassTotals&, bool queued);
     [[nodiscard]] double prefill_seconds(const WindowInput&, const PassTotals&) const;
     [[nodiscard]] double input_length(const WindowInput&) const;
 
+    // Successive windows in which the engine counted every pass.
+    struct Span {
+        double windows = 0.0;
+        double passes = 0.0;
+        double tokens = 0.0;
+        double most_tokens = 0.0;  // of one window
+    };
+
     EngineCounters counters_;
+    EngineContext context_;
+    Span span_;
     Quantities carried_;    // increases that no pass has accounted for yet
     Quantities recent_;     // decayed sums of the increases
     double quiet_s_ = 0.0;  // since the last pass, while requests were running
     double since_pass_s_ = 0.0;
-    double unspent_s_ = 0.0;  // elapsed time that was not attributed to passes
-    double step_s_ = 0.0;     // the latest time between two tokens of a request
-    double context_ = 0.0;    // the latest KV tokens per running request
-    double chunked_ = 0.0;    // prompt tokens that were reported before the engine counted them
+    double unspent_s_ = 0.0;   // elapsed time that was not attributed to passes
+    double step_s_ = 0.0;      // the latest time between two tokens of a request
+    double busy_share_ = 0.0;  // of the recent time
+    double real_share_ = 1.0;  // of the counted passes
+    double chunked_ = 0.0;     // prompt tokens that were reported before the engine counted them
 };
 
 }  // namespace dynaplan::wire

@@ -150,7 +150,8 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
     if (demand.waiting > 0.0)
         out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
     if (demand.rejected_rps > 0.0)
-        out += "; the frontend rejects " + brief(*demand.rejected_rps) + " requests/s";
+        out += (demand.rejected_at_engines ? "; the engines reject or lose " : "; the frontend rejects ") +
+               brief(*demand.rejected_rps) + " requests/s";
     if (demand.traffic_disagrees) out += "; traffic metrics contradict the engines and are ignored";
     return out + ".";
 }
@@ -167,6 +168,8 @@ std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
     if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
     std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
     if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
+    if (y.engine_rps && capacity.extrapolated_from)
+        out += " (extrapolated from mean batches of up to " + brief(*capacity.extrapolated_from) + ")";
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
     if (const auto need = need_of(s)) out += ", so the forecast needs " + brief(*need) + " replicas";
     if (capacity.learned_limit)

@@ -45,6 +45,7 @@ void json_fields(FieldWriter& field, const CapacityResult& c) {
     field("estimated_attainment", c.estimated_attainment, FieldRule::if_set);
     field("gain", c.gain, FieldRule::if_set);
     field("learned_limit", c.learned_limit, FieldRule::if_set);
+    field("extrapolated_from", c.extrapolated_from, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const StageResult& s) {

@@ -111,7 +111,13 @@ void json_fields(auto& field, Is<PassTotals> auto& t) {
     field("kv_tokens", t.kv_tokens);
     field("running", t.running);
     if (reading<decltype(field)> || t.accept_length > 1.0) field("accept_length", t.accept_length);
-    if constexpr (reading<decltype(field)>) t.accept_length = std::max(1.0, t.accept_length);
+    if (reading<decltype(field)> || t.shared_tokens > 0.0) field("shared_tokens", t.shared_tokens);
+    if (reading<decltype(field)> || t.sequences > 1.0) field("sequences", t.sequences);
+    if (reading<decltype(field)> || t.pass_tokens > 0.0) field("pass_tokens", t.pass_tokens);
+    if constexpr (reading<decltype(field)>) {
+        t.accept_length = std::max(1.0, t.accept_length);
+        t.sequences = std::max(1.0, t.sequences);
+    }
 }
 
 void json_fields(auto& field, Is<FpmArrived> auto& e) {
@@ -146,7 +152,9 @@ void json_fields(auto& field, Is<LatencyObserved> auto& e) {
     field("window_s", e.window, FieldRule::required);
     field("ttft", e.ttft, FieldRule::if_set);
     field("itl", e.itl, FieldRule::if_set);
+    field("request_itl", e.request_itl, FieldRule::if_set);
     field("pending", e.pending, FieldRule::if_set);
+    field("abandoned", e.abandoned, FieldRule::if_set);
     field("from_engines", e.from_engines, FieldRule::if_set);
 }
 

@@ -181,3 +181,35 @@ TEST_CASE("pipeline: the attainment is unknown while a router admits requests by
     CHECK(share_unknown(3.0, 6500) > 0.9);
     CHECK(share_unknown(1.0, 1'000'000) < 0.05);
 }
+
+TEST_CASE("pipeline: a window without a time holds no more work than its length") {
+    Rig rig{advisory(Mode::agg)};
+    for (int s = 1; s <= 90; ++s) {
+        rig.now = s;
+        const double tokens = 400.0 + 100.0 * (s % 5);
+        const PassTotals usual{8.0, 0.6 + 4e-4 * tokens, 1.0, tokens, 0.0, 24.0, 12'000.0, 3.0};
+        const PassTotals cold{1.0, 0.0, 1.0, 500'000.0, 0.0, 0.0, 0.0, 1.0};
+        rig.feed(FpmArrived{
+            Role::decode, {1, "0", 0, {s, 0.1, {1, 50, 0.0, 0, 3, 1500}, {}}}, s == 80 ? cold : usual});
+    }
+    CHECK(rig.why(Role::decode).stages.value().demand.load.value() < 20.0);
+}
+
+TEST_CASE("pipeline: cache hits count as shared once a batch has had more KV tokens than the cache holds") {
+    const auto bottleneck = [](std::int64_t largest_batch) {
+        PlannerConfig config = advisory(Mode::agg);
+        config.capabilities.decode.max_kv_tokens = 64'000;
+        Rig rig{config};
+        for (std::int64_t i = 0; rig.now < 60.0; ++i) {
+            const std::int64_t batch = 4 + i / 10 % (largest_batch - 3);
+            const std::int64_t prompts = i % 20 == 0 ? 1 : 0;
+            const double seconds = 0.01 + 2e-4 * static_cast<double>(batch + 20 * prompts);
+            rig.now += seconds;
+            rig.pass(Role::decode, 0, seconds,
+                     {prompts, (100 + i % 97) * prompts, 0.0, 6000 * prompts, batch, 6200 * batch});
+        }
+        return rig.why(Role::decode).stages.value().capacity.bottleneck;
+    };
+    CHECK(bottleneck(10) == Bottleneck::kv_cache);
+    CHECK(bottleneck(12) != Bottleneck::kv_cache);
+}

@@ -32,7 +32,7 @@ std::string page_text(const std::string& prefix, const PageValues& values, int d
     for (const auto& [name, value] : values) {
         std::array<char, 32> number{};
         (void)std::snprintf(number.data(), number.size(), "%.*g", digits, value);
-        text += (name.starts_with("http_requests") ? "" : prefix) + name + " " + number.data() + "\n";
+        text += (name.starts_with("http_") ? "" : prefix) + name + " " + number.data() + "\n";
     }
     return text;
 }
@@ -203,7 +203,8 @@ TEST_CASE("engine kinds: llama.cpp's load stays known when its counters are roun
         CHECK(all.silent == 0.0);
         CHECK(all.sum.requests == doctest::Approx(3000.0).epsilon(0.1));
         CHECK(all.sum.seconds / all.sum.passes == doctest::Approx(0.025).epsilon(0.1).scale(0.0));
-        CHECK((all.last.notices.back().find("precision") != std::string::npos) == (days > 1.0));
+        CHECK((!all.last.notices.empty() && all.last.notices.back().find("precision") != std::string::npos) ==
+              (days > 1.0));
         CHECK(scrape_for(
                   1000, "llamacpp:", [&](double) { return page(0); }, options)
                   .last.reports.empty());
@@ -249,6 +250,7 @@ TEST_CASE(
     CHECK(idle.last.reports.at(0).totals == PassTotals{});
     for (const auto& [text, remedy] :
          {std::pair{"trtllm_request_success_total 3\n", "enable_iter_perf_stats"},
+          {"trtllm_request_success_total 3\n", "trtllm_num_generation_requests; use TensorRT-LLM 1.3.0rc12"},
           {R"([{"iter":1}])", "/prometheus/metrics"}}) {
         const auto scrape = wire::EngineReader{{"w"}}.read(text, {});
         CHECK((!scrape && scrape.error().message.find(remedy) != std::string::npos));
@@ -342,4 +344,84 @@ TEST_CASE("engine kinds: stale gauges of ranks that share all counters are idle,
                 {"prompt_tokens_total", 5000}};
     });
     CHECK((all.silent == 0.0 && all.last.reports.size() == 2));
+}
+
+TEST_CASE("engine outcomes: where SGLang labels requests without streaming, the others give the TTFT") {
+    for (const double unstreamed : {3.0, 20.0}) {
+        const Scraped all = scrape_for(10, "sglang:", [=](double s) {
+            PageValues page = sglang_rank(s, 0, 80, 50);
+            const auto add = [&](const std::string& streaming, double count, double seconds) {
+                const std::string name = "time_to_first_token_seconds";
+                const std::string labels = "{is_streaming=\"" + streaming + "\"";
+                page[name + "_count" + labels + "}"] = count * s;
+                page[name + "_sum" + labels + "}"] = count * s * seconds;
+                page[name + "_bucket" + labels + R"(,le="0.1"})"] = seconds <= 0.1 ? count * s : 0.0;
+                page[name + "_bucket" + labels + R"(,le="+Inf"})"] = count * s;
+            };
+            add("true", 100.0 - unstreamed, 0.04);
+            add("false", unstreamed, 0.8);
+            return page;
+        });
+        const LatencyHistogram ttft = all.latencies.back().ttft.value_or(LatencyHistogram{});
+        CHECK(count_up_to(ttft, 100.0) == doctest::Approx(100.0));
+        CHECK(ttft.sum_ms == doctest::Approx(4000.0));
+        CHECK(all.sum.requests == 1000.0);
+    }
+}
+
+TEST_CASE("engine outcomes: only answers to requests for tokens can be losses, and no single page is") {
+    const auto lost = [](const std::string& handler, const std::function<double(double)>& answers) {
+        return scrape_for(60, "vllm:",
+                          [&](double s) {
+                              return busy_vllm(s, {{"http_response_size_bytes_count", answers(s)},
+                                                   {"http_requests_total{handler=\"" + handler +
+                                                        R"(",method="POST",status="2xx"})",
+                                                    answers(s)}});
+                          })
+            .rejected;
+    };
+    CHECK(lost("/v1/chat/completions", [](double s) { return 6 * s; }) ==
+          doctest::Approx(120.0).epsilon(0.2));
+    CHECK(lost("/v1/messages/count_tokens", [](double s) { return 6 * s; }) == 0.0);
+    CHECK(lost("/v1/completions", [](double s) { return s; }) == 0.0);
+    CHECK(lost("/v1/completions", [](double s) { return 4 * (s == 30 ? s - 1 : s); }) == 0.0);
+}
+
+TEST_CASE("engine kinds: SGLang's and TensorRT-LLM's caches hold a shared prefix once too") {
+    // 10 requests of 5,000 tokens and 100 more on average, which share 4,000.
+    const Scraped sglang = scrape_for(20, "sglang:", [](double s) {
+        PageValues page = sglang_rank(s, 0, 10, 60);
+        page.merge(PageValues{{"num_used_tokens", 15'000},
+                              {"inter_token_latency_seconds_count", 600 * s},
+                              {"inter_token_latency_seconds_sum", 10 * s},
+                              {R"(realtime_tokens_total{dp_rank="0",mode="prefill_cache"})", 14'100 * s}});
+        return page;
+    });
+    const Scraped trtllm = scrape_for(20, "trtllm_", [](double s) -> PageValues {
+        return {{"num_requests_running", 10},
+                {"num_requests_waiting", 0},
+                {"iteration_latency_seconds", 0.016 + 1e-6 * s},
+                {"kv_cache_max_blocks", 1000},
+                {"kv_cache_tokens_per_block", 30},
+                {"kv_cache_utilization", 0.5},
+                {"prompt_tokens_total", 15'000 * s},
+                {"prompt_cached_tokens_total", 12'000 * s},
+                {"request_success_total", 3 * s}};
+    });
+    for (const Scraped* all : {&sglang, &trtllm}) {
+        const PassTotals t = all->last.reports.at(0).totals.value_or(PassTotals{});
+        CHECK(t.shared_tokens == doctest::Approx(4000.0).epsilon(0.02));
+        CHECK(t.kv_tokens / t.decodes == doctest::Approx(5100.0).epsilon(0.02));
+    }
+}
+
+TEST_CASE("engine outcomes: streams that vLLM's Rust frontend counts at their start are no losses") {
+    const Scraped all = scrape_for(120, "vllm:", [](double s) {
+        const double waiting = std::abs(std::fmod(s, 8.0) - 4.0);
+        return busy_vllm(s, {{"num_requests_running", 2.0 + std::abs(std::fmod(s, 40.0) - 20.0)},
+                             {"num_requests_waiting", waiting},
+                             {R"(http_requests_total{handler="/v1/completions",method="POST",status="2xx"})",
+                              4 * s + waiting}});
+    });
+    CHECK(all.rejected == 0.0);
 }

@@ -169,13 +169,13 @@ TEST_CASE("engine reader: a bad page is refused, and the next one covers its tim
     CHECK(read(vllm_page(9)).reports.at(0).totals.value_or(PassTotals{}).seconds == 8.0);
 }
 
-TEST_CASE("engine reader: a notice names each setting until it is configured") {
-    const auto notices = EachSecond{}(vllm_page(1)).notices;
-    CHECK(notices.at(0).find("capabilities.decode.max_num_seqs") != std::string::npos);
-    CHECK(notices.at(1).find("capabilities.decode.max_num_batched_tokens") != std::string::npos);
+TEST_CASE("engine reader: a notice names the KV cache size until it is configured, and no batch limit") {
+    CHECK(EachSecond{}(vllm_page(1)).notices.empty());
+    const std::string page = renamed(vllm_page(1), "cache_config_info", "other");
+    CHECK(EachSecond{}(page).notices.at(0).find("capabilities.decode.max_kv_tokens") != std::string::npos);
     wire::EngineReaderOptions options{"w"};
-    options.capabilities.decode.max_num_seqs = options.capabilities.decode.max_num_batched_tokens = 256;
-    CHECK(EachSecond{wire::EngineReader{options}}(vllm_page(1)).notices.empty());
+    options.capabilities.decode.max_kv_tokens = 8000;
+    CHECK(EachSecond{wire::EngineReader{options}}(page).notices.empty());
 }
 
 // The file has the series of llama-server build 9222 from idle through overload, with 32 tokens in and out.
@@ -307,12 +307,40 @@ TEST_CASE("engine reader: a configured KV size overrides the page") {
     wire::EngineReaderOptions options{"w"};
     options.capabilities.decode.max_kv_tokens = 8000;
     EachSecond read{wire::EngineReader{options}};
-    CHECK_FALSE(read(vllm_page(1)).capabilities.max_kv_tokens.has_value());
-    CHECK(read(vllm_page(2)).reports.at(0).fpm.pass.scheduled.sum_decode_kv_tokens == 2000);
+    const auto without_hits = [](double s) {
+        return renamed(renamed(vllm_page(s), "by_source", "other"), "hits", "other");
+    };
+    CHECK_FALSE(read(without_hits(1)).capabilities.max_kv_tokens.has_value());
+    CHECK(read(without_hits(2)).reports.at(0).fpm.pass.scheduled.sum_decode_kv_tokens == 2000);
 }
 
 TEST_CASE("engine reader: a long pass keeps its time although the gauges showed no request") {
     EachSecond read;
     for (int i = 0; i < 6; ++i) read(vllm_page(0, 0));
     CHECK(read(vllm_page(5, 0)).reports.at(0).totals.value_or(PassTotals{}).seconds > 4.9);
+}
+
+TEST_CASE("engine reader: vLLM is paused from a call of /pause until one of /resume, or a first token") {
+    const auto page = [](double s, double pauses, double resumes) {
+        const auto calls = [](const std::string& path, double count) {
+            return series_line("http_requests_total", "handler=\"" + path + R"(",method="POST",status="2xx")",
+                               count);
+        };
+        return vllm_page(s, 0) + calls("/pause", pauses) + calls("/resume", resumes);
+    };
+    EachSecond read;
+    CHECK_FALSE(read(page(1, 1, 1)).asleep);
+    CHECK(read(page(2, 2, 1)).asleep);
+    CHECK(read(page(2, 2, 1)).asleep);
+    CHECK_FALSE(read(page(2, 2, 2)).asleep);
+    CHECK(read(page(2, 3, 2)).asleep);
+    CHECK_FALSE(read(page(3, 3, 2)).asleep);
+    CHECK(EachSecond{}(page(1, 2, 1)).asleep);
+}
+
+TEST_CASE("engine reader: the pause of a preempted request is neither pass time nor a larger batch") {
+    EachSecond read;
+    read(vllm_page(0) + "vllm:num_preemptions_total 0\n");
+    const std::string page = renamed(vllm_page(1), "sum{engine=\"0\"} 10.0", "sum{engine=\"0\"} 60.0");
+    CHECK(read(page + "vllm:num_preemptions_total 1\n").reports.at(0).totals == one_second);
 }

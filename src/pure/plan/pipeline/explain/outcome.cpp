@@ -72,6 +72,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.baselines = c.growth.baselines;
     s.demand.waiting = evidence.waiting(c.tick.role);
     s.demand.rejected_rps = evidence.rejected_rps();
+    s.demand.rejected_at_engines = evidence.rejected_at_engines();
     const bool hidden = c.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
     if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.capacity.attainment;
     if (measured && measured->attainment) {
@@ -86,6 +87,18 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.limit = c.limited.result;
     s.schedule = c.recommended.scheduled.range;
     return s;
+}
+
+// What the engines' work says about the requests, and about the engines' own limits.
+void write_measurements(const Meter& meter, double tokens_per_pass, Stages& s) {
+    const Cost& cost = meter.cost();
+    if (!cost.known) return;
+    if (cost.prompt_tokens > 0.0) s.demand.isl = ratio(cost.prompt_tokens, cost.computed_share);
+    if (cost.decode_passes > 0.0) s.demand.osl = 1.0 + cost.decode_passes * tokens_per_pass;
+    constexpr double seen_factor = 1.3;  // single passes exceed a lasting batch by this much
+    if (meter.largest_batch() > 0.0 && cost.batch > seen_factor * meter.largest_batch())
+        s.capacity.extrapolated_from = meter.largest_batch();
+    meter.find_wrong_limits(s.capacity);
 }
 
 void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pass,
@@ -114,6 +127,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     const TrafficAdvice& traffic = c.demand.traffic;
     RoleWhy& why = out.why.role[role].emplace();
     why.stages = stages_of(c, meter.cost(), evidence, out.measured);
+    write_measurements(meter, tokens_per_pass, *why.stages);
     if (c.limited.result.reason == c.stabilized.reason && tick.counted_replicas > config.minimum(role))
         why.stages->scale_down_at = c.scale_down_at;
     if (auto& breach = why.stages->breach = tick.fleet.cause; breach && breach->kind == BreachKind::itl)

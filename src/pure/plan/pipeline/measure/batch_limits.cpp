@@ -52,11 +52,14 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     if (facts.running >= peak_.sequences) at_peak_s_ += counted;
     if (blocked_s_ < min_blocked_s) return;
     const bool cache_full = std::abs(shape.kv - card.kv_tokens) <= full_cache_tolerance * card.kv_tokens;
+    const bool roomy = roomy_cache_factor * peak_.kv_tokens < card.kv_tokens;
+    // A card may overstate the cache, but a scraped engine measures how full it is.
+    const bool cache_excluded = roomy && facts.averaged;
     if (!cache_full && at_peak_s_ >= still_share * blocked_s_) {
         learn(&EngineLimits::sequences, peak_.sequences, seconds);
-    } else if (shape.kv >= at_limit_share * peak_.kv_tokens) {
+    } else if (!cache_excluded && shape.kv >= at_limit_share * peak_.kv_tokens) {
         learn(&EngineLimits::kv_tokens, peak_.kv_tokens, seconds);
-    } else if (roomy_cache_factor * peak_.kv_tokens < card.kv_tokens) {
+    } else if (roomy) {
         const double batch = std::max(facts.running, peak_.sequences / max_peak_over_mean);
         mean_limit_ += (batch - mean_limit_) * (mean_limit_ > 0.0 ? counted / mean_limit_window_s : 1.0);
         mean_valid_s_ = std::min(mean_valid_s_ + validity_factor * seconds, validity_factor * max_evidence_s);

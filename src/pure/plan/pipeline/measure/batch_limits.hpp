@@ -24,6 +24,7 @@ public:
 
     [[nodiscard]] EngineLimits limits(const EngineLimits& card) const;
     [[nodiscard]] double peak_sequences() const { return peak_.sequences; }
+    [[nodiscard]] double peak_kv_tokens() const { return peak_.kv_tokens; }
     [[nodiscard]] double learned_sequences() const { return learned_.sequences; }
     // For how long requests have waited outside the batch.
     [[nodiscard]] double blocked_s() const { return blocked_s_; }

@@ -16,6 +16,7 @@ constexpr double min_seen_starts = 20.0;        // requests behind a cost that s
 constexpr double max_imbalance = 2.0;    // beyond this, the router is at fault and not the size of the fleet
 constexpr double passes_per_ttft = 3.0;  // a prompt waits for the running pass, the next one and its own
 constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not promise unlimited capacity
+constexpr double sure_fixed_share = 0.9;   // of the fixed cost that mean passes with prefill suggest
 constexpr double assumed_batch = 256.0;    // the usual default of max_num_seqs
 
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
@@ -51,13 +52,16 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     if (kind != EngineKind::decode && model.with_prefill().ready() && mix.tokens > 0.0)
         update_prefill(model.with_prefill(), mix, targets.ttft);
     if (kind != EngineKind::prefill) {
-        const model::PassFit& fit = model.for_decode();
+        const model::PassFit& fit = averaged ? model.for_mean_decode() : model.for_decode();
         // Engines that have only been seen full must not make the target look unreachable.
         double most = mix.busy / mix.passes;
         if (!model.without_prefill().fixed_measured() && most > targets.pass)
             most = targets.pass * guessed_fixed_share;
         fixed = std::min(fit.fixed(), most);
         bends = fit.bends();
+        // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
+        if (averaged && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
+            fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
         best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),

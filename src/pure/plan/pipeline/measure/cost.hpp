@@ -55,6 +55,7 @@ struct Targets {
 struct Cost {
     bool known = false;
     EngineKind kind{};
+    bool averaged = false;   // the engines are scraped, and report mean passes
     EngineLimits limits;     // of the engine that reaches its limit first,
     double slowdown = 1.0;   // its pass time over that of a typical engine,
     double share = 1.0;      // and its load over the load of an even share of the requests
@@ -104,7 +105,7 @@ struct Cost {
     void archive(Archive& a) {
         a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
-        a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance);
+        a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

@@ -10,7 +10,8 @@ constexpr double missed_reports = 3.0;       // show that a source is gone
 constexpr double samples_per_target = 20.0;  // bounds the list of arrivals
 constexpr double gauge_deviations = 3.5;     // of a random count; a gauge is read many times
 constexpr double queue_gone_s = 20.0;        // without a waiting request; the earlier ones have given up
-constexpr double max_itl_excess = 1.1;  // measured over estimated; less comes from how means are weighted
+constexpr double max_itl_excess = 1.1;     // measured over estimated; less comes from how means are weighted
+constexpr double least_ended_share = 0.5;  // of the requests that started; fewer show an earlier time
 
 constexpr double max_count = 1e12;  // keeps sums finite
 
@@ -40,6 +41,10 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
         open_.itl_ms += bounded_count(e.itl->sum_ms);
         open_.slow_tokens += bounded_count(count_above(*e.itl, config.itl).max);
     }
+    if (e.request_itl) {
+        open_.ended += bounded_count(count_of(*e.request_itl));
+        open_.slow += bounded_count(count_above(*e.request_itl, config.itl).likely);
+    }
     if (!e.ttft) return;
     const double served = bounded_count(count_of(*e.ttft));
     // Engines do not see the wait in front of them. Each request takes an equal share of it along.
@@ -50,17 +55,19 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
     const Bounded late = count_above(*e.ttft, config.ttft - waited);
     open_.first_tokens += served;
     open_.ttft_ms += bounded_count(e.ttft->sum_ms + served * waited.count());
-    first_tokens_ += served;
+    // These no longer count as overdue: they were rejected, or have had their first token before.
+    const double abandoned = bounded_count(e.abandoned.value_or(0.0));
+    first_tokens_ += served + abandoned;
     const double pending = e.from_engines ? e.pending.value_or(0.0) + in_front : e.pending.value_or(in_front);
     const double overdue = count_overdue(bounded_count(pending), now, config.ttft);
     // An overdue request that is cancelled stays counted as missed. A small fall is noise of the gauge, and
     // its return is no new miss.
-    const double more = std::max(overdue - overdue_, -bounded_count(late.max));
+    const double more = std::max(overdue - overdue_, -bounded_count(late.max) - abandoned);
     const double noise = gauge_deviations * std::sqrt(overdue);
     overdue_ = std::min(overdue_ + more, overdue + noise);
     open_.requests += served + more;
     for (const auto bound : {&Bounded::min, &Bounded::likely, &Bounded::max})
-        open_.late.*bound += std::max(0.0, bounded_count(late.*bound) + more);
+        open_.late.*bound += std::max(-abandoned, bounded_count(late.*bound) + more);
 }
 
 void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
@@ -130,6 +137,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
         open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
                                ? 1.0
                                : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
+        open_.slow_share = std::max(open_.slow_share, ratio(open_.slow, open_.ended));
     }
 
     open_.end = now;
@@ -157,11 +165,12 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     for (const Interval& i : closed_) {
         for (const auto member :
              {&Interval::seconds, &Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
-              &Interval::tokens, &Interval::itl_ms, &Interval::rejected})
+              &Interval::tokens, &Interval::itl_ms, &Interval::rejected, &Interval::ended, &Interval::slow})
             sum.*member += i.*member;
     }
     // A request counts at its first token, and gets the ITL of the time after that.
     const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{max_step_s};
+    const bool itl_measured = sum.ended > 0.0 && sum.ended >= least_ended_share * sum.first_tokens;
     for (auto first = closed_.begin(); first != closed_.end(); ++first) {
         double tokens = 0.0;
         double slow = 0.0;
@@ -170,15 +179,16 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
             slow += later->decodes * later->slow_share;
         }
         const Interval& i = *first;
+        const double slow_share = itl_measured ? std::min(1.0, sum.slow / sum.ended) : ratio(slow, tokens);
         const auto in_time = [&](double late) {
-            return std::max(0.0, i.requests - late) * (1.0 - ratio(slow, tokens));
+            return std::max(0.0, i.requests - late) * (1.0 - slow_share);
         };
         good = {good.min + in_time(i.late.max), good.likely + in_time(i.late.likely),
                 good.max + in_time(i.late.min)};
     }
     MeasuredOutcomes m;
     m.window = Seconds{std::min(outcome_window_s, std::round(sum.seconds))};
-    m.requests = sum.requests + sum.rejected;
+    m.requests = std::max(sum.requests + sum.rejected, good.max);
     m.rejected_rps = rejected_rps();
     if (waiting_.prefill || waiting_.decode)
         m.waiting = waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0);
@@ -200,7 +210,7 @@ Misses Evidence::corrected(Misses m, const Work& work) const {
     const auto latest =
         std::find_if(closed_.rbegin(), closed_.rend(), [](const Interval& i) { return i.requests > 0.0; });
     if (latest == closed_.rend()) return m;
-    const auto share = [&](double late) { return std::min(1.0, late / latest->requests); };
+    const auto share = [&](double late) { return std::clamp(late / latest->requests, 0.0, 1.0); };
     const double unavoidable = ratio(work.unavoidable_requests, work.requests);
     m.ttft = std::min(std::max(m.ttft, share(latest->late.min) - unavoidable), share(latest->late.max));
     if (latest->tokens > 0.0)

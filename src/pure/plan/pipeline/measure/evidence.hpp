@@ -35,6 +35,7 @@ public:
     [[nodiscard]] std::optional<double> rejected_rps() const {
         return std::max(rejected_rps_, engine_rejected_rps_);
     }
+    [[nodiscard]] bool rejected_at_engines() const { return engine_rejected_rps_ > rejected_rps_; }
     // Whether the TTFT is measured in front of the engines, and not completed from the length of a queue.
     [[nodiscard]] bool sees_first_tokens(TimePoint now) const { return frontend_until_ >= now; }
     // Whether anything reports what happens to requests before they reach an engine.
@@ -74,10 +75,13 @@ private:
         double slow_share = 0.0;  // of the requests, those with a mean ITL above the target
         double decodes = 0.0;     // the weight of that share
         double rejected = 0.0;
+        double ended = 0.0;  // requests whose mean ITL was measured,
+        double slow = 0.0;   // and those above the target
         template <class Archive>
         void archive(Archive& a) {
             a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
               rejected, Dropped<double>{}, decodes);
+            a.added(ended, slow);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);

@@ -18,8 +18,10 @@ constexpr double peak_expiry_s = 240.0;        // a stray batch is forgotten wit
 constexpr double distinct_pace_factor = 1.15;  // engines of one kind, and errors of the model, differ less
 constexpr double least_slowdown = 0.5;         // bounds what an engine that seems fast is trusted with
 constexpr double skewed_share = 1.15;          // of an even share of the requests; more than chance gives
-constexpr double max_skewed_share = 1.5;  // a router that prefers an engine moves on when it is this busy
-constexpr double sticky_share = 2.0;      // more is traffic that sticks to the engine
+constexpr double max_skewed_share = 1.5;    // a router that prefers an engine moves on when it is this busy
+constexpr double sticky_share = 2.0;        // more is traffic that sticks to the engine
+constexpr double least_own_share = 0.01;    // of a request's context is not shared
+constexpr double wrong_limit_factor = 1.1;  // a smaller difference may be an error of the measurement
 
 EngineLimits limits_of(const Capabilities& card, const EngineLimits& otherwise) {
     const auto number = [](const std::optional<std::int64_t>& n, double fallback) {
@@ -48,8 +50,10 @@ Meter::Meter(const PlannerConfig& c, Role role)
 }
 
 bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotals* totals) {
-    const PassFacts facts = totals == nullptr ? dialect_.read(report, now)
-                                              : dialect_.read(report, *totals, card_.pass_tokens, now);
+    const double pass_tokens =
+        std::max(card_.pass_tokens > 0.0 ? card_.pass_tokens : Dialect::assumed_pass_tokens, pass_tokens_);
+    const PassFacts facts =
+        totals == nullptr ? dialect_.read(report, now) : dialect_.read(report, *totals, pass_tokens, now);
     const std::size_t index = number_of(report.engine);
     if (index >= engines_.size()) engines_.resize(index + 1);
     const double seen_passes = facts.averaged ? std::max(1.0, facts.weight) : 1.0;
@@ -63,8 +67,10 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
 
     model::FleetPassModel::Observed seen;
     if (facts.seconds > 0.0) seen = model_.observe(report.engine, {facts.shape, facts.seconds}, e.slowdown);
-    double seconds =
-        facts.seconds > 0.0 && !seen.outlier ? facts.seconds : model_.predict(report.engine, facts.shape);
+    // A prediction for a shape that was never seen can be far off.
+    double seconds = facts.seconds > 0.0 && !seen.outlier
+                         ? facts.seconds
+                         : std::min(model_.predict(report.engine, facts.shape), facts.longest_s);
     if (seconds <= 0.0) {
         open_.untimed += seen_passes;
         return true;
@@ -84,7 +90,13 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     }
     e.working = true;
     add_work(e, facts, seconds, seen.typical);
-    e.batch.observe(facts, queue, e.card);
+    const EngineLimits limits = known_limits(e);
+    e.batch.observe(facts, queue, limits);
+    cost_.averaged = facts.averaged;
+    if (totals != nullptr) {
+        slots_.observe(facts, queue, {0.0, e.card.sequences, limits.kv_tokens}, cost_);
+        e.pass_tokens = std::max(e.pass_tokens, totals->pass_tokens);
+    }
     const double held = facts.running + queue.prompts + queue.requests;
     e.busy_s += facts.weight * seconds;
     e.held_s += facts.weight * seconds * held;
@@ -103,19 +115,26 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
     // Prompt tokens activate experts too.
     const double active = std::clamp(cost_.batch, facts.shape.batch,
                                      facts.shape.batch > 0.0 ? facts.shape.batch + facts.shape.tokens : 0.0);
-    open_.first_bend += n * std::min(active, model::PassFit::bend_batches[0]);
-    open_.second_bend += n * std::min(active, model::PassFit::bend_batches[1]);
+    // Only some of the passes behind a mean have a prompt.
+    const double mixed = facts.averaged && !facts.full ? std::min(1.0, facts.prompts) : 1.0;
+    const auto up_to = [&](double bend) {
+        return mixed * std::min(active, bend) + (1.0 - mixed) * std::min(facts.shape.batch, bend);
+    };
+    open_.first_bend += n * up_to(model::PassFit::bend_batches[0]);
+    open_.second_bend += n * up_to(model::PassFit::bend_batches[1]);
     open_.predicted += n * predicted;
     open_.passes += n;
     open_.tokens += n * facts.shape.tokens;
     open_.attention += n * facts.shape.attention;
     open_.decodes += n * facts.shape.batch;
     open_.kv += n * facts.shape.kv;
+    open_.shared_kv += n * facts.shape.batch * facts.shared;
     open_.decode_time += n * cost_.overhead * facts.shape.batch * std::max(seconds, facts.seconds);
     const double started = facts.counted
                                ? facts.started
                                : facts.shape.batch * ratio(mix_.requests, mix_.decodes, 1.0 / assumed_output);
     open_.requests += n * started;
+    open_.siblings += n * started * (1.0 - 1.0 / facts.sequences);
     e.arrivals += n * started;
     open_.seen_starts += facts.started;
     if (!facts.continued) {
@@ -138,6 +157,8 @@ Work Meter::close(Seconds elapsed) {
         worked_s_ += work.elapsed;
         mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), worked_s_));
         mix_.add(work);
+        batch_ += (work.decodes / work.passes - batch_) * std::min(1.0, work.elapsed / swing_window_s);
+        largest_batch_ = std::max(largest_batch_, batch_);
     }
     const double slots = cost_.limits.sequences;
     update_cost();
@@ -158,6 +179,7 @@ void Meter::close_engines(const Work& work) {
         expiry_s_ = 0.0;
         dialect_.expire();
     }
+    slots_.close(work.elapsed, expire);
     std::vector<double> slowdowns;
     slowdowns.reserve(engines_.size());
     const double engine_s = work.elapsed / cost_.overhead;
@@ -202,18 +224,61 @@ void Meter::close_engines(const Work& work) {
     }
 }
 
+// Reports count a shared prefix for each request, and the cache holds it once. So it holds more of those
+// tokens than its size.
+EngineLimits Meter::known_limits(const Engine& e) const {
+    EngineLimits limits = e.card;
+    if (shared_kv_ > 0.0 && limits.kv_tokens > context_) {
+        const double own = std::max(context_ - shared_kv_, least_own_share * context_);
+        limits.kv_tokens = (limits.kv_tokens - shared_kv_) / own * context_;
+    }
+    if (const double slots = slots_.slots();
+        slots > 0.0 && (limits.sequences <= 0.0 || slots < limits.sequences))
+        limits.sequences = slots;
+    return limits;
+}
+
+// FPMs do not show the use of the cache. Their cache hits count as shared once a batch has had more KV tokens
+// than the cache holds.
+void Meter::update_sharing(const Work& mix) {
+    context_ = ratio(mix.kv, mix.decodes);
+    shared_kv_ = ratio(mix.shared_kv, mix.decodes);
+    if (cost_.averaged || mix.cached <= 0.0) return;
+    const bool proved = std::ranges::any_of(engines_, [](const Engine& e) {
+        return e.card.kv_tokens > 0.0 && e.batch.peak_kv_tokens() > wrong_limit_factor * e.card.kv_tokens;
+    });
+    if (proved) shared_kv_ = std::min(context_, ratio(mix.cached, mix.cached_among));
+}
+
+void Meter::find_wrong_limits(CapacityResult& out) const {
+    if (card_.pass_tokens > 0.0 && pass_tokens_ > wrong_limit_factor * card_.pass_tokens)
+        out.wrong_max_num_batched_tokens = {card_.pass_tokens, pass_tokens_};
+    if (!cost_.averaged) return;
+    const double slots = slots_.slots();
+    for (const Engine& e : engines_) {
+        const double given = e.card.sequences;
+        if (given <= 0.0) continue;
+        if (e.batch.peak_sequences() > given) out.wrong_max_num_seqs = {given, e.batch.peak_sequences()};
+        if (slots > 0.0 && given > wrong_limit_factor * slots) out.wrong_max_num_seqs = {given, slots};
+    }
+}
+
 // A share above the even one counts only once it has overloaded the engine. Many routers prefer an engine
 // until it is busy. A far higher share is traffic that sticks to the engine, however many others there are.
 void Meter::update_cost() {
     std::vector<EngineTraits> traits;
     traits.reserve(engines_.size());
+    const Work& mix = mix_.passes > 0.0 ? mix_ : open_;
+    update_sharing(mix);
     cost_.limits.pass_tokens = dialect_.largest_pass();
+    pass_tokens_ = 0.0;
     double pass_prompts = 0.0;
     const bool unequal = rules_.has(Rule::unequal_engines);
     for (const Engine& e : engines_) {
         if (!e.working) continue;
         EngineTraits& own = traits.emplace_back();
-        own.limits = e.batch.limits(e.card);
+        own.limits = e.batch.limits(known_limits(e));
+        pass_tokens_ = std::max(pass_tokens_, e.pass_tokens);
         own.limits.pass_tokens = cost_.limits.pass_tokens;
         pass_prompts = std::max(pass_prompts, own.limits.pass_prompts);
         if (!unequal) continue;
@@ -222,8 +287,8 @@ void Meter::update_cost() {
     }
     cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
-    cost_.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_,
-                 {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead}, hit_rate_, traits);
+    cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},
+                 hit_rate_, traits);
 }
 
 double Meter::set_targets(const Targets& targets, double allowed_misses, double hit_rate,
@@ -245,8 +310,8 @@ Cost Meter::predicted_cost(double isl, double osl) const {
     cost.elsewhere = cost_.elsewhere;
     cost.limits = cost_.known ? cost_.limits : card_;
     const double prompt = std::max(1.0, isl * (1.0 - hit_rate_));
-    cost.limits.pass_tokens =
-        card_.pass_tokens > 0.0 ? card_.pass_tokens : std::max(prompt, dialect_.largest_pass());
+    cost.limits.pass_tokens = card_.pass_tokens > 0.0 ? std::max(card_.pass_tokens, pass_tokens_)
+                                                      : std::max(prompt, dialect_.largest_pass());
     const Work work = predicted_work(cost.kind, model_.typical(), cost.limits, prompt, isl + osl / 2.0,
                                      std::max(1.0, osl / tokens_per_pass_));
     cost.update(model_.typical(), work, targets_, hit_rate_);

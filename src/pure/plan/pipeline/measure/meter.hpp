@@ -9,6 +9,7 @@
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
 #include "plan/pipeline/measure/rules.hpp"
+#include "plan/pipeline/measure/slot_limit.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -80,6 +81,14 @@ public:
     [[nodiscard]] double idle_ttft_s() const { return cost_.overhead * cost_.prompt_s; }
     [[nodiscard]] const Cost& cost() const { return cost_; }
     [[nodiscard]] std::optional<double> accept_length() const { return dialect_.accept_length(); }
+    // The requests of clients for each one that the engines count; less than 1 with several samples of each.
+    [[nodiscard]] double client_share() const {
+        return ratio(mix_.requests - mix_.siblings, mix_.requests, 1.0);
+    }
+    // The largest mean batch that the engines have kept up for some time.
+    [[nodiscard]] double largest_batch() const { return largest_batch_; }
+    // Writes the limits of a card that scraped engines contradict.
+    void find_wrong_limits(CapacityResult&) const;
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
     [[nodiscard]] model::FleetPassModel& model() { return model_; }
@@ -91,7 +100,8 @@ public:
         a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, Dropped<std::array<double, 18>>{},
           targets_, hit_rate_, tokens_per_pass_);
         Dropped<double> gone;
-        a.added(in_flight_, expiry_s_, gone);
+        a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
+                largest_batch_);
     }
 
 private:
@@ -126,15 +136,16 @@ private:
         bool hot = false;
         double last_s = 0.0;  // of the last pass, which ended at `last_at`
         TimePoint last_at{};
-        double prompt_s = 0.0;  // spent on the newest prompt so far
-        double paused_s = 0.0;  // in passes with prefill only, since the last decode pass
-        double joining = 0.0;   // requests that started in them
+        double prompt_s = 0.0;     // spent on the newest prompt so far
+        double paused_s = 0.0;     // in passes with prefill only, since the last decode pass
+        double pass_tokens = 0.0;  // its token limit is at least this
+        double joining = 0.0;      // requests that started in them
         template <class Archive>
         void archive(Archive& a) {
             a(pass_now, before, pass_recent, decode_time, decodes, Dropped<std::array<double, 2>>{}, at_limit,
               slowdown, alone_since, breach, hot);
             a.added(last_s, last_at, prompt_s, paused_s, joining, batch, card, working, pace, share, arrivals,
-                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky);
+                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky, pass_tokens);
         }
     };
     struct Latency {
@@ -158,7 +169,9 @@ private:
     void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
                        FleetSummary&);
     [[nodiscard]] double slowdown_of(EngineIndex) const;
+    [[nodiscard]] EngineLimits known_limits(const Engine&) const;
 
+    void update_sharing(const Work& mix);
     void update_cost();
 
     Policy policy_;
@@ -173,6 +186,12 @@ private:
     double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
     EngineLimits card_;      // of engines without their own
     InFlight in_flight_;
+    SlotLimit slots_;
+    double shared_kv_ = 0.0;  // tokens of each request's `context_` that the cache holds once
+    double context_ = 0.0;
+    double pass_tokens_ = 0.0;  // the largest pass that a scraped engine has proved
+    double batch_ = 0.0;        // the mean of the last seconds
+    double largest_batch_ = 0.0;
     double expiry_s_ = 0.0;  // since the largest batches last expired
     Targets targets_;
     double hit_rate_ = 0.0;

@@ -35,7 +35,7 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
                               std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
         e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
         if (cost_.kind == EngineKind::decode) e.pass_now = std::max(e.pass_now, lasting);
-        const EngineLimits own = e.batch.limits(e.card);
+        const EngineLimits own = e.batch.limits(known_limits(e));
         e.at_limit =
             std::max(ratio(shape.batch, own.sequences), ratio(shape.kv, own.kv_tokens)) >= full_batch_share;
         const double span =

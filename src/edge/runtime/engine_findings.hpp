@@ -1,0 +1,30 @@
+// What the last tick learned from the engines' work, for the log and the API.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/effect.hpp"
+#include "runtime/news_line.hpp"
+
+namespace dynaplan::runtime {
+
+// Mean tokens of a request. They stand in for those of a traffic source.
+struct EngineLengths {
+    std::optional<double> isl;
+    std::optional<double> osl;
+};
+[[nodiscard]] EngineLengths engine_lengths(const std::optional<DiagnosticsReport>&);
+
+// Warns once of each batch limit that the engines contradict.
+class WrongLimitLog {
+public:
+    void update(Role, const CapacityResult&, std::vector<NewsLine>& lines);
+
+private:
+    std::set<std::string> logged_;  // settings with their values
+};
+
+}  // namespace dynaplan::runtime

@@ -1,0 +1,321 @@
+// What the planner says about a fixed fleet of vLLM engines, against what their clients and devices measure.
+#include <doctest/doctest.h>
+
+#include <random>
+
+#include "plan/planner.hpp"
+#include "support/vllm_model.hpp"
+#include "wire/metrics/engine_reader.hpp"
+
+using namespace dynaplan;
+using support::VllmDevice;
+using support::VllmModel;
+
+namespace {
+
+constexpr double ttft_target_s = 2.5;
+constexpr double itl_target_s = 0.24;
+constexpr std::array vllm_seeds{1U, 2U, 3U, 4U, 5U, 6U};
+
+struct VllmLoad {
+    double rate = 3.0;
+    double prompt = 400.0;  // both lengths vary evenly by half
+    double output = 20.0;
+    int samples = 1;
+    double patience_s = HUGE_VAL;
+};
+
+PlannerConfig vllm_config(const Capabilities& limits) {
+    PlannerConfig c;
+    c.mode = Mode::agg;
+    c.advisory = true;
+    c.enable_throughput_scaling = false;
+    c.max_gpu_budget = -1;
+    c.ttft = Seconds{ttft_target_s};
+    c.itl = Seconds{itl_target_s};
+    c.capabilities.decode = limits;
+    return c;
+}
+
+Capabilities batch_limits(std::int64_t sequences, std::int64_t tokens) {
+    Capabilities c;
+    c.max_num_seqs = sequences;
+    c.max_num_batched_tokens = tokens;
+    return c;
+}
+
+class VllmFleet {
+public:
+    VllmFleet(std::size_t size, const VllmDevice& device, unsigned seed, const Capabilities& limits = {})
+        : engines(size, VllmModel{device}), device_{device}, planner_{vllm_config(limits)}, random_{seed} {
+        for (std::size_t i = 0; i < size; ++i)
+            readers_.emplace_back(wire::EngineReaderOptions{std::to_string(i)});
+    }
+
+    void run(int seconds, const VllmLoad& load) {
+        const auto uniform = [&] { return (static_cast<double>(random_()) + 0.5) / 4294967296.0; };
+        for (int s = 0; s < seconds; ++s) {
+            for (double at = now_; (at -= std::log(uniform()) / load.rate) < now_ + 1.0;) {
+                VllmModel& engine = round_robin ? engines[sent_.size() % engines.size()]
+                                                : *std::ranges::min_element(engines, {}, &VllmModel::held);
+                const double prompt = std::round(load.prompt * (0.5 + uniform()));
+                engine.send(
+                    {at, prompt, std::round(load.output * (0.5 + uniform())), load.samples, load.patience_s});
+                sent_.push_back(at);
+            }
+            now_ += 1.0;
+            for (std::size_t i = 0; i < engines.size(); ++i) scrape(i);
+        }
+    }
+
+    [[nodiscard]] const RoleWhy& why() const { return last.why.role.decode.value(); }
+    [[nodiscard]] const Stages& stages() const { return why().stages.value(); }
+    [[nodiscard]] double capacity() const { return why().engine_rps.value(); }
+    [[nodiscard]] double attainment() const { return last.measured.value().attainment.value(); }
+    // Of the last minute.
+    [[nodiscard]] double sent_rps() const {
+        return static_cast<double>(
+                   std::ranges::count_if(sent_, [&](double at) { return at > now_ - 60.0; })) /
+               60.0;
+    }
+    [[nodiscard]] double in_time() const {
+        double all = 0.0;
+        double good = 0.0;
+        for (const VllmModel& engine : engines) {
+            for (const support::VllmAnswer& a : engine.answers) {
+                if (a.sent < now_ - 63.0) continue;
+                all += 1.0;
+                good += a.ttft_s <= ttft_target_s && a.itl_s <= itl_target_s ? 1.0 : 0.0;
+            }
+        }
+        return good / all;
+    }
+    // The requests/s at which a linear device reaches the ITL target, or always runs `batch` requests.
+    [[nodiscard]] double true_capacity(double output, double batch) const {
+        double work = 0.0;
+        for (const VllmModel& engine : engines) work += engine.work_s / static_cast<double>(sent_.size());
+        return std::min((1.0 - device_.base_s / itl_target_s) / work,
+                        1.0 / (work + device_.base_s * output / batch));
+    }
+
+    std::vector<VllmModel> engines;
+    bool round_robin = false;
+    std::size_t asleep = 0;  // at the last scrape
+    DiagnosticsReport last;
+
+private:
+    void feed(EventBody body) {
+        for (const Effect& effect : planner_.step({at_seconds(now_), std::move(body)})) {
+            if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) last = *report;
+        }
+    }
+    void scrape(std::size_t i) {
+        auto scrape = readers_[i].read(engines[i].page(now_), Seconds{now_});
+        if (!scrape) FAIL(scrape.error().message);
+        const std::string id = std::to_string(i);
+        if (now_ == 1.0) feed(EngineJoined{Role::decode, {id, 0}, scrape->capabilities});
+        asleep = (i == 0 ? 0 : asleep) + (scrape->asleep ? 1 : 0);
+        for (const FpmArrived& report : scrape->reports) {
+            if (!scrape->asleep) feed(report);
+        }
+        if (!scrape->outcome) return;
+        for (EventBody& event : outcomes_.add(id, Role::decode, *scrape->outcome, Seconds{now_}))
+            feed(std::move(event));
+    }
+
+    VllmDevice device_;
+    plan::Planner planner_;
+    std::mt19937 random_;
+    std::vector<wire::EngineReader> readers_;
+    wire::FleetOutcomes outcomes_;
+    std::vector<double> sent_;
+    double now_ = 0.0;
+};
+
+double error_of(double stated, double truth) { return std::abs(stated / truth - 1.0); }
+
+}  // namespace
+
+TEST_CASE("scraped vLLM: plain traffic gives the capacity and the lengths, and no loss or limit") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{2, {}, seed};
+        for (int tick = 0; tick < 60; ++tick) {
+            fleet.run(10, {});
+            CHECK_FALSE(fleet.stages().demand.rejected_rps > 0.0);
+            CHECK(fleet.stages().capacity.bottleneck != Bottleneck::sequences);
+        }
+        CHECK(error_of(fleet.capacity(), fleet.true_capacity(20.0, 16.0)) < 0.15);
+        CHECK(error_of(fleet.stages().demand.isl.value(), 400.0) < 0.1);
+        CHECK(error_of(fleet.stages().demand.osl.value(), 20.0) < 0.1);
+    }
+}
+
+TEST_CASE("scraped vLLM: a shared prefix counts once, at any size of the fleet") {
+    for (const unsigned seed : vllm_seeds) {
+        for (const auto& [replicas, cache] : {std::pair{2U, 64'000.0}, {2U, 10'000.0}, {5U, 10'000.0}}) {
+            CAPTURE(seed);
+            CAPTURE(replicas);
+            CAPTURE(cache);
+            VllmFleet fleet{replicas,
+                            {.context_token_s = 2e-7, .kv_tokens = cache, .shared_prefix = 6000.0},
+                            seed,
+                            batch_limits(16, 1024)};
+            fleet.round_robin = true;
+            fleet.run(60, {.prompt = 200.0});
+            for (int tick = 0; tick < 12; ++tick) {
+                fleet.run(5, {.prompt = 200.0});
+                CHECK(fleet.stages().capacity.attainment_source == AttainmentSource::measured);
+            }
+            CHECK(error_of(fleet.capacity(), fleet.true_capacity(20.0, 16.0)) < 0.2);
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: the cache is the limit if the rest beside a shared prefix is small") {
+    VllmFleet fleet{2, {.context_token_s = 2e-7, .kv_tokens = 7300.0, .shared_prefix = 6000.0}, 1};
+    fleet.run(200, {.rate = 2.4, .prompt = 200.0});
+    CHECK(error_of(fleet.capacity(), fleet.true_capacity(20.0, 1300.0 / 210.0)) < 0.2);
+}
+
+TEST_CASE("scraped vLLM: clients that leave the queue are demand and misses") {
+    for (const unsigned seed : vllm_seeds) {
+        for (const double patience_s : {1.5, 6.0}) {
+            CAPTURE(seed);
+            CAPTURE(patience_s);
+            VllmFleet fleet{1, {.max_num_seqs = 4.0}, seed};
+            fleet.run(151, {.rate = 2.6, .patience_s = patience_s});
+            CHECK(error_of(fleet.why().demand_rps.value(), fleet.sent_rps()) < 0.2);
+            CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
+            CHECK(fleet.stages().demand.rejected_at_engines);
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: a paused or sleeping engine is no replica, and its requests are misses") {
+    for (const auto state : {VllmModel::State::paused, VllmModel::State::asleep}) {
+        VllmFleet fleet{3, {}, 1};
+        fleet.round_robin = true;
+        fleet.run(60, {.rate = 3.6});
+        fleet.engines[0].stop(state);
+        fleet.run(91, {.rate = 3.6});
+        CHECK(fleet.asleep == 1);
+        CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
+    }
+}
+
+TEST_CASE("scraped vLLM: under preemption, the KV cache stays the limit") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{2, {.kv_tokens = 960.0}, seed, batch_limits(16, 1024)};
+        const VllmLoad load{.rate = 1.15, .prompt = 60.0, .output = 120.0};
+        fleet.run(40, load);
+        for (int tick = 0; tick < 20; ++tick) {
+            fleet.run(10, load);
+            CHECK(fleet.stages().capacity.bottleneck == Bottleneck::kv_cache);
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: near the ITL target, the attainment is that of the clients") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{2, {}, seed};
+        fleet.run(60, {.rate = 4.0});
+        double error = 0.0;
+        for (int tick = 0; tick < 10; ++tick) {
+            fleet.run(10, {.rate = 4.0});
+            error += (fleet.attainment() - fleet.in_time()) / 10.0;
+        }
+        CHECK(std::abs(error) < 0.05);
+    }
+}
+
+TEST_CASE("scraped vLLM: short queues teach the batch size limit, and show that a setting is wrong") {
+    for (const unsigned seed : vllm_seeds) {
+        for (const Capabilities& given : {Capabilities{}, batch_limits(128, 2048)}) {
+            CAPTURE(seed);
+            VllmFleet fleet{2, {.max_num_seqs = 4.0}, seed, given};
+            fleet.run(180, {.rate = 1.6});
+            CHECK(error_of(fleet.capacity(), fleet.true_capacity(20.0, 4.0)) < 0.2);
+            CHECK(fleet.stages().capacity.wrong_max_num_seqs.value_or(WrongLimit{}).seen ==
+                  (given.max_num_seqs ? 4.0 : 0.0));
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: queues behind long prompts teach no batch size limit") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{2, {}, seed, batch_limits(16, 1024)};
+        for (int tick = 0; tick < 60; ++tick) {
+            fleet.run(10, {.rate = 0.5, .prompt = 3000.0});
+            CHECK_FALSE(fleet.stages().capacity.wrong_max_num_seqs);
+            CHECK_FALSE(fleet.stages().capacity.wrong_max_num_batched_tokens);
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: limits that are set too low are found and replaced") {
+    VllmFleet fleet{1, {}, 1, batch_limits(4, 64)};
+    fleet.run(120, {.rate = 2.1});
+    CHECK(fleet.stages().capacity.wrong_max_num_seqs.value().seen > 8.0);
+    const double tokens = fleet.stages().capacity.wrong_max_num_batched_tokens.value().seen;
+    CHECK((tokens > 128.0 && tokens <= 1024.0));
+}
+
+TEST_CASE("scraped vLLM: very short outputs give the right capacity") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{2, {}, seed};
+        fleet.run(150, {.rate = 3.2, .output = 4.0});
+        CHECK(error_of(fleet.capacity(), fleet.true_capacity(4.0, 16.0)) < 0.2);
+    }
+}
+
+TEST_CASE("scraped vLLM: rates are in requests, whatever the number of samples") {
+    VllmFleet fleet{2, {}, 1, batch_limits(16, 1024)};
+    fleet.run(200, {.rate = 0.8, .samples = 4});
+    CHECK(error_of(fleet.why().demand_rps.value(), fleet.sent_rps()) < 0.2);
+    CHECK(error_of(fleet.capacity(), fleet.true_capacity(80.0, 16.0)) < 0.2);
+    CHECK_FALSE(fleet.stages().demand.rejected_rps > 0.0);
+}
+
+TEST_CASE(
+    "scraped vLLM: on a mixture of experts, capacity is right near the target, and else called "
+    "extrapolated") {
+    constexpr double truth = 2.68;  // where the mean ITL of a long run reaches the target
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        VllmFleet fleet{1,
+                        {.base_s = 0.035, .prompt_token_s = 3e-4, .decode_s = 0.0, .experts_s = 0.13},
+                        seed,
+                        batch_limits(16, 1024)};
+        for (const double share : {0.25, 0.5}) {
+            fleet.run(120, {.rate = share * truth});
+            CHECK(fleet.capacity() < 1.2 * truth);
+            CHECK((fleet.capacity() > 0.8 * truth || fleet.stages().capacity.extrapolated_from));
+        }
+        fleet.run(110, {.rate = 0.8 * truth});
+        for (int tick = 0; tick < 12; ++tick) {
+            fleet.run(10, {.rate = 0.8 * truth});
+            CHECK(error_of(fleet.capacity(), truth) < 0.2);
+        }
+        fleet.run(120, {.rate = truth});
+        CHECK_FALSE(fleet.stages().capacity.extrapolated_from);
+    }
+}
+
+TEST_CASE("scraped vLLM: a preempted request that waits is not late for its first token") {
+    double error = 0.0;
+    for (const unsigned seed : vllm_seeds) {
+        VllmFleet fleet{2, {.kv_tokens = 960.0}, seed, batch_limits(16, 1024)};
+        const VllmLoad load{.rate = 0.75, .prompt = 60.0, .output = 120.0};
+        fleet.run(60, load);
+        for (int tick = 0; tick < 50; ++tick) {
+            fleet.run(10, load);
+            error += (fleet.attainment() - fleet.in_time()) / 50.0;
+        }
+    }
+    CHECK(std::abs(error) / static_cast<double>(vllm_seeds.size()) < 0.05);
+}
