@@ -11,10 +11,6 @@ data:
     ttft: 500                   # ms
     itl: 50                     # ms
     max_gpu_budget: 8
-    capabilities:
-      decode:                   # as the engine is configured; /metrics does not have them
-        max_num_seqs: 128
-        max_num_batched_tokens: 2048
     scrape:
       targets:
         - service: vllm-metrics
