@@ -29,13 +29,13 @@ test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [runtime_dep, test_dep])
-test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '200'}, suite: 'sim', timeout: 300)
+test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
     'unattended/fleet.cpp', 'unattended/model_test.cpp', 'unattended/rules.cpp', 'unattended/run.cpp',
     'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [trial_dep, test_dep])
-test('unattended', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'}, suite: 'sim', timeout: 600)
+test('unattended', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '3' : '32'}, suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'}, suite: ['sim', 'long'],
   timeout: 7200)
