@@ -55,14 +55,15 @@ bool PassModel::observe(const PassSample& sample) {
     return passes_ - kind.fitted_at >= refit_every_ + maturity && refit(kind);
 }
 
-// A scraped engine has passes without prefill only while it is almost idle. Their tiny batches cannot tell
-// the fixed cost from the work, so they do not speak for the busy time that follows.
+// A scraped engine has passes without prefill only while it is almost idle or admits nothing. Tiny or equal
+// batches cannot tell the fixed cost from the work, so they do not speak for the busy time that follows.
 bool PassModel::only_from_quiet_times() const {
     constexpr std::uint64_t stale_after = 16;  // times the samples; a fit in use is renewed sooner
     constexpr double tiny_batch = 4.0;
     const std::span<const PassSample> samples = decode_.store.slots();
     return prefill_.fit.ready() && passes_ - decode_.fitted_at > stale_after * samples.size() &&
-           std::ranges::all_of(samples, [](const PassSample& s) { return s.shape.batch <= tiny_batch; });
+           (!decode_.fit.fixed_measured() ||
+            std::ranges::all_of(samples, [](const PassSample& s) { return s.shape.batch <= tiny_batch; }));
 }
 
 const PassFit& PassModel::for_mean_decode() const {

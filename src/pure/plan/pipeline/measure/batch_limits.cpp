@@ -15,6 +15,7 @@ constexpr double still_share = 0.95;      // of that time at one batch size mean
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
 constexpr double cap_valid_s = 3.0 * 3600.0;    // very even arrivals can keep a batch still too
+constexpr double confirmed_valid_s = 900.0;     // a batch near its limit reaches it again within this time
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
 constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
 constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
@@ -40,6 +41,9 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     if (shape.batch <= 0.0) return;
     const bool queued = queue.prompts + queue.requests >= 1.0 + in_transit_share * shape.batch;
     if (learned_.sequences > 0.0 && at_limit_share * facts.running > learned_.sequences) valid_s_ /= 2.0;
+    // Batches that reach the limit and never pass it confirm it, at no cost in misses.
+    if (facts.running == learned_.sequences && peak_.sequences <= learned_.sequences)
+        valid_s_ = std::max(valid_s_, confirmed_valid_s);
     if (!queued && facts.running > refuting_factor * mean_limit_) mean_limit_ = 0.0;
     if (growing || !queued) {
         blocked_s_ = at_peak_s_ = 0.0;
@@ -80,7 +84,9 @@ void BatchLimits::cap(double sequences) {
 void BatchLimits::close(double elapsed, bool expire) {
     if (peak_.sequences <= idle_batch) elapsed = 0.0;
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
-    if (valid_s_ <= 0.0) learned_ = {};
+    // An expired number of slots returns if batches reach it again before any has passed it.
+    if (valid_s_ <= 0.0)
+        learned_ = {.sequences = peak_.sequences > learned_.sequences ? 0.0 : learned_.sequences};
     mean_valid_s_ = mean_limit_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
     if (mean_valid_s_ <= 0.0) mean_limit_ = mean_valid_s_ = 0.0;
     if (expire) peak_ = std::exchange(recent_, {});

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] EngineLimits limits(const EngineLimits& card) const;
     [[nodiscard]] double peak_sequences() const { return peak_.sequences; }
     [[nodiscard]] double peak_kv_tokens() const { return peak_.kv_tokens; }
-    [[nodiscard]] double learned_sequences() const { return learned_.sequences; }
+    [[nodiscard]] double learned_sequences() const { return valid_s_ > 0.0 ? learned_.sequences : 0.0; }
     // For how long requests have waited outside the batch.
     [[nodiscard]] double blocked_s() const { return blocked_s_; }
 
@@ -60,7 +60,8 @@ private:
 inline EngineLimits BatchLimits::limits(const EngineLimits& card) const {
     const auto limit = [&](double EngineLimits::*which) {
         const double least = at_limit_share * peak_.*which;
-        if (learned_.*which > 0.0 && learned_.*which >= least) return std::max(learned_.*which, peak_.*which);
+        if (valid_s_ > 0.0 && learned_.*which > 0.0 && learned_.*which >= least)
+            return std::max(learned_.*which, peak_.*which);
         return max_card_error_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
     };
     const double slots = limit(&EngineLimits::sequences);
