@@ -36,6 +36,7 @@ unattended_units = custom_target(command: unify, output: units.format('unattende
     'unattended/fleet.cpp', 'unattended/model_test.cpp', 'unattended/rules.cpp', 'unattended/run.cpp',
     'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [trial_dep, test_dep])
-test('unattended', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '3' : '32'}, suite: 'sim', timeout: 600)
+test('unattended', unattended_test, args: sanitized ? ['-tce=rare*'] : [], env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
+  suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'}, suite: ['sim', 'long'],
   timeout: 7200)

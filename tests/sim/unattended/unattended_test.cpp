@@ -3,7 +3,10 @@
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
+#include <numeric>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -27,17 +30,14 @@ std::string summary(std::uint64_t seed, const Deployment& deployment, const Run&
     return line;
 }
 
-}  // namespace
-
-TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns to its twin") {
-    const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
-    const std::uint64_t end = first + setting("UNATTENDED_SEEDS", 100);
+void check(const std::vector<std::uint64_t>& seeds) {
     const auto timeline_s = static_cast<double>(setting("UNATTENDED_TIMELINE", 0));
     std::uint64_t failed = 0;
     Run twin;
-    for (std::uint64_t seed = first; seed < end; ++seed) {
+    std::optional<std::uint64_t> twin_seed;
+    for (const std::uint64_t seed : seeds) {
         const Deployment deployment{seed / seeds_per_twin};
-        if (seed == first || seed % seeds_per_twin == 0) twin = run(deployment, {});
+        if (std::exchange(twin_seed, deployment.seed) != deployment.seed) twin = run(deployment, {});
         const std::vector<Disturbance> disturbances = draw_disturbances(deployment, seed);
         const auto hopeless = [&](const Run& so_far) { return has_run_away(deployment, so_far, twin); };
         const Run disturbed = disturbances.empty() ? twin : run(deployment, disturbances, hopeless);
@@ -53,7 +53,33 @@ TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns t
                   << " UNATTENDED_SEEDS=1 UNATTENDED_TIMELINE=300 build/tests/sim/unattended_test -tc='a "
                      "disturbed*'\n";
     }
-    CHECK_MESSAGE(failed == 0, failed, " of ", end - first, " seeds failed");
+    CHECK_MESSAGE(failed == 0, failed, " of ", seeds.size(), " seeds failed");
+}
+
+}  // namespace
+
+TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns to its twin") {
+    std::vector<std::uint64_t> seeds(setting("UNATTENDED_SEEDS", 100));
+    std::iota(seeds.begin(), seeds.end(), setting("UNATTENDED_FIRST", 0));
+    check(seeds);
+}
+
+TEST_CASE("rare combinations keep the rules too") {
+    check({
+        175,   // one trial follows another
+        248,   // the same, after a trial without a verdict
+        340,   // a gauge flaps at every second reading
+        351,   // a limit per replica is lifted after hours of equal batches
+        479,   // the suspect role changes in the first seconds
+        717,   // the load returns in the morning, behind a quota
+        819,   // the only prefill engine freezes
+        1027,  // a limit per replica outlasts what was learned
+        1420,  // a symptom returns below the learned limit
+        1696,  // a short limit of the whole router
+        1784,  // a failed trial has grown both roles
+        1849,  // one role is at its maximum during a trial
+        1879,  // a gateway releases its queue at once
+    });
 }
 
 }  // namespace dynaplan::unattended

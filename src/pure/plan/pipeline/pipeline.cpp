@@ -95,9 +95,13 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
         evidence_.close(work, in.now, config_);
     }
     double upstream_requests = 0.0;
+    // The engines' queues are confirmed one interval after the gateway's has fallen.
+    const double released =
+        std::max(0.0, -work.prefill.held_back - work.decode.held_back) + growth_.released();
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        const RoleTick& tick = stages[role].tick = tick_of(role, in);
+        RoleTick& tick = stages[role].tick = tick_of(role, in);
+        tick.released = released;
         if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
         if (const auto arrivals =

@@ -184,6 +184,7 @@ void GrowthCheck::begin(Symptom symptom, Roles roles) {
     trial.suspect = suspects(symptom, roles, baselines_[symptom] <= 0.0);
     const bool late = symptom == Symptom::late_requests;
     trial.seconds = late ? late_s_ : 0.0;
+    for (const GrowthInput& r : roles) trial.ready[r.tick->role] = r.tick->ready;
     order(roles);
 }
 

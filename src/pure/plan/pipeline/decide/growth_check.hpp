@@ -90,6 +90,12 @@ public:
     // The engines' load may rise only because a trial lets more requests reach them.
     [[nodiscard]] bool uncovers_demand(TimePoint now, Seconds startup) const;
 
+    // Requests that left the queue in front of the engines in the last interval.
+    [[nodiscard]] double released() const {
+        const Observation last = window_.mean(0.0);
+        return std::max(0.0, -last.queue_growth * last.seconds);
+    }
+
     template <class Archive>
     void archive(Archive& a) {
         a(window_, tolerated_, baselines_, limit_, trial_, ended_, late_s_);
@@ -101,10 +107,14 @@ public:
     }
 
 private:
-    static constexpr double onset_window_s = 20.0;   // of the rates that size a trial
-    static constexpr double late_patience_s = 90.0;  // longer than one incident stays in the window
+    static constexpr double least_growth_share = 0.15;  // a smaller trial drowns in the noise
+    static constexpr double onset_window_s = 20.0;      // of the rates that size a trial
+    static constexpr double late_patience_s = 90.0;     // longer than one incident stays in the window
 
     [[nodiscard]] double level_now(Symptom) const;
+    [[nodiscard]] bool follows_a_trial() const {
+        return ended_ && trial_->since - ended_->at < Seconds{outcome_window_s};
+    }
 
     [[nodiscard]] std::optional<Symptom> next_symptom(Roles) const;
     [[nodiscard]] static PerRole<bool> suspects(Symptom, Roles, bool first_try);

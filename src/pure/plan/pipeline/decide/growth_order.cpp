@@ -5,7 +5,6 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double least_growth_share = 0.15;   // a smaller trial drowns in the noise
 constexpr double blind_growth_share = 0.5;    // where nothing shows how much is missing
 constexpr double max_headroom_factor = 1.15;  // the need adds the rest, once the replicas have helped
 constexpr double max_reading_share = 1.0;     // a count that the engines contradict at most doubles them
@@ -93,14 +92,20 @@ void GrowthCheck::order(Roles roles) {
     for (const GrowthInput& r : roles) {
         const RoleTick& tick = *r.tick;
         const Role role = tick.role;
-        trial.ready[role] = tick.ready;
+        // One role may grow while the suspect waits for its replicas.
+        trial.ready[role] = std::min(trial.ready[role], tick.ready);
+        const double before = static_cast<double>(trial.ready[role].count()) * tick.ranks;
         double& used = trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
         // Requests stay late for a while after the load that delayed them has gone.
         if (late && seen(trial.symptom)) used = std::max(used, earlier[role]);
         // The other role gets the same requests, unless they are only late.
         if (late && !trial.suspect[role]) continue;
-        const Replicas most = std::max(tick.replicas_for(max_growth_factor * tick.ready_engines()),
-                                       tick.ready + (r.full() ? small_trial : Replicas{1}));
+        // A trial does not multiply what the one just before it ordered beyond the need.
+        const double proved = follows_a_trial() ? r.capacity->engines_for(r.demand->served) : HUGE_VAL;
+        const double engines = std::clamp(max_growth_factor * proved, (1.0 + least_growth_share) * before,
+                                          max_growth_factor * before);
+        const Replicas most =
+            std::max(tick.replicas_for(engines), trial.ready[role] + (r.full() ? small_trial : Replicas{1}));
         trial.target[role] =
             std::max(trial.target[role], std::min(tick.replicas_for(engines_to_cure(r, roles)), most));
     }

@@ -52,9 +52,11 @@ bool GrowthCheck::before_growth(Roles roles) {
         end(roles, recent);
         return false;
     }
-    // The first interval may have shown only the beginning.
-    if (trial.seconds <= least_evidence_s)
-        trial_->suspect = suspects(symptom, roles, baselines_[symptom] <= 0.0);
+    // The first interval may have shown only the beginning. A suspect stays one, because it has its order.
+    if (trial.seconds <= least_evidence_s) {
+        const PerRole<bool> now = suspects(symptom, roles, baselines_[symptom] <= 0.0);
+        for (const Role role : all_roles) trial_->suspect[role] = trial.suspect[role] || now[role];
+    }
     order(roles);
     const bool untestable =
         roles.front().tick->now - trial.since >= refused_after && !any_suspect([](const GrowthInput& r) {
@@ -107,7 +109,9 @@ bool GrowthCheck::judge(Roles roles, double growth) {
                         before.rejected <= 0.0 && served <= 1.0 + noise_between(before.served, after.served);
     const bool absent = before.level[trial.symptom] <= tolerated_[trial.symptom];
     if (!more && !absent && returned_at_cured_load(roles)) return fail(roles, after);
-    if (!seen(trial.symptom) && (served < same_load_share || absent || unreal)) {
+    const bool gone = !seen(trial.symptom) &&
+                      window_.mean(swing_window_s).level[trial.symptom] <= tolerated_[trial.symptom];
+    if (gone && (served < same_load_share || absent || unreal)) {
         Observation without = served < same_load_share ? after : before;
         without.level = after.level;
         end(roles, without);
@@ -120,14 +124,16 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         if (!more || s == trial.symptom) baselines_.set(s, 0.0);
     }
     if (!helped) return fail(roles, after);
-    const bool continued = ended_ && trial.since - ended_->at < Seconds{outcome_window_s};
+    // Saturated engines have shown their limit themselves, and a role without replicas explains any symptom.
+    const bool explained =
+        trial.symptom == Symptom::saturation || std::ranges::any_of(roles, [&](const GrowthInput& r) {
+            return trial.ready[r.tick->role] == Replicas{0};
+        });
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        // Saturated engines have shown their limit themselves.
-        if (trial.symptom != Symptom::saturation && trial.suspect[role] && trial.ready[role] > Replicas{0} &&
-            r.tick->ready > trial.ready[role])
+        if (!explained && trial.suspect[role] && r.tick->ready > trial.ready[role])
             limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]),
-                               r.demand->served, !continued);
+                               r.demand->served, !follows_a_trial());
     }
     end(roles, after);
     return false;
@@ -150,6 +156,12 @@ bool GrowthCheck::fell(Symptom s, const Observation& after, double growth) const
 // that rises by itself is no proof.
 bool GrowthCheck::serves_more(Roles roles, const Observation& after, double growth) const {
     const Observation& before = trial_->before;
+    // Rejections that go on, and are too few to have given the extra work, leave only that explanation.
+    const double rejected = std::max(before.level[Symptom::rejections], after.level[Symptom::rejections]);
+    if (trial_->symptom == Symptom::rejections &&
+        after.level[Symptom::rejections] > tolerated_[Symptom::rejections] && !seen(Symptom::queue) &&
+        rejected < expected_share * growth * (1.0 - rejected))
+        return false;
     const double noise = token_noise_factor * noise_between(before.served, after.served);
     return std::ranges::any_of(roles, [&](const GrowthInput& r) {
         const Role role = r.tick->role;
@@ -179,7 +191,7 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 // Returns false if the engines are overloaded or still work off a backlog, which explains the symptom.
 bool GrowthCheck::fail(Roles roles, const Observation& after) {
     if (late_s_ < 0.0 || std::ranges::any_of(roles, mostly_backlogged)) {
-        trial_.reset();
+        end(roles, after);
         return false;
     }
     if (returned_at_cured_load(roles)) {
@@ -193,8 +205,12 @@ bool GrowthCheck::fail(Roles roles, const Observation& after) {
     }
     // The other role may be the cause, and a refused order proves little.
     const PerRole<bool> possible = suspects(trial_->symptom, roles, false);
-    const bool untried =
-        std::ranges::any_of(all_roles, [&](Role role) { return possible[role] && !trial_->suspect[role]; });
+    const bool untried = std::ranges::any_of(roles, [&](const GrowthInput& r) {
+        const Role role = r.tick->role;
+        const auto before = static_cast<double>(trial_->ready[role].count());
+        return possible[role] && !trial_->suspect[role] &&
+               static_cast<double>(r.tick->ready.count()) <= (1.0 + least_growth_share) * before;
+    });
     const TimePoint now = roles.front().tick->now;
     if (untried && first_try) {
         baselines_.retry_soon(now);

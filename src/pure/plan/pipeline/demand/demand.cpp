@@ -105,8 +105,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         arrivals.load = coverage * (load + queued * cost.per_waiting);
         // Requests that waited in front of the engines are no rise of the load when a trial lets them in.
         const double rise = arrivals.load - series_.mean(series_.steps_in(level_window_s)) * work.elapsed;
-        if (tick.uncovering)
-            arrivals.load -= std::max(0.0, std::min(rise, -work.held_back * cost.per_waiting));
+        if (tick.uncovering) arrivals.load -= std::max(0.0, std::min(rise, tick.released * cost.per_waiting));
         random_swing_ = cost.random_swing();
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.

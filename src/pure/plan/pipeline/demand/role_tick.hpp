@@ -36,6 +36,7 @@ struct RoleTick {
     Restraint restraint;
     FleetSummary fleet;
     bool breach = false;                // of the fleet: sudden and severe, or lasting
+    double released = 0.0;              // requests that have just left a queue in front of the engines
     bool uncovering = false;            // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve

@@ -84,7 +84,9 @@ double SymptomWindow::steady_queue_growth(double seconds) const {
         rates.push_back(intervals_[i].queue_growth);
     if (rates.size() < 2) return intervals_.empty() ? 0.0 : intervals_.back().steady_growth;
     std::ranges::sort(rates);
-    return std::min(rates[(rates.size() - 1) / 2], mean(seconds).queue_growth);
+    // A gauge that flaps falls as fast as it rises.
+    const double median = rates[(rates.size() - 1) / 2];
+    return std::min(median + std::min(0.0, rates.front()), mean(seconds).queue_growth);
 }
 
 }  // namespace dynaplan::plan::pipeline
