@@ -66,6 +66,7 @@ TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns t
 
 TEST_CASE("rare combinations keep the rules too") {
     check({
+        144,   // a trial at night, on idle engines
         175,   // one trial follows another
         248,   // the same, after a trial without a verdict
         340,   // a gauge flaps at every second reading

@@ -15,11 +15,12 @@ public:
         constexpr double confirmed_factor =
             6.0;  // each return of the symptom costs a start-up time of misses
         constexpr double longest_relax_s = 43200.0;  // the margin is then used up after about 3 hours
+        if (utilization < least_share) return;
         if (share() >= 1.0) *this = {};
         constexpr double same_limit_share = 0.9;  // a symptom at a lower utilization had another cause
         if (confirms && load_ > 0.0 && utilization >= same_limit_share * share_)
             relax_s_ = std::min(confirmed_factor * relax_s_, longest_relax_s);
-        share_ = std::clamp(utilization, least_share, 1.0);
+        share_ = std::min(utilization, 1.0);
         age_s_ = 0.0;
         load_ = std::max(load_, load);
     }
