@@ -30,6 +30,7 @@ liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liven
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [runtime_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)
+test('liveness, even arrivals', liveness_test, env: {'LIVENESS_FIRST': '169', 'LIVENESS_SEEDS': '1'}, suite: 'sim', timeout: 300)
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',

@@ -14,8 +14,9 @@ constexpr double max_report_s = 1.0;      // of that time may come from one repo
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
-constexpr double cap_valid_s = 3.0 * 3600.0;    // very even arrivals can keep a batch still too
-constexpr double confirmed_valid_s = 900.0;     // a batch near its limit reaches it again within this time
+constexpr double cap_valid_s = 3.0 * 3600.0;  // very even arrivals can keep a batch still too
+constexpr double confirming_s = 15.0;         // at the limit; the top of a batch that varies freely is rarer
+constexpr double confirmed_valid_s = 900.0;   // a batch near its limit reaches it again within this time
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
 constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
 constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
@@ -41,9 +42,7 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     if (shape.batch <= 0.0) return;
     const bool queued = queue.prompts + queue.requests >= 1.0 + in_transit_share * shape.batch;
     if (learned_.sequences > 0.0 && at_limit_share * facts.running > learned_.sequences) valid_s_ /= 2.0;
-    // Batches that reach the limit and never pass it confirm it, at no cost in misses.
-    if (facts.running == learned_.sequences && peak_.sequences <= learned_.sequences)
-        valid_s_ = std::max(valid_s_, confirmed_valid_s);
+    if (facts.running == learned_.sequences) reached_s_ += facts.weight * facts.seconds;
     if (!queued && facts.running > refuting_factor * mean_limit_) mean_limit_ = 0.0;
     if (growing || !queued) {
         blocked_s_ = at_peak_s_ = 0.0;
@@ -83,6 +82,10 @@ void BatchLimits::cap(double sequences) {
 
 void BatchLimits::close(double elapsed, bool expire) {
     if (peak_.sequences <= idle_batch) elapsed = 0.0;
+    // Batches that often reach the limit and never pass it confirm it, at no cost in misses.
+    if (reached_s_ >= confirming_s && peak_.sequences <= learned_.sequences)
+        valid_s_ = std::max(valid_s_, confirmed_valid_s);
+    reached_s_ *= std::exp(-elapsed / max_evidence_s);
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     // An expired number of slots returns if batches reach it again before any has passed it.
     if (valid_s_ <= 0.0)

@@ -32,7 +32,7 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
-        a.added(mean_limit_, mean_valid_s_);
+        a.added(mean_limit_, mean_valid_s_, reached_s_);
     }
 
 private:
@@ -53,6 +53,7 @@ private:
     double mean_limit_ =
         0.0;  // the mean batch while requests waited below those limits; single passes exceed it
     double mean_valid_s_ = 0.0;
+    double reached_s_ = 0.0;  // with as many requests as the learned limit, decayed
 };
 
 // A limit that a recent pass has exceeded is wrong. A model card that is off by a little still shows that the
