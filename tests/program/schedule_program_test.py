@@ -35,6 +35,7 @@ class Schedules(LiveCase):
     def serve(self, *more):
         planner = self.planner(f"ipc://{self.folder}/engines", "--set", "load_adjustment_interval=1", *more)
         self.assertEqual(planner.call("PUT", "/v1/inventory", {"decode": {"ready": 1, "expected": 1}})[0], 204)
+        until(lambda: planner.call("GET", "/v1/state")[1]["leader"], "leadership")
         return planner
 
     def control(self, planner, *words, code=0):
