@@ -153,7 +153,9 @@ TEST_CASE("scraped vLLM: plain traffic gives the capacity and the lengths, and n
 
 TEST_CASE("scraped vLLM: a shared prefix counts once, at any size of the fleet") {
     for (const unsigned seed : vllm_seeds) {
-        for (const auto& [replicas, cache] : {std::pair{2U, 64'000.0}, {2U, 10'000.0}, {5U, 10'000.0}}) {
+        for (const auto& sizes : {std::pair{2U, 64'000.0}, {2U, 10'000.0}, {5U, 10'000.0}}) {
+            const unsigned replicas = sizes.first;
+            const double cache = sizes.second;
             CAPTURE(seed);
             CAPTURE(replicas);
             CAPTURE(cache);

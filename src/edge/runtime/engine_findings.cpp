@@ -25,11 +25,12 @@ void WrongLimitLog::update(Role role, const CapacityResult& capacity, std::vecto
         const std::string given =
             std::string{to_string(role)} + ": " + name + " is given as " + whole(wrong->given);
         if (!logged_.insert(given).second) continue;
-        const std::string finding =
-            wrong->seen > wrong->given ? "an engine has run at least " : "requests wait beside batches of ";
-        lines.push_back({true, given + ", but " + finding + whole(wrong->seen) +
-                                   ", so the planner goes by the engines. Correct or remove capabilities." +
-                                   std::string{to_string(role)} + "." + name});
+        std::string text = given;
+        text += wrong->seen > wrong->given ? ", but an engine has run at least "
+                                           : ", but requests wait beside batches of ";
+        text += whole(wrong->seen) + ", so the planner goes by the engines. Correct or remove capabilities." +
+                std::string{to_string(role)} + "." + name;
+        lines.push_back({true, std::move(text)});
     }
 }
 

@@ -351,12 +351,19 @@ TEST_CASE("engine outcomes: where SGLang labels requests without streaming, the 
         const Scraped all = scrape_for(10, "sglang:", [=](double s) {
             PageValues page = sglang_rank(s, 0, 80, 50);
             const auto add = [&](const std::string& streaming, double count, double seconds) {
-                const std::string name = "time_to_first_token_seconds";
-                const std::string labels = "{is_streaming=\"" + streaming + "\"";
-                page[name + "_count" + labels + "}"] = count * s;
-                page[name + "_sum" + labels + "}"] = count * s * seconds;
-                page[name + "_bucket" + labels + R"(,le="0.1"})"] = seconds <= 0.1 ? count * s : 0.0;
-                page[name + "_bucket" + labels + R"(,le="+Inf"})"] = count * s;
+                const auto series = [&](const char* part, const char* bound) {
+                    std::string name = "time_to_first_token_seconds_";
+                    return name.append(part)
+                        .append("{is_streaming=\"")
+                        .append(streaming)
+                        .append("\"")
+                        .append(bound)
+                        .append("}");
+                };
+                page[series("count", "")] = count * s;
+                page[series("sum", "")] = count * s * seconds;
+                page[series("bucket", R"(,le="0.1")")] = seconds <= 0.1 ? count * s : 0.0;
+                page[series("bucket", R"(,le="+Inf")")] = count * s;
             };
             add("true", 100.0 - unstreamed, 0.04);
             add("false", unstreamed, 0.8);
