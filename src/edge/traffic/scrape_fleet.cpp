@@ -173,7 +173,8 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
         log(false, engine.target.worker_id + " is up (" + std::string{scrape->engine} + ")", now);
 }
 
-void ScrapeFleet::add_outcomes(const Engine& engine, const std::vector<wire::EngineScrape>& scrapes, Role role, Seconds now) {
+void ScrapeFleet::add_outcomes(const Engine& engine, const std::vector<wire::EngineScrape>& scrapes,
+                               Role role, Seconds now) {
     for (std::size_t i = 0; i < scrapes.size(); ++i) {
         const auto& outcome = scrapes[i].outcome;
         if (!outcome) continue;
