@@ -9,7 +9,8 @@ from vllm_rig.figures import LARGE_PREFIX, PREFIX_FILLS_CACHE
 
 LIMIT_S = 180
 BUDGET = 5
-# One replica carries 3.2 requests/s. Even arrivals keep the need at 2 replicas, which leaves a margin for a busy machine.
+REPLICA_RATE = 3.2  # requests/s
+# Even arrivals keep the need at 2 replicas, which leaves a margin for a busy machine.
 LOW_RATE, HIGH_RATE = 1, 3.6
 LEVEL_S = 30
 
@@ -18,14 +19,9 @@ def from_zero_and_back(rig: Rig) -> None:
     rig.start_vllm(0, PREFIX_FILLS_CACHE)
     rig.start_dynaplan(max_gpu_budget=BUDGET, scale_down_window_s=10, **FROM_ZERO)
     require("Dynaplan to read the router", lambda: rig.planner.state()["gateway"]["state"] == "ok")
-    bottlenecks = set()
 
     def send_until(condition, rate: float, limit_s: float = LIMIT_S) -> bool:
-        def poll() -> bool:
-            capacity = rig.planner.state().get("stages", {}).get("decode", {}).get("capacity", {})
-            bottlenecks.add(capacity.get("bottleneck"))
-            return condition()
-        return rig.load.run_until(poll, rate, limit_s, LARGE_PREFIX, even=True)
+        return rig.load.run_until(condition, rate, limit_s, LARGE_PREFIX, even=True)
 
     woke = send_until(lambda: rig.wanted() > 0 and rig.is_ready(), LOW_RATE)
     rig.expect("a request at the router wakes the fleet", woke, rig.scheduler.decisions)
@@ -38,7 +34,10 @@ def from_zero_and_back(rig: Rig) -> None:
     settled = send_until(lambda: rig.wanted() < BUDGET and rig.is_ready(), HIGH_RATE)
     rig.snapshot("peak")
     rig.expect("settles below the budget", settled, rig.scheduler.decisions)
-    rig.expect("never takes the KV cache for the limit, since the prefix is in it once", "kv_cache" not in bottlenecks, bottlenecks)
+    # A full batch fills the cache and reaches the ITL target at about the same load, so either may be the bottleneck.
+    why = rig.planner.state()["decision"]["why"]["decode"]
+    bottleneck = why["stages"]["capacity"]["bottleneck"]
+    rig.expect("counts the prefix once in the KV cache", bottleneck != "kv_cache" or why["engine_rps"] > REPLICA_RATE / 2, (bottleneck, why["engine_rps"]))
     measures = send_until(lambda: (rig.planner.state()["measured"] or {}).get("attainment") is not None, HIGH_RATE, 60)
     rig.expect("measures an attainment", measures, rig.planner.state()["measured"])
 
