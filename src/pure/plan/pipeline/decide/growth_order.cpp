@@ -66,12 +66,12 @@ double GrowthCheck::engines_to_cure(const GrowthInput& r, Roles roles) const {
         const double rps = unserved_rps();
         load = (rps + std::min(queue_drain_rps(tick), blind_growth_share * rps)) * tick.request_load;
     }
-    if (!suspect) return std::max(capacity.engines_for(load), tick.ready_engines());
+    const double headroom = trial.symptom == Symptom::late_requests ? 1.0 : max_headroom_factor;
+    double engines = std::min(capacity.engines_for(load), headroom * load / capacity.usable_share);
+    if (!suspect) return std::max(engines, tick.ready_engines());
 
     const double least = std::max(tick.ranks, tick.ready_engines() * (1.0 + least_growth_share));
     if (missing <= 0.0 && !empty) return least;
-    const double headroom = trial.symptom == Symptom::late_requests ? 1.0 : max_headroom_factor;
-    double engines = std::min(capacity.engines_for(load), headroom * load / capacity.usable_share);
     // A symptom that returns below the learned limit needs only the replicas that cured it before.
     const double used = trial.before.utilization[tick.role];
     if (ended_ && ended_->symptom == trial.symptom && capacity.usable_share < 1.0 &&
