@@ -37,7 +37,8 @@ def from_zero_and_back(rig: Rig) -> None:
     # A full batch fills the cache and reaches the ITL target at about the same load, so either may be the bottleneck.
     why = rig.planner.state()["decision"]["why"]["decode"]
     bottleneck = why["stages"]["capacity"]["bottleneck"]
-    rig.expect("counts the prefix once in the KV cache", bottleneck != "kv_cache" or why["engine_rps"] > REPLICA_RATE / 2, (bottleneck, why["engine_rps"]))
+    counted_once = bottleneck != "kv_cache" or why["engine_rps"] > REPLICA_RATE / 2
+    rig.expect("counts the prefix once in the KV cache", counted_once, (bottleneck, why["engine_rps"]))
     measures = send_until(lambda: (rig.planner.state()["measured"] or {}).get("attainment") is not None, HIGH_RATE, 60)
     rig.expect("measures an attainment", measures, rig.planner.state()["measured"])
 
