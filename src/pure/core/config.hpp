@@ -7,6 +7,7 @@
 
 #include "core/capabilities.hpp"
 #include "core/policy.hpp"
+#include "core/pools.hpp"
 #include "core/role.hpp"
 #include "core/units.hpp"
 
@@ -83,6 +84,8 @@ struct PlannerConfig {
 
     // Where no model card tells. num_gpu comes from *_engine_num_gpu.
     PerRole<Capabilities> capabilities;
+
+    std::vector<PoolConfig> pools;  // empty: each role is one workload
 
     Policy policy;
     // The bits of the pipeline's rules that an ablation run leaves out. No configuration field sets it.

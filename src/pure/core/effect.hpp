@@ -89,6 +89,9 @@ struct ScaleTo {
     Why why;
     // The counts that the fleet is observed to aim for. They may differ from those of the last decision.
     PerRole<std::optional<Replicas>> observed{};
+    // Every pool. `prefill` and `decode` are then the sums, and may stay the same while replicas move.
+    PoolCounts pools{};
+    PoolCounts observed_pools{};  // those whose count is known
 };
 struct TrafficWanted {
     Seconds window{0.0};

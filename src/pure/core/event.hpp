@@ -16,6 +16,7 @@
 #include "core/field_value.hpp"
 #include "core/fpm.hpp"
 #include "core/pass_totals.hpp"
+#include "core/pools.hpp"
 #include "core/reading.hpp"
 #include "core/role.hpp"
 #include "core/traffic.hpp"
@@ -30,6 +31,7 @@ struct EngineJoined {
     Role role{};
     EngineKey engine;
     Capabilities capabilities;
+    std::string pool{};  // of its worker; may be empty if the role has one pool or none
 };
 struct EngineLeft {
     Role role{};
@@ -50,6 +52,8 @@ struct InventoryRead {  // what the fleet's operator says about a role
     // What one more replica costs. Empty: the last value stays.
     std::optional<Gpus> gpus{};
     std::optional<std::int64_t> watts{};
+    std::string pool{};        // that these counts are of; may be empty if the role has one pool or none
+    Replicas unschedulable{};  // of a pool's expected replicas, those that no node has room for
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};
@@ -87,6 +91,7 @@ struct DecisionRestored {  // fed at a start or a take-over, before the first ti
     std::optional<Replicas> decode;
     DecisionState state{};
     Seconds age{0.0};
+    PoolCounts pools{};
 };
 struct ConfigChanged {  // only fields that may change while running; all or nothing
     std::vector<std::pair<std::string, FieldValue>> set;

@@ -52,6 +52,9 @@ constexpr std::array<std::string_view, reason_count> names{
     "wake_unavailable",
     "maximum_applied",
     "schedule_applied",
+    "pool_fallback",
+    "pool_change",
+    "pools_unavailable",
 };
 }  // namespace
 

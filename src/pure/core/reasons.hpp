@@ -57,8 +57,11 @@ enum class Reason : std::uint8_t {
     wake_unavailable,
     maximum_applied,
     schedule_applied,
+    pool_fallback,
+    pool_change,
+    pools_unavailable,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::schedule_applied) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::pools_unavailable) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

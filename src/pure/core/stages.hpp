@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/engine.hpp"
+#include "core/pools.hpp"
 #include "core/reasons.hpp"
 #include "core/units.hpp"
 
@@ -145,6 +146,11 @@ struct Stages {
     std::optional<EngineBreach> breach{};  // of one engine, while every engine has one
     std::optional<TrialResult> trial{};
     std::vector<BaselineResult> baselines{};
+    // With pools, the stages up to `hold` count replicas of the reference pool, and `limit` is the sum of all.
+    std::vector<PoolResult> pools{};
+    std::string reference_pool{};
+    Replicas without_pool{};  // workers that belong to no pool of the configuration
+    Replicas in_two_pools{};  // workers that two pools have claimed; each counts in the first
 };
 
 }  // namespace dynaplan

@@ -95,6 +95,19 @@ struct Restraint {
     Replicas overdue{};  // did not start before their deadline
 };
 
+// What the planner knows of one pool's replicas at a tick.
+struct PoolFacts {
+    Replicas desired{};
+    Replicas ready{};
+    Replicas lost{};     // were ready before
+    Replicas overdue{};  // by the pool's own start-up times, or not schedulable
+    Replicas workers{};  // that have reported
+    bool rolling = false;
+    std::optional<Seconds> startup;  // measured
+    std::optional<Gpus> gpus;        // per replica
+    std::optional<std::int64_t> watts;
+};
+
 struct TickInput {
     TimePoint now{};
     std::optional<Reading<Traffic>> traffic;  // empty: nothing was asked for
@@ -108,12 +121,15 @@ struct TickInput {
     PerRole<std::optional<double>>
         ranks;  // engines of a replica, its data-parallel ranks; empty: none is known
     const ScheduleSet* schedule = nullptr;  // sorted by begin, without ranges that have ended
+    std::span<const PoolFacts> pools;       // in the order of the configuration
+    PerRole<Replicas> without_pool;         // running workers that no pool accounts for
 };
 
 using ScalingTarget = PerRole<std::optional<Replicas>>;  // empty: no opinion
 
 struct TickResult : TickFindings {
     std::optional<ScalingTarget> scale_to;
+    PoolCounts pools;  // of scale_to
     Reason reason = Reason::no_change;       // of scale_to
     bool cancels = false;                    // scale_to takes back capacity that is still pending
     PerRole<std::optional<Replicas>> asked;  // what each role would get if nothing restrained it

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/algorithm_choice.hpp"
-#include "core/fields/config_field.hpp"
+#include "core/fields/pool_fields.hpp"
 #include "core/plural.hpp"
 
 namespace dynaplan {
@@ -125,7 +125,7 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
 // An unknown GPU count is at least 1: what does not fit even so is refused here, the rest when the count is
 // known.
 void check_budget(const PlannerConfig& c, Problems& out) {
-    if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0) return;
+    if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0 || !c.pools.empty()) return;
     std::string arithmetic;
     double total = 0.0;
     for (const Role role : roles_in(c.mode)) {
@@ -169,6 +169,7 @@ std::vector<Problem> find_problems(const PlannerConfig& c) {
     check_maximum(c, problems);
     check_budget(c, problems);
     check_other_budgets(c, problems);
+    for (Problem& problem : find_pool_problems(c)) problems.push_back(std::move(problem));
     return problems;
 }
 

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <map>
 
-#include "core/fields/config_field.hpp"
+#include "core/fields/pool_fields.hpp"
 
 namespace dynaplan {
 namespace {
@@ -25,7 +25,12 @@ std::vector<Written> resolve(std::span<const NamedValue> given, std::vector<Prob
     std::map<const Field*, Written> chosen;
     std::vector<const Field*> order;
     for (const auto& [name, value] : given) {
+        if (pool_setting(name)) continue;
         const Field* field = find_field(name);
+        if (name == "pools") {
+            problems.push_back({name, "pools are added, removed and reordered only by a restart; set pools.NAME.FIELD"});
+            continue;
+        }
         if (field == nullptr) {
             std::string message = "no such field";
             if (const auto near = nearest_field(name); !near.empty())
@@ -92,11 +97,15 @@ std::vector<Problem> set_fields_with_places(PlannerConfig& config, std::span<con
             w.field->set(changed, *value);
         }
     }
+    for (const NamedValue& setting : given) {
+        if (!pool_setting(setting.first)) continue;
+        if (auto problem = set_pool_field(changed, setting, while_running)) problems.push_back(std::move(*problem));
+    }
     force_easy_target(changed);
     // With a field left unset the rules would speak of values that nobody wrote.
     for (Problem& p : find_problems(changed)) {
         const bool known = std::ranges::any_of(problems, [&p](const Problem& q) {
-            return find_field(q.field) != nullptr && find_field(q.field) == find_field(p.field);
+            return pool_setting(q.field) ? q.field == p.field : find_field(q.field) != nullptr && find_field(q.field) == find_field(p.field);
         });
         if (!known) problems.push_back(std::move(p));
     }
@@ -120,6 +129,7 @@ void force_easy_target(PlannerConfig& c) {
 std::vector<NamedValue> values_of(const PlannerConfig& c) {
     std::vector<NamedValue> values;
     for (const Field& f : planner_fields()) values.emplace_back(f.path(), f.get(c));
+    std::ranges::move(pool_values(c), std::back_inserter(values));
     return values;
 }
 
@@ -127,6 +137,16 @@ std::vector<NamedValue> changes_between(const PlannerConfig& now, const PlannerC
     std::vector<NamedValue> changes;
     for (const Field& f : planner_fields()) {
         if (f.get(now) != f.get(wanted)) changes.emplace_back(f.path(), f.get(wanted));
+    }
+    const std::vector<NamedValue> before = pool_values(now);
+    const std::vector<NamedValue> after = pool_values(wanted);
+    // Another list of pools needs a restart, which no setting of a pool would show.
+    if (!std::ranges::equal(now.pools, wanted.pools, {}, &PoolConfig::name, &PoolConfig::name)) {
+        changes.emplace_back("pools", static_cast<std::int64_t>(wanted.pools.size()));
+        return changes;
+    }
+    for (std::size_t i = 0; i < after.size(); ++i) {
+        if (after[i] != before[i]) changes.push_back(after[i]);
     }
     return changes;
 }

@@ -24,6 +24,20 @@ void json_fields(auto& field, Is<BaselineResult> auto& b) {
     field("retry_at", b.retry_at);
 }
 
+void json_fields(auto& field, Is<PoolResult> auto& p) {
+    field("name", p.name, FieldRule::required);
+    field("replicas", p.replicas);
+    field("ready", p.ready);
+    field("unavailable", p.unavailable, FieldRule::if_set);
+    field("reason", p.reason);
+    field("price", p.price, FieldRule::if_set);
+    field("replica_rps", p.replica_rps, FieldRule::if_set);
+    field("price_per_million_tokens", p.price_per_million_tokens, FieldRule::if_set);
+    field("startup_s", p.startup, FieldRule::if_set);
+    field("losses_per_day", p.losses_per_day, FieldRule::if_set);
+    field("unavailable_since", p.unavailable_since, FieldRule::if_set);
+}
+
 void json_fields(FieldWriter& field, const DemandResult& d) {
     field("basis", d.basis);
     field("load", d.load, FieldRule::if_set);
@@ -82,6 +96,10 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("schedule", s.schedule, FieldRule::if_set);
     field("trial", s.trial, FieldRule::if_set);
     field("baselines", s.baselines, FieldRule::if_set);
+    field("pools", s.pools, FieldRule::if_set);
+    field("reference_pool", s.reference_pool, FieldRule::if_set);
+    field("without_pool", s.without_pool, FieldRule::if_set);
+    field("in_two_pools", s.in_two_pools, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const RoleWhy& y) {
@@ -113,7 +131,7 @@ void json_fields(FieldWriter& field, const RoleWhy& y) {
 }
 
 // Of a tick's explanation, only the request rate, the attainment, their origins, what is added to the load,
-// the baselines and `held` are read.
+// the baselines, the pools and `held` are read.
 void json_fields(FieldReader& field, DemandResult& d) {
     field("basis", d.basis);
     field("margin", d.margin);
@@ -134,6 +152,7 @@ void json_fields(FieldReader& field, Stages& s) {
     field("capacity", s.capacity, FieldRule::required);
     field("trial", s.trial);
     field("baselines", s.baselines);
+    field("pools", s.pools);
 }
 
 void json_fields(FieldReader& field, RoleWhy& y) {
@@ -220,6 +239,7 @@ void json_fields(auto& field, Is<ScaleTo> auto& e) {
     }
     field("prefill", e.prefill);
     field("decode", e.decode);
+    field("pools", e.pools, FieldRule::if_set);
     field("reason", e.reason);
     field("cancels", e.cancels, FieldRule::if_set);
     if constexpr (!reading<decltype(field)>) field("why", e.why);

@@ -92,6 +92,7 @@ void json_fields(auto& field, Is<EngineJoined> auto& e) {
     field("role", e.role, FieldRule::required);
     json_fields(field, e.engine);
     field("capabilities", e.capabilities);
+    field("pool", e.pool, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<EngineLeft> auto& e) {
@@ -137,6 +138,8 @@ void json_fields(auto& field, Is<InventoryRead> auto& e) {
     field("rolling", e.rolling);
     field("gpus_per_replica", e.gpus, FieldRule::if_set);
     field("watts_per_replica", e.watts, FieldRule::if_set);
+    field("pool", e.pool, FieldRule::if_set);
+    field("unschedulable", e.unschedulable, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<LengthBuckets> auto& b) {
@@ -228,6 +231,7 @@ void json_fields(auto& field, Is<DecisionRestored> auto& e) {
     field("decode", e.decode);
     field("state", e.state, FieldRule::required);
     field("age_s", e.age, FieldRule::required);
+    field("pools", e.pools, FieldRule::if_set);
 }
 
 void json_fields(auto&, Is<TickDue> auto&) {}

@@ -103,6 +103,20 @@ bool FieldReader::read(const Field& f, Reason& out) {
     return reason.has_value();
 }
 
+bool FieldReader::read(const Field& f, PoolCounts& out) {
+    simdjson::dom::object counts;
+    if (!read(f, counts)) return false;
+    out.clear();
+    if (counts.size() > PoolConfig::max_pools) fail(f.name, "must have at most 256 pools");
+    for (const auto [name, value] : counts) {
+        Replicas count;
+        if (!ok() || !read({f.name, value, f.rule}, count)) return false;
+        if (count_of(out, name)) fail(f.name, "names " + in_quotes(name) + " twice");
+        out.push_back({std::string{name}, count});
+    }
+    return ok();
+}
+
 bool FieldReader::read(const Field& f, std::vector<double>& out) {
     simdjson::dom::array items;
     if (!get(f, items, "an array")) return false;

@@ -74,6 +74,10 @@ public:
         } else if constexpr (std::same_as<T, Fpm>) {
             raw("");
             append_fpm_json(text_, v);
+        } else if constexpr (std::same_as<T, PoolCounts>) {
+            begin_object();
+            for (const PoolCount& pool : v) (*this)(pool.name, pool.replicas);
+            end_object();
         } else if constexpr (requires { v.begin(); }) {
             begin_array();
             for (const auto& item : v) write_item(item);
@@ -165,6 +169,7 @@ private:
     bool read(const Field&, Role&);
     bool read(const Field&, Reason&);
     bool read(const Field&, std::vector<double>&);
+    bool read(const Field&, PoolCounts&);
 
     template <class T>
     bool read(const Field& f, std::optional<T>& out) {
@@ -191,7 +196,7 @@ private:
             constexpr std::tuple last{OutcomeKind::superseded,   Refusal::store,
                                       DecisionState::superseded, Series::osl,
                                       DemandBasis::bursts,       AttainmentSource::unknown,
-                                      Symptom::traffic_count};
+                                      Symptom::traffic_count, PoolReason::too_slow};
             std::array<std::string_view, static_cast<std::size_t>(std::get<T>(last)) + 1> names;
             for (std::size_t i = 0; i < names.size(); ++i) names[i] = to_string(static_cast<T>(i));
             const auto index = choice(f, names);
