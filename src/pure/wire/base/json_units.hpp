@@ -9,7 +9,7 @@
 namespace dynaplan::wire {
 
 template <class Tag, class Rep>
-std::optional<Rep> count_of(const std::optional<Quantity<Tag, Rep>>& q) {
+std::optional<Rep> count_of(const std::optional<dynaplan::Quantity<Tag, Rep>>& q) {
     return q ? std::optional{q->count()} : std::nullopt;
 }
 
