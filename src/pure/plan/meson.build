@@ -1,7 +1,7 @@
-plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_carry_over.cpp', 'planner_state.cpp', 'planner_tick.cpp')
+plan_sources = files('agenda.cpp', 'planner.cpp', 'planner_carry_over.cpp', 'planner_pools.cpp', 'planner_state.cpp', 'planner_tick.cpp')
 
 plan_sources += files('fleet/dialect.cpp', 'fleet/guard.cpp', 'fleet/guard_decisions.cpp', 'fleet/guard_version_1.cpp', 'fleet/role_fleet.cpp',
-    'planner_limits.cpp', 'sizing/fleet_limits.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
+    'planner_limits.cpp', 'sizing/fleet_limits.cpp', 'fleet/pool_fleets.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
 
 plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
 
@@ -11,18 +11,21 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_state.cpp')
+plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_pools.cpp',
+  'pipeline/pipeline_state.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
-  'pipeline/measure/meter_latency.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
+  'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
+  'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
 plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
   'pipeline/demand/load_series.cpp', 'pipeline/demand/recurrence.cpp', 'pipeline/demand/rise_margin.cpp',
   'pipeline/demand/traffic.cpp')
 plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/error_budget.cpp',
   'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_verdict.cpp',
-  'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/recommend.cpp', 'pipeline/decide/scheduled.cpp',
-  'pipeline/decide/stabilize.cpp')
-plan_sources += files('pipeline/explain/outcome.cpp')
+  'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/mix.cpp', 'pipeline/decide/mix_order.cpp',
+  'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
+  'pipeline/decide/recommend.cpp', 'pipeline/decide/scheduled.cpp', 'pipeline/decide/stabilize.cpp')
+plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)

@@ -81,6 +81,8 @@ void Planner::take(const EngineJoined& e) {
     constexpr Seconds patience{600.0};
     const bool may_load = guard_.listed() && config().policy.reconcile == Reconcile::tolerant;
     tracker_.join(e.role, e.engine, e.capabilities, may_load ? now_ + patience : now_);
+    guard_.pools().join(e.role, e.engine.worker_id, e.pool);
+    pools_changed_ = true;
     refresh_capabilities();
 }
 
@@ -95,6 +97,7 @@ void Planner::take(const EngineLeft& e) {
     } else if (const auto engine = tracker_.leave(e.role, e.engine)) {
         gone(e.role, *engine);
     }
+    if (!tracker_.knows_worker(e.engine.worker_id)) guard_.pools().forget_worker(e.engine.worker_id);
     if (known) refresh_capabilities();
 }
 
@@ -105,6 +108,7 @@ void Planner::take(const FpmArrived& e) {
     }
     const Tracker::Report seen = tracker_.observe(e.role, e.fpm, now_);
     if (seen.first) guard_.fleet(e.role).heard_new_engine(now_);
+    if (seen.first && !guard_.pools().empty()) assign_pool(e.role, seen.engine->engine, e.fpm.worker_id);
     if (config().policy.algorithm != Algorithm::classic)
         seen.engine->pass.queued = canonical_queue(kind_of(config().mode, e.role), e.fpm.pass.queued);
     if (seen.repeated) {
@@ -148,11 +152,16 @@ void Planner::note_breach(Role role, const EngineObservation& engine) {
 
 void Planner::forget(Role role, EngineIndex engine) {
     policy_->forget(role, engine);
+    pools_changed_ = true;
     if (breach_[role].witness == engine) breach_[role].witness.reset();  // the next report looks for another
 }
 
 void Planner::take(const InventoryRead& e) {
     if (!has_role(config().mode, e.role)) return;
+    if (!guard_.pools().empty()) {
+        if (const auto sum = guard_.pools().take(e, now_)) guard_.fleet(e.role).take(*sum, now_);
+        return;
+    }
     const std::optional<Gpus> before = fleet(e.role).gpus();
     guard_.fleet(e.role).take(e, now_);
     if (fleet(e.role).gpus() != before) refresh_capabilities();

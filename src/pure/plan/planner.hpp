@@ -74,7 +74,7 @@ public:
     // published.
     [[nodiscard]] Replicas ready_at(Role, TimePoint now) const;
     [[nodiscard]] std::optional<Replicas> expected(Role role) const { return guard_.expected(role); }
-    // What the last tick would have asked for if GPUs were unlimited; empty before the first one.
+    // What the last tick would have asked for if GPUs were unlimited; empty before the first one. With pools, in GPUs.
     [[nodiscard]] const PerRole<std::optional<Replicas>>& without_budget() const { return without_budget_; }
     // Measured from a published decision to the replica that is ready; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return guard_.startup(role); }
@@ -85,6 +85,12 @@ public:
     // word.
     [[nodiscard]] const Inventory& inventory(Role role) const { return fleet(role).inventory(); }
     [[nodiscard]] const RoleFleet& fleet(Role role) const { return guard_.fleet(role); }
+    // The counts that the pools stay at without a decision, and those that were ready at the last tick.
+    [[nodiscard]] PoolCounts observed_pools() const;
+    [[nodiscard]] PoolCounts ready_pools() const;
+    // The GPUs of these counts in a role's pools, and of the role's minimum. An unknown size counts as 1.
+    [[nodiscard]] Gpus gpus_of(Role, const PoolCounts&) const;
+    [[nodiscard]] Gpus least_gpus(Role) const;
     // The last one that was set, sorted by begin. Ticks drop the ranges that have ended.
     [[nodiscard]] const ScheduleSet& schedule() const { return schedule_; }
 
@@ -149,6 +155,10 @@ private:
     void record_limits(const PerRole<RolePlan>&, TickResult&);
     void report(const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
+    void assign_pool(Role, EngineIndex, const std::string& worker_id);
+    void assign_pools();
+    [[nodiscard]] Gpus pool_gpus(std::size_t pool) const;
+    [[nodiscard]] std::vector<PoolFacts> look_at_pools(TickInput&);
 
     template <class Archive>
     void archive(Archive& a) {
@@ -179,6 +189,10 @@ private:
     std::int64_t ignored_ = 0;                 // of a role that the mode does not have
     std::optional<TimePoint> traffic_wanted_;  // load scaling alone: when it was last asked for
     bool pipeline_ = false;                    // follows from the configuration
+    // These follow from the pools' members.
+    PerRole<std::vector<PoolIndex>> pool_of_;  // by engine
+    PerRole<Replicas> in_two_pools_;
+    bool pools_changed_ = false;
     // Told, never read by a step: a state that is loaded begins without it.
     PerRole<std::optional<Replicas>> without_budget_;
     std::vector<Hold> policy_holds_;  // of the last tick

@@ -169,6 +169,7 @@ CarriedState StoredState::carry_over(Planner& old, const PlannerConfig& config) 
         copy_policy(*old.policy_, *next.planner.policy_, Compatible{}, next);
     }
     next.planner.refresh_capabilities();  // the policy section holds the old ones
+    next.planner.assign_pools();
     return next;
 }
 

@@ -250,6 +250,7 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
                                          std::to_string(in.repaired()) + ")");
         if (!in.at_end()) return bad_section(id, "is corrupt");
     }
+    planner.assign_pools();
     return loaded;
 }
 
@@ -261,9 +262,8 @@ void StoredState::make_advisory(Planner& planner) {
 }
 
 void StoredState::adopt(Planner& planner, const ScaleTo& scale) {
-    const ScalingTarget target{scale.prefill, scale.decode};
     if (scale.proposal < INT64_MAX) planner.next_proposal_ = scale.proposal + 1;
-    planner.guard_.proposed(scale.proposal, target, planner.now_);
+    planner.guard_.proposed(scale.proposal, {scale.prefill, scale.decode}, planner.now_, scale.pools);
 }
 
 std::string Planner::save() { return StoredState::write(*this); }

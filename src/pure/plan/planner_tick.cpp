@@ -96,10 +96,14 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         }
     }
 
+    const std::vector<PoolFacts> pools = guard_.pools().empty() ? std::vector<PoolFacts>{} : look_at_pools(input);
+    input.pools = pools;
+
     TickResult result = policy_->on_tick(tick, input, plans);
     for (const Role role : all_roles) {
         if (auto& why = result.why.role[role])
             why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
+        if (in_two_pools_[role] > Replicas{0}) result.why.role[role]->stages->in_two_pools = in_two_pools_[role];
         if (const auto& at = result.hot_engine[role])
             result.why.role[role]->stages->hot_engine = tracker_.key_of(role, *at);
         if (const auto& at = result.slow_engine[role])
@@ -162,7 +166,13 @@ void Planner::propose(const TickResult& result, DiagnosticsReport& diagnostics) 
     scale.why = result.why;
     scale.proposal = next_proposal_++;
     for (const Role role : all_roles) scale.observed[role] = guard_.observed(role, now_);
-    guard_.proposed(scale.proposal, {scale.prefill, scale.decode}, now_);
+    if (!result.pools.empty()) {
+        scale.prefill = result.scale_to->prefill;
+        scale.decode = result.scale_to->decode;
+        scale.pools = result.pools;
+        scale.observed_pools = observed_pools();
+    }
+    guard_.proposed(scale.proposal, {scale.prefill, scale.decode}, now_, scale.pools);
     emit(now_, std::move(scale));
 }
 

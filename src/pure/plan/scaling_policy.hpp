@@ -67,6 +67,8 @@ public:
         return take_report(role, mean, now);
     }
     virtual void forget(Role, EngineIndex) = 0;
+    // Names an engine's pool by its position in the configuration. This is not part of the stored state.
+    virtual void assign_pool(Role, EngineIndex, std::optional<std::size_t>) {}
     // Takes a traffic reading that no throughput tick asked for.
     virtual void observe_traffic(const Reading<Traffic>&, Seconds window) = 0;
     // Take what a frontend or gateway has measured. The second returns true if a tick should run now.

@@ -31,6 +31,7 @@ void Guard::reconfigure(const PlannerConfig& c, TimePoint now) {
         if (c.paused[role] && !paused_[role]) roles_[role].paused_at = now;
         fleet(role).configure({c.policy.guard_deadline, c.startup_time, classic_});
     }
+    pools_.configure(c);
     paused_ = c.paused;
     startup_time_ = c.startup_time;
 }

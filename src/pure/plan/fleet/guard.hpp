@@ -18,6 +18,7 @@
 #include "core/effect.hpp"
 #include "core/event.hpp"
 #include "core/tick.hpp"
+#include "plan/fleet/pool_fleets.hpp"
 #include "plan/fleet/recent_peak.hpp"
 #include "plan/fleet/role_fleet.hpp"
 
@@ -30,9 +31,11 @@ struct OpenDecision {
     TimePoint since{};
     std::optional<TimePoint> asked_at{};  // last, whether something else may be proposed; it still waited
     ScalingTarget target{};
+    PoolCounts pools{};
     template <class Archive>
     void archive(Archive& a) {
         a(proposal, decision, since, asked_at, target.prefill, target.decode);
+        if (Archive::reading || !pools.empty()) a.added(pools);
     }
 };
 
@@ -73,6 +76,8 @@ public:
     [[nodiscard]] const RoleHistory& history(Role role) const { return roles_[role]; }
     [[nodiscard]] RoleFleet& fleet(Role role) { return roles_[role].fleet; }
     [[nodiscard]] const RoleFleet& fleet(Role role) const { return roles_[role].fleet; }
+    [[nodiscard]] PoolFleets& pools() { return pools_; }
+    [[nodiscard]] const PoolFleets& pools() const { return pools_; }
     // False while more replicas may run than the planner can see.
     [[nodiscard]] bool counted(Role, TimePoint now) const;
     // The count that the role stays at without a decision. Empty if it is not known.
@@ -87,7 +92,7 @@ public:
     void asked(const TickResult&);
     // Records the budget that kept the role from changing, if any.
     void limited(Role role, std::optional<Reason> by, TimePoint now) { note(roles_[role].limit, by, now); }
-    void proposed(ProposalId, const ScalingTarget&, TimePoint now);
+    void proposed(ProposalId, const ScalingTarget&, TimePoint now, const PoolCounts& = {});
     void published(const DecisionPublished&, TimePoint now);
     void refused(const DecisionRefused&, TimePoint now);
     void outcome(const DecisionOutcome&, TimePoint now);
@@ -99,6 +104,7 @@ public:
     void archive(Archive& a) {
         a(roles_, open_, concluded_, settled_at_, connected_, leading_, refusal_, leader_since_, bus_since_,
           listed_, unlisted_since_);
+        if (Archive::reading || !pools_.empty()) a.added(pools_);
     }
     void read_version_1(StateReader&);
     void read_inventory_version_1(StateReader&);
@@ -134,7 +140,7 @@ private:
     [[nodiscard]] Seconds drain_time(const RoleState&) const;
     static void note(Cause&, std::optional<Reason>, TimePoint now);
     static void inherit(const OpenDecision& from, OpenDecision& to);
-    void conclude(const ScalingTarget&, bool applied, TimePoint at);
+    void conclude(const OpenDecision&, bool applied, TimePoint at);
     void sync_open(TimePoint at);
 
     Mode mode_;
@@ -145,7 +151,8 @@ private:
     bool tolerant_;
     PerRole<bool> paused_;
     Seconds startup_time_{};
-    PerRole<RoleState> roles_;
+    PerRole<RoleState> roles_;  // with pools, their sums
+    PoolFleets pools_;
     std::vector<OpenDecision> open_;       // oldest first
     std::optional<DecisionId> concluded_;  // the last decision whose outcome was applied
     TimePoint settled_at_{};

@@ -13,9 +13,10 @@ void Guard::sync_open(TimePoint at) {
         }
         fleet(role).set_open(target, at);
     }
+    pools_.set_open(open_.empty() ? PoolCounts{} : open_.back().pools, at);
 }
 
-void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint now) {
+void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint now, const PoolCounts& pools) {
     for (const Role role : all_roles) {
         if (!target[role]) continue;
         roles_[role].lower_windows = 0;
@@ -24,7 +25,7 @@ void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint
     // The oldest entry may be the published decision, so it stays.
     constexpr std::size_t max_unanswered = 256;
     if (open_.size() >= max_unanswered) open_.erase(open_.begin() + 1);
-    open_.push_back({proposal, std::nullopt, now, std::nullopt, target});
+    open_.push_back({proposal, std::nullopt, now, std::nullopt, target, pools});
     sync_open(now);
 }
 
@@ -59,9 +60,10 @@ void Guard::inherit(const OpenDecision& from, OpenDecision& to) {
     }
 }
 
-void Guard::conclude(const ScalingTarget& target, bool applied, TimePoint at) {
+void Guard::conclude(const OpenDecision& decision, bool applied, TimePoint at) {
+    pools_.conclude(decision.pools, applied, at);
     for (const Role role : all_roles) {
-        if (const auto& count = target[role]; count && applied) {
+        if (const auto& count = decision.target[role]; count && applied) {
             fleet(role).accept(*count, at);
         } else if (count) {
             fleet(role).reject(at);
@@ -75,7 +77,7 @@ void Guard::outcome(const DecisionOutcome& o, TimePoint now) {
     if (o.outcome == OutcomeKind::superseded && own + 1 != open_.end()) {
         inherit(*own, *(own + 1));
     } else {
-        conclude(own->target, o.outcome == OutcomeKind::acknowledged, now);
+        conclude(*own, o.outcome == OutcomeKind::acknowledged, now);
     }
     concluded_ = o.decision_id;
     open_.erase(own);
@@ -84,15 +86,16 @@ void Guard::outcome(const DecisionOutcome& o, TimePoint now) {
 
 void Guard::restored(const DecisionRestored& d, TimePoint now) {
     settle(now);
-    const ScalingTarget target{d.prefill, d.decode};
+    const OpenDecision decision{std::nullopt, d.decision_id, now - d.age, std::nullopt, {d.prefill, d.decode}, d.pools};
     // A proposal that waits for the store still gets its answer.
     std::erase_if(open_, [](const OpenDecision& open) { return open.decision.has_value(); });
     if (d.state == DecisionState::published) {
-        open_.insert(open_.begin(), {std::nullopt, d.decision_id, now - d.age, std::nullopt, target});
+        open_.insert(open_.begin(), decision);
     } else if (d.state == DecisionState::superseded && !d.prefill && !d.decode) {
         for (const Role role : all_roles) fleet(role).forget_targets(now);  // another planner has scaled
+        pools_.forget_targets(now);
     } else if (std::exchange(concluded_, d.decision_id) != d.decision_id) {
-        conclude(target, d.state == DecisionState::acknowledged, now - d.age);
+        conclude(decision, d.state == DecisionState::acknowledged, now - d.age);
     }
     sync_open(now - d.age);
 }
@@ -100,7 +103,7 @@ void Guard::restored(const DecisionRestored& d, TimePoint now) {
 // A published decision counts as applied until the store says how it stands.
 void Guard::resume(TimePoint now) {
     for (const OpenDecision& open : std::exchange(open_, {})) {
-        if (open.decision) conclude(open.target, true, open.since);
+        if (open.decision) conclude(open, true, open.since);
     }
     sync_open(now);
     listed_.reset();

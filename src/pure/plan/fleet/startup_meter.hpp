@@ -56,6 +56,13 @@ public:
             recent_.end() - static_cast<std::ptrdiff_t>(std::min(convincing_starts, recent_.size()));
         return std::max(sorted[sorted.size() / starts_per_outlier], *std::max_element(newest, recent_.end()));
     }
+    // The lower median of the recent starts, which a wait for stock does not move.
+    [[nodiscard]] std::optional<Seconds> median() const {
+        if (recent_.empty()) return std::nullopt;
+        std::vector<Seconds> sorted = recent_;
+        std::ranges::sort(sorted);
+        return sorted[(sorted.size() - 1) / 2];
+    }
     [[nodiscard]] std::size_t recent_starts() const { return recent_.size(); }
     // How long the oldest order has been waiting.
     [[nodiscard]] Seconds waiting(TimePoint now) const {

@@ -65,6 +65,12 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
                         can_wake(c.tick),
                         c.recommended.scheduled.replicas};
     }
+    if (!config_.pools.empty()) {
+        const PerRole<PooledResult> mixed = mix(stages, wanted, in);
+        finish(stages, scheduled, result);
+        finish_pools(stages, mixed, in, result);
+        return result;
+    }
     PerRole<Limited> limited = limit(wanted, plans, config_);
     for (const Role role : roles_) stages[role].limited = std::move(limited[role]);
     finish(stages, scheduled, result);
@@ -100,7 +106,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
         std::max(0.0, -work.prefill.held_back - work.decode.held_back) + growth_.released();
     for (const Role role : roles_) {
         RoleState& s = state(role);
-        RoleTick& tick = stages[role].tick = tick_of(role, in);
+        RoleTick& tick = stages[role].tick = tick_of(role, in, stages[role].market);
         tick.released = released;
         if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
@@ -125,7 +131,7 @@ TrafficAdvice Pipeline::advice(Role role) const {
     return advice;
 }
 
-RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
+RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     RoleState& s = state(role);
     const WorkerCounts counts = in.worker_counts.value_or(WorkerCounts{});
     s.ranks = in.ranks[role].value_or(s.ranks);
@@ -148,6 +154,11 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
     tick.gain = config_.target_utilization || !tick.rules.has(Rule::gain) ? 1.0 : s.capacity.budget().gain();
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
+    tick.lead = in.startup_expected;
+    tick.restraint = in.restraint[role];
+    if (!config_.pools.empty()) market = s.mix.observe(tick, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
+    // One tick may come too late, and the next covers a start that takes a little longer.
+    tick.lead = std::min(tick.lead, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;
     if (tick.rules.has(Rule::late_acknowledgement))
         tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
@@ -156,10 +167,6 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in) {
     const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
     tick.request_load =
         (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
-    // One tick may come too late, and the next covers a start that takes a little longer.
-    tick.lead =
-        std::min(in.startup_expected, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;
-    tick.restraint = in.restraint[role];
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.

@@ -1,9 +1,10 @@
 // The default scaling policy. It sizes each role by the work that its engines report, in six stages:
-// demand, capacity, recommend, stabilize, hold and limit.
+// demand, capacity, recommend, stabilize, hold and limit. With pools, the stage mix comes before limit.
 #pragma once
 
 #include <vector>
 
+#include "plan/pipeline/decide/pool_limits.hpp"
 #include "plan/pipeline/decide/stabilize.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/scaling_policy.hpp"
@@ -39,6 +40,7 @@ public:
         return state(role).meter.take(mean, now, &totals);
     }
     void forget(Role role, EngineIndex engine) override { state(role).meter.forget(engine); }
+    void assign_pool(Role role, EngineIndex engine, PoolIndex pool) override { state(role).meter.assign_pool(engine, pool); }
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     void observe_latency(const LatencyObserved& e, TimePoint now) override {
         evidence_.take(e, now, config_);
@@ -63,18 +65,20 @@ public:
 private:
     struct RoleState {
         RoleState(const PlannerConfig& config, Role role, double step_s)
-            : meter{config, role}, demand{step_s} {}
+            : meter{config, role}, demand{step_s} { mix.configure(config, role); }
         Meter meter;
         DemandStage demand;
         CapacityStage capacity;
         RecommendStage recommend;
         StabilizeStage stabilize;
+        MixStage mix;
         double ranks = 1.0;
         bool refused = false;  // a budget or the maximum stopped the last order
         template <class Archive>
         void archive(Archive& a) {
             a(meter, demand, capacity, recommend, stabilize, ranks);
             a.added(refused);
+            if (Archive::reading || !meter.pools().empty()) a.added(mix);
         }
     };
     [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
@@ -84,7 +88,7 @@ private:
 
     [[nodiscard]] std::optional<PerRole<Work>> measure(const TickInput&, PerRole<RoleStages>&);
     [[nodiscard]] TrafficAdvice advice(Role) const;
-    [[nodiscard]] RoleTick tick_of(Role, const TickInput&);
+    [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
     void find_misses(PerRole<RoleStages>&) const;
     void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);
     void scale_load(Role, double factor, bool by_batch_limit = false);
@@ -93,6 +97,8 @@ private:
     void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<RoleStages>&, TickResult&);
     void finish(const PerRole<RoleStages>&, const ScheduledTick&, TickResult&);
+    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const PerRole<LimitInput>&, const TickInput&);
+    void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&, TickResult&);
     void apply_targets();
     template <class Archive>
     void archive(PolicySection, Archive&);

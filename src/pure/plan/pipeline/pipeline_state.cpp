@@ -48,6 +48,7 @@ void Pipeline::scale_load(Role role, double factor, bool by_batch_limit) {
 
 void Pipeline::reconfigure(const PlannerConfig& config) {
     config_ = config;
+    for (const Role role : roles_) state(role).mix.configure(config, role);
     apply_targets();
 }
 
@@ -124,7 +125,8 @@ std::vector<ForwardPass> Pipeline::samples(Role role) const {
 
 std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> engine,
                                          const ScheduledRequests& scheduled) const {
-    const double seconds = state(role).meter.model().predict(engine, model::PassShape::of(scheduled));
+    const Meter& meter = state(role).meter;
+    const double seconds = meter.slowdown_of_pool(engine) * meter.model().predict(engine, model::PassShape::of(scheduled));
     return seconds > 0.0 ? std::optional{Seconds{seconds}} : std::nullopt;
 }
 

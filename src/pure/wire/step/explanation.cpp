@@ -9,6 +9,7 @@
 #include "wire/step/figures.hpp"
 #include "wire/step/json_effect.hpp"
 #include "wire/step/margin_text.hpp"
+#include "wire/step/pool_text.hpp"
 #include "wire/step/reason_text.hpp"
 #include "wire/step/trial_text.hpp"
 
@@ -280,6 +281,7 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
     if (report.shrink_after)
         lines.back() += " The scale-down window is " + brief(report.shrink_after->count()) + " s.";
     add(stage_sentence("Hold", s, s.hold, &s.stabilize));
+    for (std::string& line : pool_lines(s)) lines.push_back(std::move(line));
     add(stage_sentence("Limit", s, s.limit, &s.hold));
     return lines;
 }
@@ -300,6 +302,10 @@ std::string rates_text(double demand_rps, double engine_rps) {
 }
 
 std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bool grows) {
+    // With pools, the stages do not count real replicas.
+    const bool resized = s.recommend.reason != Reason::no_change && s.recommend.replicas == s.hold.replicas;
+    if (!s.pools.empty() && !resized) return pool_detail(s);
+    if (!s.pools.empty()) from = s.recommend.replicas + Replicas{grows ? -1 : 1};
     // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
     const Replicas asked = s.recommend.replicas + y.unavailable;
     const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
@@ -332,6 +338,7 @@ std::string effect_of(Reason hold, bool scaling) {
         case Reason::traffic_unknown: return "Scale-down is blocked";
         case Reason::budget_capped:
         case Reason::maximum_applied:
+        case Reason::pools_unavailable:
         case Reason::growth_ineffective:
         case Reason::sla_unreachable:
         case Reason::power_budget_clamped:
@@ -387,7 +394,7 @@ std::string missing_capability_text(Role role, const RoleWhy& y) {
 }
 
 std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint> now) {
-    std::vector<std::string> findings;
+    std::vector<std::string> findings = pool_findings(s);
     const auto add = [&](const std::optional<EngineKey>& engine, const char* finding) {
         if (engine)
             findings.push_back("Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) +

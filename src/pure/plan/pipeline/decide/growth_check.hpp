@@ -77,6 +77,7 @@ public:
     [[nodiscard]] Growth of(const GrowthInput&) const;
     // A restart interrupts the measurements, but not the trial.
     void resume();
+    void drop_trial() { trial_.reset(); }
     // The unit of load has changed, possibly because a batch limit came or went.
     void scale(Role, double factor, bool by_batch_limit);
 

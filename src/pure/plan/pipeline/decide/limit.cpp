@@ -6,12 +6,6 @@ namespace {
 
 constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
 
-void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
-    if (count == out.result.replicas) return;
-    out.result = {count, reason};
-    out.clamps.push_back(clamp);
-}
-
 // A minimum of 0 means 1 while requests arrive, and while nothing could wake the role.
 Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
@@ -19,6 +13,14 @@ Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
                            (in.idle || tick.desired() == Replicas{0});
     return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
                      Replicas{may_sleep ? 0 : 1}});
+}
+
+}  // namespace
+
+void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
+    if (count == out.result.replicas) return;
+    out.result = {count, reason};
+    out.clamps.push_back(clamp);
 }
 
 Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
@@ -50,8 +52,6 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
         out.result.reason = Reason::wake_unavailable;
     return out;
 }
-
-}  // namespace
 
 std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
     const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};

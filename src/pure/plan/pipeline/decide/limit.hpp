@@ -26,6 +26,9 @@ struct Limited {
 
 // The lowest and highest count that one decision may set.
 [[nodiscard]] std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig&);
+void clamp_to(Limited&, Replicas, ClampStage, Reason);
+// The step size and the minimum, without the maximum and the budgets.
+[[nodiscard]] Limited limit_role(const LimitInput&, const PlannerConfig&);
 [[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, PerRole<RolePlan>&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

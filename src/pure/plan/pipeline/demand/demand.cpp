@@ -73,7 +73,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
                                              const RoleTick& tick, const PlannerConfig& config) {
     const FleetSummary& fleet = tick.fleet;
     if (!end_at_last_report(work, fleet, tick.now)) return std::nullopt;
-    const auto engines = static_cast<double>(fleet.engines);
+    const double engines = static_cast<double>(fleet.engines) * tick.engine_weight;
     const bool few = engines < heard_share * tick.ready_engines();
     unheard_since_ = few && ever_measured_ ? std::optional{unheard_since_.value_or(tick.now)} : std::nullopt;
     // The interval in which reports return is incomplete.
@@ -93,7 +93,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     if (cost.known) {
         const double queued = cost.requests_in(work.queued_tokens, work.queued_requests) + upstream_requests;
         tokens_per_s_ = (cost.kind == EngineKind::prefill ? work.tokens : work.decodes) / work.elapsed;
-        busy_share_ = cost.overhead * work.busy / work.elapsed / engines;
+        busy_share_ = cost.overhead * cost.pace * work.busy / work.elapsed / engines;
         request_s_ = cost.decode_passes * ratio(work.decode_time, work.decodes);
         served_ = cost.load(work) / work.elapsed;
         double load = served_ * work.elapsed + running_work_share * work.running * cost.per_waiting;
@@ -219,7 +219,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     // A minimum of 0 says that the first requests after a pause may wait.
     if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
-        d.burst_floor = tick.rules.part(Rule::burst_floor, bursts_.load(allowed_misses(tick.role, config)));
+        d.burst_floor = tick.rules.part(Rule::burst_floor, std::max(0.0, bursts_.load(allowed_misses(tick.role, config)) - tick.warm_engines));
     if ((d.traffic.idle || stopped) && !recurring(0.0) && d.burst_floor <= 0.0 &&
         traffic.predicted_load <= negligible_load) {
         d.rps = 0.0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "plan/pipeline/decide/limit.hpp"
+#include "plan/pipeline/decide/mix.hpp"
 #include "plan/pipeline/decide/recommend.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -9,6 +10,7 @@ namespace dynaplan::plan::pipeline {
 // One role on its way through the stages.
 struct RoleStages {
     RoleTick tick;
+    Market market;  // empty without pools
     Work work;  // of the measuring interval that this tick ended, if any
     Demand demand;
     Capacity capacity;
@@ -26,5 +28,8 @@ void write_role(const RoleStages&, const Meter&, const Evidence&, double tokens_
                 const PlannerConfig&, TickResult&);
 // Call after write_role() for each role of the mode.
 void write_decision(const PerRole<RoleStages>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
+// With pools, call these afterwards, in the same way.
+void write_pools(const RoleStages&, const MixProposal&, const MixStage&, const Meter&, const TickInput&, const PlannerConfig&, TickResult&);
+void write_pool_decision(const PerRole<RoleStages>&, const TickInput&, const PlannerConfig&, TickResult&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -62,7 +62,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
         if (averaged && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
             fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
-        best.pass = std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
+        best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
@@ -90,7 +90,7 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
         const EngineTraits& e = engines[i];
         const double own = limited(mix, e.limits, e.slowdown, true).seconds;
         const bool reachable =
-            e.slowdown * best.pass <= planned.pass && e.slowdown * best.ttft <= planned.ttft;
+            e.slowdown / pace * best.pass <= planned.pass && e.slowdown / pace * best.ttft <= planned.ttft;
         do {
             priced[i] = {reachable ? own * engines[i].share : 0.0, own, &engines[i]};
             rate += ratio(1.0, own);
@@ -113,9 +113,9 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     const auto time_of = [&](double tokens) {
         return fit({tokens, tokens * context, mix.decodes / mix.passes, mix.kv / mix.passes});
     };
-    prompt_s = prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
+    prompt_s = pace * prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
     best.ttft = prompt_s + elsewhere;
-    per_token = time_of(largest) / largest;
+    per_token = pace * time_of(largest) / largest;
     if (kind != EngineKind::prefill) return;
 
     // Under load, prompts share passes up to the size that the TTFT target allows.
@@ -124,7 +124,7 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     constexpr int halvings = 10;
     for (int i = 0; i < halvings; ++i) {
         const double middle = (low + high) / 2.0;
-        (time_of(middle) * passes_per_ttft <= ttft ? low : high) = middle;
+        (pace * time_of(middle) * passes_per_ttft <= ttft ? low : high) = middle;
     }
     const double at_limit = time_of(low) / low * mix.tokens * ratio(mix.modelled, mix.predicted, 1.0);
     batching = std::min(ratio(at_limit, mix.busy, 1.0), 1.0);

@@ -60,6 +60,7 @@ struct Cost {
     double slowdown = 1.0;   // its pass time over that of a typical engine,
     double share = 1.0;      // and its load over the load of an even share of the requests
     double imbalance = 1.0;  // load over the load behind a router that fills all engines at once
+    double pace = 1.0;  // pass time of the reference pool over that of the model
     double overhead = 1.0;   // engine time per second of reported pass time
     Targets configured;
     Targets planned;     // relaxed where an idle engine misses the configured target
@@ -88,6 +89,10 @@ struct Cost {
     [[nodiscard]] double load(const Work& work) const {
         return overhead * share * limited(work, limits, slowdown, true).seconds;
     }
+    // The same on other engines, behind a router that fills them all at once.
+    [[nodiscard]] double load_on(const Work& work, const EngineLimits& own, double slower) const {
+        return overhead * limited(work, own, slower, true).seconds;
+    }
     // Engine-seconds at any latency.
     [[nodiscard]] double throughput_load(const Work& work) const {
         return overhead * share * limited(work, limits, slowdown, false).seconds;
@@ -106,6 +111,7 @@ struct Cost {
         a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
+        if (Archive::reading || pace != 1.0) a.added(pace);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

@@ -47,6 +47,7 @@ Meter::Meter(const PlannerConfig& c, Role role)
               c.policy.warmup_outlier, c.policy.model_error_max}},
       dialect_{kind_of(c.mode, role), c.policy.engine_silent} {
     cost_.kind = kind_of(c.mode, role);
+    pools_.configure(c.pools);
 }
 
 bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotals* totals) {
@@ -66,11 +67,15 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     if (facts.shape.empty()) return true;
 
     model::FleetPassModel::Observed seen;
-    if (facts.seconds > 0.0) seen = model_.observe(report.engine, {facts.shape, facts.seconds}, e.slowdown);
+    const double slower = pools_.slowdown(e.pool);
+    if (!pools_.teaches(e.pool)) seen.typical = model_.predict(std::nullopt, facts.shape);
+    if (facts.seconds > 0.0 && seen.typical <= 0.0)
+        seen = model_.observe(report.engine, {facts.shape, facts.seconds / slower}, e.slowdown);
+    seen.own *= slower;
     // A prediction for a shape that was never seen can be far off.
     double seconds = facts.seconds > 0.0 && !seen.outlier
                          ? facts.seconds
-                         : std::min(model_.predict(report.engine, facts.shape), facts.longest_s);
+                         : std::min(slower * model_.predict(report.engine, facts.shape), facts.longest_s);
     if (seconds <= 0.0) {
         open_.untimed += seen_passes;
         return true;
@@ -86,15 +91,19 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     e.card = limits_of(report.capabilities, card_);
     for (std::size_t i = 0; !e.working && i < engines_.size(); ++i) {
         const Engine& other = engines_[i];
-        if (other.card == e.card && other.batch.valid_s() > e.batch.valid_s()) e.batch.inherit(other.batch);
+        if (other.card == e.card && other.pool == e.pool && other.batch.valid_s() > e.batch.valid_s()) e.batch.inherit(other.batch);
     }
     e.working = true;
     add_work(e, facts, seconds, seen.typical);
+    if (e.pool && seen.typical > 0.0 && facts.seconds > 0.0 && !seen.outlier) {
+        pools_.all()[*e.pool].seconds += facts.weight * seconds;
+        pools_.all()[*e.pool].predicted += facts.weight * seen.typical;
+    }
     const EngineLimits limits = known_limits(e);
     e.batch.observe(facts, queue, limits);
     cost_.averaged = facts.averaged;
     if (totals != nullptr) {
-        slots_.observe(facts, queue, {0.0, e.card.sequences, limits.kv_tokens}, cost_);
+        (e.pool ? pools_.all()[*e.pool].slots : slots_).observe(facts, queue, {0.0, e.card.sequences, limits.kv_tokens}, cost_);
         e.pass_tokens = std::max(e.pass_tokens, totals->pass_tokens);
     }
     const double held = facts.running + queue.prompts + queue.requests;
@@ -109,7 +118,7 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
 
 void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double predicted) {
     const double n = facts.weight;
-    const double busy = n * seconds / e.slowdown;
+    const double busy = n * seconds / (e.slowdown * pools_.slowdown(e.pool));
     open_.busy += busy;
     open_.modelled += predicted > 0.0 ? busy : 0.0;
     // Prompt tokens activate experts too.
@@ -180,6 +189,7 @@ void Meter::close_engines(const Work& work) {
         dialect_.expire();
     }
     slots_.close(work.elapsed, expire);
+    if (!pools_.empty()) close_pools(work.elapsed, expire);
     std::vector<double> slowdowns;
     slowdowns.reserve(engines_.size());
     const double engine_s = work.elapsed / cost_.overhead;
@@ -218,7 +228,8 @@ void Meter::close_engines(const Work& work) {
         const bool distinct = e.pace > distinct_pace_factor || e.pace < 1.0 / distinct_pace_factor;
         e.slowdown = e.working && distinct ? std::max(e.pace, least_slowdown) : 1.0;
         const double own = std::max(0.0, std::exchange(e.arrivals, 0.0));
-        if (e.working) e.share += share_gain * (ratio(own, even) - e.share);
+        const PoolSpeed* pool = e.pool ? &pools_.all()[*e.pool] : nullptr;
+        if (e.working) e.share += share_gain * (ratio(own, pool != nullptr ? pool->arrivals / pool->working : even) - e.share);
         e.skewed = (e.hot || e.skewed) && e.share > skewed_share;
         e.sticky = e.skewed && (e.sticky || e.share > sticky_share);
     }
@@ -232,7 +243,7 @@ EngineLimits Meter::known_limits(const Engine& e) const {
         const double own = std::max(context_ - shared_kv_, least_own_share * context_);
         limits.kv_tokens = (limits.kv_tokens - shared_kv_) / own * context_;
     }
-    if (const double slots = slots_.slots();
+    if (const double slots = (e.pool ? pools_.all()[*e.pool].slots : slots_).slots();
         slots > 0.0 && (limits.sequences <= 0.0 || slots < limits.sequences))
         limits.sequences = slots;
     return limits;
@@ -254,10 +265,10 @@ void Meter::find_wrong_limits(CapacityResult& out) const {
     if (card_.pass_tokens > 0.0 && pass_tokens_ > wrong_limit_factor * card_.pass_tokens)
         out.wrong_max_num_batched_tokens = {card_.pass_tokens, pass_tokens_};
     if (!cost_.averaged) return;
-    const double slots = slots_.slots();
     for (const Engine& e : engines_) {
         const double given = e.card.sequences;
         if (given <= 0.0) continue;
+        const double slots = (e.pool ? pools_.all()[*e.pool].slots : slots_).slots();
         if (e.batch.peak_sequences() > given) out.wrong_max_num_seqs = {given, e.batch.peak_sequences()};
         if (slots > 0.0 && given > wrong_limit_factor * slots) out.wrong_max_num_seqs = {given, slots};
     }
@@ -287,8 +298,10 @@ void Meter::update_cost() {
     }
     cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
+    if (!pools_.empty()) price_as_reference(traits);
     cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},
                  hit_rate_, traits);
+    if (!pools_.empty()) price_pools(mix);
 }
 
 double Meter::set_targets(const Targets& targets, double allowed_misses, double hit_rate,
@@ -308,6 +321,7 @@ Cost Meter::predicted_cost(double isl, double osl) const {
     Cost cost;
     cost.kind = cost_.kind;
     cost.elsewhere = cost_.elsewhere;
+    cost.pace = cost.slowdown = cost_.pace;
     cost.limits = cost_.known ? cost_.limits : card_;
     const double prompt = std::max(1.0, isl * (1.0 - hit_rate_));
     cost.limits.pass_tokens = card_.pass_tokens > 0.0 ? std::max(card_.pass_tokens, pass_tokens_)
@@ -316,7 +330,7 @@ Cost Meter::predicted_cost(double isl, double osl) const {
                                      std::max(1.0, osl / tokens_per_pass_));
     cost.update(model_.typical(), work, targets_, hit_rate_);
     if (cost.kind == EngineKind::prefill)
-        cost.per_request = work.busy;  // no evidence that prompts share passes
+        cost.per_request = cost.pace * work.busy;  // no evidence that prompts share passes
     return cost;
 }
 

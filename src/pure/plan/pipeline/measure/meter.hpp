@@ -8,6 +8,7 @@
 #include "core/config.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
+#include "plan/pipeline/measure/pool_speeds.hpp"
 #include "plan/pipeline/measure/rules.hpp"
 #include "plan/pipeline/measure/slot_limit.hpp"
 
@@ -56,6 +57,13 @@ public:
     // O(1) amortised. Returns false for a warm-up outlier.
     bool take(const EngineObservation&, TimePoint now, const PassTotals* totals = nullptr);
     void forget(EngineIndex);
+    void assign_pool(EngineIndex, PoolIndex);
+    // Returns the factor by which that changes the load of the same work.
+    double set_reference(std::size_t pool);
+    [[nodiscard]] PoolSpeeds& pools() { return pools_; }
+    [[nodiscard]] const PoolSpeeds& pools() const { return pools_; }
+    // The model's times are multiplied by this.
+    [[nodiscard]] double slowdown_of_pool(std::optional<EngineIndex>) const;
     void resume();
     void set_card(const Capabilities&);
     // Returns the factor by which the new targets change the load of the same work.
@@ -102,6 +110,7 @@ public:
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_);
+        if (Archive::reading || !pools_.empty()) a.added(pools_);
     }
 
 private:
@@ -118,6 +127,7 @@ private:
         double decodes = 0.0;
         BatchLimits batch;
         EngineLimits card;
+        PoolIndex pool;  // the planner assigns it again after a load
         bool working = false;   // has run a pass
         bool at_limit = false;  // of slots or KV cache
         double pace = 1.0;      // pass time over that of a typical engine, for about a minute
@@ -173,6 +183,9 @@ private:
 
     void update_sharing(const Work& mix);
     void update_cost();
+    void close_pools(double elapsed, bool expire);
+    void price_as_reference(std::span<EngineTraits> working);
+    void price_pools(const Work& mix);
 
     Policy policy_;
     Rules rules_;
@@ -186,7 +199,8 @@ private:
     double stalled_ = 0.0;   // engine-seconds of stalls that have not been charged yet
     EngineLimits card_;      // of engines without their own
     InFlight in_flight_;
-    SlotLimit slots_;
+    SlotLimit slots_;  // of the engines without a pool
+    PoolSpeeds pools_;
     double shared_kv_ = 0.0;  // tokens of each request's `context_` that the cache holds once
     double context_ = 0.0;
     double pass_tokens_ = 0.0;  // the largest pass that a scraped engine has proved

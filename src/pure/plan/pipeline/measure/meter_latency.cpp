@@ -33,7 +33,7 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         // An engine that runs prefill in passes of its own pauses the requests that were decoding.
         const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
                               std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
-        e.pass_now = std::min(seconds, model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
+        e.pass_now = std::min(seconds, pools_.slowdown(e.pool) * model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
         if (cost_.kind == EngineKind::decode) e.pass_now = std::max(e.pass_now, lasting);
         const EngineLimits own = e.batch.limits(known_limits(e));
         e.at_limit =
@@ -93,7 +93,7 @@ inline double Meter::wait(const Backlog& queue, const Engine& e) const {
         (queue.requests > 0.0 && e.at_limit) || e.batch.blocked_s() > cost_.planned.ttft / 2.0
             ? queue.prompts + queue.requests - 1.0
             : 0.0;
-    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown,
+    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown * (pools_.slowdown(e.pool) / cost_.pace),
                     for_slots * cost_.per_waiting);
 }
 
@@ -146,11 +146,14 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     std::int64_t breaching = 0;
     std::int64_t severe = 0;
     bool outliers = false;
+    for (PoolSpeed& pool : pools_.all()) pool.reporting = pool.heard = pool.stuck = 0;
     for (const EngineObservation& report : reports) {
         const Dialect::Engine* facts = dialect_.find(report.engine);
         if (facts == nullptr || number_of(report.engine) >= engines_.size()) continue;
         Engine& e = engines_[number_of(report.engine)];
         e.breach = false;
+        PoolSpeed* pool = e.pool ? &pools_.all()[*e.pool] : nullptr;
+        if (pool != nullptr) ++pool->reporting;
         if (now - report.heard_at >= policy_.engine_silent) {
             if (!facts->queue.empty() && now - report.heard_at >= policy_.engine_stuck)
                 dialect_.drop_queue(report.engine);
@@ -167,10 +170,12 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
             }
             if (still >= policy_.engine_stuck && !facts->queue.empty()) {
                 ++s.stuck;
+                if (pool != nullptr) ++pool->stuck;
                 continue;
             }
         }
         ++s.engines;
+        if (pool != nullptr) ++pool->heard;
         if (!cost_.known) continue;
         const Latency l = latency(*facts, e);
         if (cost_.best.ttft > 0.0) s.ttft.add((l.ttft + busy + in_front) * cost_.overhead);

@@ -1,0 +1,124 @@
+#include "plan/fleet/pool_fleets.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::plan {
+
+namespace {
+
+// A needless fallback costs a few minutes of a replica, and a late one costs requests.
+constexpr double overdue_startups = 1.25;
+constexpr Seconds overdue_slack{15.0};       // for the acknowledgement and the next inventory
+constexpr double stock_wait_startups = 4.0;  // a start that takes longer has waited for stock,
+constexpr Seconds least_stock_wait{600.0};   // unless it takes less than this
+constexpr Seconds first_stock_wait{1800.0};  // the same before any start has been measured
+
+}  // namespace
+
+void PoolFleets::configure(const PlannerConfig& config) {
+    config_ = config.pools;
+    assumed_startup_ = config.startup_time;
+    deadline_ = config.policy.guard_deadline;
+    match_pools(pools_, config_);
+    if (pools_.empty()) members_.clear();
+}
+
+// A role's only pool needs no name.
+PoolIndex PoolFleets::find(Role role, const std::string& name) const {
+    if (name.empty() && std::ranges::count(config_, role, &PoolConfig::role) != 1) return std::nullopt;
+    for (std::size_t i = 0; i < config_.size(); ++i) {
+        if (config_[i].role == role && (name.empty() || config_[i].name == name)) return i;
+    }
+    return std::nullopt;
+}
+
+void PoolFleets::join(Role role, const std::string& worker_id, const std::string& pool) {
+    if (pools_.empty() || pool.empty()) return;
+    Member& member = members_.try_emplace(worker_id, Member{role, pool}).first->second;
+    if (!find(member.role, member.pool)) member = {role, pool};
+    member.claimed_twice = member.claimed_twice || member.pool != pool;
+}
+
+PoolIndex PoolFleets::pool_of(Role role, const std::string& worker_id) const {
+    const auto member = members_.find(worker_id);
+    return find(role, member == members_.end() ? std::string{} : member->second.pool);
+}
+
+Replicas PoolFleets::in_two_pools(Role role) const {
+    return Replicas{std::ranges::count_if(
+        members_, [role](const auto& member) { return member.second.claimed_twice && member.second.role == role; })};
+}
+
+std::optional<InventoryRead> PoolFleets::take(const InventoryRead& read, TimePoint now) {
+    const PoolIndex index = find(read.role, read.pool);
+    if (!index) return std::nullopt;
+    pools_[*index].fleet.take(read, now);
+    pools_[*index].unschedulable = read.unschedulable;
+    InventoryRead sum{read.role, Replicas{0}, Replicas{0}};
+    const auto add = [](std::optional<Replicas>& total, const std::optional<Replicas>& count) {
+        constexpr Replicas most{1'000'000'000};  // keeps the sum far from overflow
+        total = total && count ? std::optional{*total + std::min(*count, most)} : std::nullopt;
+    };
+    for (std::size_t i = 0; i < pools_.size(); ++i) {
+        if (config_[i].role != read.role) continue;
+        const Inventory& own = pools_[i].fleet.inventory();
+        add(sum.ready, own.ready);
+        add(sum.expected, own.expected);
+        sum.rolling = sum.rolling || own.rolling;
+    }
+    return sum;
+}
+
+void PoolFleets::set_open(const PoolCounts& counts, TimePoint at) {
+    for (Pool& pool : pools_) pool.fleet.set_open(count_of(counts, pool.name), at);
+}
+
+void PoolFleets::conclude(const PoolCounts& counts, bool applied, TimePoint at) {
+    for (Pool& pool : pools_) {
+        const std::optional<Replicas> count = count_of(counts, pool.name);
+        if (count && applied) pool.fleet.accept(*count, at);
+        if (count && !applied) pool.fleet.reject(at);
+    }
+}
+
+void PoolFleets::forget_targets(TimePoint now) {
+    for (Pool& pool : pools_) pool.fleet.forget_targets(now);
+}
+
+void PoolFleets::measure_start(Pool& pool, bool complete, TimePoint now) {
+    const RoleFleet& fleet = pool.fleet;
+    const Replicas desired = fleet.desired().value_or(fleet.ready());
+    if (std::exchange(pool.ordered, desired) != desired)
+        pool.starts.ordered(desired, fleet.ready(), fleet.changing_since().value_or(now));
+    const Seconds longest = pool.startup ? std::max(stock_wait_startups * *pool.startup, least_stock_wait) : first_stock_wait;
+    if (fleet.lost() + pool.unschedulable > Replicas{0} || pool.starts.waiting(now) > longest) pool.starts.forget_orders();
+    if (pool.starts.highest_order() == Replicas{0}) return;
+    pool.starts.counted(fleet.ready(), complete, now);
+    pool.startup = pool.starts.median();
+}
+
+PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, TimePoint now) {
+    Pool& pool = pools_[index];
+    RoleFleet& fleet = pool.fleet;
+    const Seconds usual = pool.startup.value_or(assumed_startup_);
+    fleet.configure({deadline_ > Seconds{0.0} ? deadline_ : overdue_startups * usual + overdue_slack, usual, false});
+    fleet.drop_stale_inventory(running);
+    complete = complete || fleet.inventory().ready;
+    fleet.reconcile(fleet.inventory().ready.value_or(running), complete, now);
+    measure_start(pool, complete, now);
+
+    constexpr Replicas most{1'000'000};  // keeps absurd counts far from overflow
+    PoolFacts facts;
+    facts.ready = std::min(most, fleet.ready());
+    facts.desired = std::min(most, fleet.desired().value_or(facts.ready));
+    const Replicas missing = std::max(Replicas{0}, facts.desired - facts.ready);
+    facts.lost = std::min(fleet.lost(), missing);
+    facts.overdue = std::min(std::max(fleet.overdue(now), pool.unschedulable - facts.lost), missing - facts.lost);
+    facts.rolling = fleet.inventory().rolling;
+    facts.startup = pool.startup;
+    facts.gpus = config_[index].gpus ? std::optional{Gpus{*config_[index].gpus}} : fleet.gpus();
+    facts.watts = fleet.watts();
+    return facts;
+}
+
+}  // namespace dynaplan::plan

@@ -1,0 +1,264 @@
+// What the stage mix knows of the pools, and what the earlier stages get to see of them.
+#include "plan/pipeline/decide/mix.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double same_speed_factor = 1.05;   // like engines differ this much by measurement
+constexpr double useless_pace = 0.01;        // of a pool that is too slow
+constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
+constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
+constexpr double max_discount_share = 0.5;
+constexpr double preference_factor = 4.0;  // between neighbours in a list without prices; outweighs any discount
+constexpr double last_resort_factor = 1e3;  // times the highest price
+constexpr double ready_rounding = 0.25;     // of a replica, for a count that no order has rounded
+constexpr double planned_miss_share = 0.85;  // of the error budget; the rest is for the loss that comes last
+constexpr double credit_s = 21600.0;         // the error budget of this time can be saved up,
+constexpr double max_debt_s = 86400.0;       // and that of this time can be owed
+constexpr double need_memory_s = 1800.0;     // a move follows the peaks of the load, and not each dip
+constexpr double covered_load_factor = 1.1;  // a smaller change of the load does not change the cover
+constexpr double warm_startup_share = 0.5;   // of the usual start-up time
+constexpr double warm_room_share = 0.25;     // of the role; a smaller reserve covers no jump
+
+double snapped(double factor) { return factor < same_speed_factor && factor > 1.0 / same_speed_factor ? 1.0 : factor; }
+
+Replicas counted(Offers offers, const Counts& counts, double rounding) {
+    const double capacity = capacity_of(offers, counts);
+    return Replicas{capacity > 0.0 ? static_cast<std::int64_t>(std::clamp(capacity + rounding, 1.0, most_replicas)) : 0};
+}
+
+template <class Count>
+Counts counts_of(const Market& market, const Count& count) {
+    Counts counts(market.pools.size());
+    std::ranges::transform(market.pools, counts.begin(), count);
+    return counts;
+}
+
+}  // namespace
+
+void MixStage::configure(const PlannerConfig& config, Role role) {
+    role_ = role;
+    config_ = config.pools;
+    match_pools(records_, config_);
+}
+
+Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds, std::optional<Gpus> gpus,
+                         const PlannerConfig& config) {
+    // A restart leaves a gap in which nothing was seen.
+    elapsed_ = std::min((in.now - now_.value_or(in.now)).count(), config.load_adjustment_interval.count());
+    now_ = in.now;
+    for (std::size_t i = 0; i < config_.size(); ++i) {
+        if (config_[i].role != role_) continue;
+        PoolSpeed& speed = speeds.all()[i];
+        if (speed.reporting > 0)
+            speed.ranks = ratio(static_cast<double>(speed.reporting), static_cast<double>(in.pools[i].workers.count()), 1.0);
+        records_[i].observe(in.pools[i], Replicas{speed.stuck}, speed.known(), elapsed_, in.now);
+    }
+    Market market = market_of(in, speeds, gpus, config);
+    const PoolIndex reference = speeds.reference();
+    if (reference && speeds.all()[*reference].ranks > 0.0) tick.ranks = speeds.all()[*reference].ranks;
+    double heard = 0.0;
+    double weights = 0.0;
+    for (std::size_t i = 0; i < market.pools.size(); ++i) {
+        const PoolSpeed& speed = speeds.all()[market.pools[i].index];
+        heard += static_cast<double>(speed.heard);
+        weights += static_cast<double>(speed.heard) * ratio(market.offers[i].pace * tick.ranks, speed.ranks);
+    }
+    tick.engine_weight = std::max(useless_pace, ratio(weights, heard, 1.0));
+    count_as_reference(tick, market, in);
+    set_prices(market);
+    set_startup(tick, market);
+    return market;
+}
+
+Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::optional<Gpus> gpus,
+                           const PlannerConfig& config) const {
+    const std::span<const PoolSpeed> all = speeds.all();
+    const PoolIndex reference = speeds.reference();
+    const PoolSpeed* unit = reference && all[*reference].request_load > 0.0 ? &all[*reference] : nullptr;
+    // If no pool can meet the targets, the role does what it can with any of them.
+    const bool any_usable = std::ranges::any_of(all, [](const PoolSpeed& s) { return s.known() && !s.too_slow; });
+    const bool power = config.enable_power_awareness && config.total_gpu_power_limit;
+    Market market;
+    market.pools.reserve(config_.size());
+    market.offers.reserve(config_.size());
+    for (std::size_t i = 0; i < config_.size(); ++i) {
+        if (config_[i].role != role_) continue;
+        const PoolFacts& facts = in.pools[i];
+        const PoolSpeed& speed = all[i];
+        PoolView& pool = market.pools.emplace_back();
+        Offer& offer = market.offers.emplace_back();
+        pool.index = i;
+        if (speed.stuck > 0)
+            pool.stuck = std::min(std::min(facts.ready, facts.desired).count(), static_cast<std::int64_t>(std::llround(ratio(static_cast<double>(speed.stuck), speed.ranks))));
+        pool.ready = facts.ready.count() - pool.stuck;
+        pool.desired = facts.desired.count() - pool.stuck;
+        pool.most = std::max<std::int64_t>(0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
+        // A rolling update draws power that the counts do not show.
+        if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
+        pool.is_short = records_[i].is_short();
+        pool.known = speed.known() || records_[i].unmeasurable();
+        pool.too_slow = speed.too_slow && any_usable;
+        pool.startup_s = facts.startup.value_or(config.startup_time).count();
+
+        offer.least = std::min(pool.most, std::max<std::int64_t>(0, config_[i].min_replicas - pool.stuck));
+        if (pool.too_slow) pool.most = offer.least;
+        offer.most = pool.is_short ? std::min(pool.most, pool.serving()) : pool.most;
+        offer.least = std::min(offer.least, offer.most);
+        offer.at_risk = records_[i].at_risk();
+        offer.takes = {static_cast<double>(facts.gpus.value_or(gpus.value_or(Gpus{0})).count()),
+                       static_cast<double>(facts.watts.value_or(0)), 1.0};
+        if (pool.too_slow) {
+            offer.pace = useless_pace;
+        } else if (unit != nullptr && speed.request_load > 0.0) {
+            const double pace = speeds.pace(i) / speeds.pace(*reference);
+            offer.level = snapped(unit->request_load / speed.request_load / pace);
+            offer.pace = snapped(pace) * ratio(std::max(1.0, speed.ranks), unit->ranks, 1.0);
+        }
+    }
+    return market;
+}
+
+void MixStage::set_prices(Market& market) const {
+    double highest = 0.0;
+    double preference = 1.0;
+    bool any_known = false;
+    bool measuring = market.keeps_all;
+    for (std::size_t i = 0; i < market.pools.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        Offer& offer = market.offers[i];
+        offer.price = config_[pool.index].price.value_or((preference *= preference_factor) * offer.pace);
+        offer.kept = records_[pool.index].planned;
+        highest = std::max(highest, offer.price);
+        any_known = any_known || pool.known;
+        measuring = measuring || (!pool.known && offer.kept > 0);
+    }
+    const double last_resort = last_resort_factor * std::max(highest, 1.0);
+    for (std::size_t i = 0; i < market.pools.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        Offer& offer = market.offers[i];
+        offer.kept_price = offer.price * (1.0 - std::min(max_discount_share, least_saving_share + pool.startup_s / payback_s));
+        // Nothing moves on a speed that is not measured yet.
+        if (measuring || !any_known) offer.price += last_resort;
+        if (!pool.known && any_known) offer.price += last_resort;
+    }
+}
+
+void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInput& in) {
+    // Somebody else has set the counts, or the last decision was not applied.
+    const auto foreign = [&](const PoolView& pool) { return records_[pool.index].ordered != pool.desired + pool.stuck; };
+    if (!granted_ || std::ranges::any_of(market.pools, foreign)) {
+        const Counts coming = counts_of(market, [](const PoolView& pool) { return pool.is_short ? pool.serving() : pool.desired; });
+        const Counts asked = counts_of(market, [](const PoolView& pool) { return pool.desired; });
+        // An order for a pool without stock still stands for a need.
+        granted_ = std::max(counted(market.offers, coming, ready_rounding),
+                            std::min(granted_.value_or(Replicas{INT64_MAX}), counted(market.offers, asked, ready_rounding)));
+        for (std::size_t i = 0; i < market.pools.size(); ++i) {
+            records_[market.pools[i].index].planned = coming[i];
+            records_[market.pools[i].index].ordered = market.pools[i].desired + market.pools[i].stuck;
+        }
+    }
+    const Counts serving = counts_of(market, [](const PoolView& pool) { return pool.serving(); });
+    tick.ready = std::min(*granted_, counted(market.offers, serving, replica_rounding));
+    tick.counted_replicas = *granted_;
+    tick.unavailable = Replicas{0};
+    Restraint& r = tick.restraint;
+    r.lost = r.overdue = Replicas{0};
+    for (std::optional<Replicas>* floor : {&r.growth_at_least, &r.minimum_at_least}) {
+        if (*floor) *floor = granted_;
+    }
+    market.keeps_all = r.shrink_blocked.has_value();
+    // A scheduler that acknowledges only what is ready would never let a fallback through.
+    market.supersedes = r.closed == Reason::decision_pending && std::ranges::any_of(in.pools, [](const PoolFacts& facts) {
+                            return facts.lost + facts.overdue > Replicas{0};
+                        });
+    if (r.frozen && !market.supersedes) return;
+    r.frozen = false;
+    r.closed = tick.ready < *granted_ ? std::optional{Reason::scaling_in_progress} : std::nullopt;
+}
+
+// A role plans as far ahead as its pools take to start, or as a quick pool with enough room does.
+void MixStage::set_startup(RoleTick& tick, const Market& market) const {
+    double usual = 0.0;
+    for (const PoolView& pool : market.pools) {
+        if (records_[pool.index].planned > 0) usual = std::max(usual, pool.startup_s);
+    }
+    if (usual <= 0.0) usual = std::ranges::max(market.pools, {}, &PoolView::startup_s).startup_s;
+    tick.lead = Seconds{usual};
+    double quickest = usual;
+    double room = 0.0;
+    for (std::size_t i = 0; i < market.pools.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        const PoolRecord& record = records_[pool.index];
+        if (pool.startup_s > warm_startup_share * usual || pool.is_short || record.runs_out() || !pool.known) continue;
+        quickest = std::min(quickest, pool.startup_s);
+        room += market.offers[i].pace * static_cast<double>(std::max<std::int64_t>(0, pool.most - record.planned));
+    }
+    const bool warm = room >= warm_room_share * static_cast<double>(tick.counted_replicas.count());
+    tick.startup = Seconds{warm ? quickest : usual};
+    // Bursts are left to the quick pool for as long as the error budget bears it.
+    if (debt_s_ <= 0.0) tick.warm_engines = room * tick.ranks;
+}
+
+void MixStage::spend(double misses, double allowed) {
+    const double planned = planned_miss_share * allowed;
+    debt_s_ = std::clamp(debt_s_ + (misses - planned) * elapsed_, -planned * credit_s, planned * max_debt_s);
+}
+
+void MixStage::follow(const MixDemand& demand) {
+    recent_need_ = std::max(demand.forecast, recent_need_ * std::exp(-elapsed_ / need_memory_s));
+    const bool differs = demand.load > covered_load_factor * covered_load_ || covered_load_factor * demand.load < covered_load_;
+    if (demand.load > 0.0 && (differs || demand.wanted != granted_)) covered_load_ = demand.load;
+}
+
+Wanted MixStage::wanted_of(const MixDemand& demand) const {
+    const auto count = static_cast<double>(demand.wanted.count());
+    // The last replica is needed for more than a rounding error.
+    const double unrounded = std::min(count, std::max(recent_need_, count - 1.0 + 2.0 * replica_rounding));
+    return {count, unrounded, demand.least};
+}
+
+Replicas MixStage::commit(const Market& market, const MixDemand& demand, const MixProposal& proposal) {
+    for (std::size_t i = 0; i < market.pools.size(); ++i) {
+        PoolRecord& record = records_[market.pools[i].index];
+        record.planned = proposal.plan[i];
+        record.ordered = proposal.target[i];
+    }
+    covers_losses_ = proposal.covers_losses;
+    granted_ = demand.wanted;
+    if (proposal.capacity < wanted_of(demand).unrounded - replica_rounding || proposal.capacity <= 0.0) {
+        const auto whole = static_cast<std::int64_t>(proposal.capacity + replica_rounding);
+        granted_ = std::min(demand.wanted, Replicas{proposal.capacity > 0.0 ? std::max<std::int64_t>(1, whole) : 0});
+    }
+    return *granted_;
+}
+
+// The reference is the pool that sets the level.
+PoolIndex MixStage::next_reference(const Market& market, const Counts& plan, PoolIndex present) {
+    const auto rank = [&](std::size_t i) {
+        const PoolView& pool = market.pools[i];
+        return std::tuple{pool.too_slow, !pool.known, market.offers[i].level, pool.index != present, -plan[i]};
+    };
+    PoolIndex best;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (plan[i] > 0 && (!best || rank(i) < rank(*best))) best = i;
+    }
+    if (!best || market.pools[*best].index == present) return std::nullopt;
+    // Loads cannot be converted to a pool of unknown speed, unless no speed is known.
+    const bool any_known = std::ranges::any_of(market.pools, &PoolView::known);
+    return !market.pools[*best].too_slow && (market.pools[*best].known || !any_known) ? best : std::nullopt;
+}
+
+void MixStage::change_unit(double capacity) {
+    if (capacity == 1.0) return;
+    const double need = wanted_of({*granted_}).unrounded / capacity;
+    granted_ = Replicas{static_cast<std::int64_t>(std::clamp(std::ceil(need - replica_rounding), need > 0.0 ? 1.0 : 0.0, most_replicas))};
+    recent_need_ /= capacity;
+    covered_load_ /= capacity;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,108 @@
+// The stage mix: how many replicas of each pool give the capacity that the role wants?
+//
+// The earlier stages see a role of like replicas, those of the reference pool, and this stage acts as their
+// scheduler. What it orders for a move, a fallback, a probe or a loss stays hidden from them.
+#pragma once
+
+#include <vector>
+
+#include "plan/pipeline/decide/mix_search.hpp"
+#include "plan/pipeline/decide/pool_record.hpp"
+#include "plan/pipeline/demand/role_tick.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// One of the role's pools at a tick. Counts leave out stuck replicas.
+struct PoolView {
+    std::size_t index = 0;  // in the configuration
+    std::int64_t ready = 0;
+    std::int64_t desired = 0;
+    std::int64_t stuck = 0;
+    std::int64_t most = 0;  // if it had stock
+    bool is_short = false;
+    bool known = false;  // its speed
+    bool too_slow = false;
+    double startup_s = 0.0;
+
+    [[nodiscard]] std::int64_t serving() const { return std::min(ready, desired); }
+};
+
+// A role's pools at a tick. `offers` and all counts are in the order of `pools`.
+struct Market {
+    std::vector<PoolView> pools;
+    std::vector<Offer> offers;
+    bool closed = false;      // no count may change
+    bool supersedes = false;  // a change replaces a decision that is not acknowledged
+    bool keeps_all = false;   // engines are missing, so no replica goes for the sake of another
+};
+
+// Loads are in replicas of the reference pool.
+struct MixDemand {
+    Replicas wanted{};
+    double forecast = 0.0;  // with headroom, not rounded
+    double present = 0.0;   // what must not wait for a slow start
+    double load = 0.0;
+    Amounts least{};
+};
+
+struct MixRoom {
+    Amounts limit{};  // for the counts that are ordered
+    Amounts free{};   // for those, and for the replicas that have yet to stop
+};
+
+struct MixProposal {
+    Counts plan;    // the mixture to arrive at
+    Counts target;  // what to order now
+    std::vector<PoolReason> reasons;
+    bool covers_losses = false;
+    double capacity = 0.0;  // of the replicas that are asked for
+    bool lacks_stock = false;
+};
+
+class MixStage {
+public:
+    void configure(const PlannerConfig&, Role);
+    // Call once per tick. Rewrites the counts of the tick in replicas of the reference pool.
+    [[nodiscard]] Market observe(RoleTick&, const TickInput&, PoolSpeeds&, std::optional<Gpus>, const PlannerConfig&);
+    // Takes the share of the requests that missed since the last tick.
+    void spend(double misses, double allowed);
+    // Call once per tick, before propose().
+    void follow(const MixDemand&);
+    [[nodiscard]] MixProposal propose(const Market&, const MixDemand&, const MixRoom&) const;
+    // Returns the count that the role has been given.
+    Replicas commit(const Market&, const MixDemand&, const MixProposal&);
+    // The pool that should be the reference for the mixture, if that is not the present one.
+    [[nodiscard]] static PoolIndex next_reference(const Market&, const Counts& plan, PoolIndex present);
+    // A replica of the new reference pool has this capacity in those of the old one.
+    void change_unit(double capacity);
+    [[nodiscard]] const PoolRecord& record(const PoolView& pool) const { return records_[pool.index]; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(records_, granted_, now_, debt_s_, recent_need_, covered_load_, covers_losses_);
+        if constexpr (Archive::reading) match_pools(records_, config_);
+    }
+
+private:
+    [[nodiscard]] Market market_of(const TickInput&, const PoolSpeeds&, std::optional<Gpus>, const PlannerConfig&) const;
+    void set_prices(Market&) const;
+    void count_as_reference(RoleTick&, Market&, const TickInput&);
+    void set_startup(RoleTick&, const Market&) const;
+    [[nodiscard]] Wanted wanted_of(const MixDemand&) const;
+    [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open, const Mixture& covered) const;
+    [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan) const;
+    [[nodiscard]] Counts probes_of(const Market&, const Counts& plan) const;
+
+    Role role_{};
+    std::vector<PoolConfig> config_;
+    std::vector<PoolRecord> records_;  // of all pools; those of the other role stay empty
+    std::optional<Replicas> granted_;
+    std::optional<TimePoint> now_;
+    double elapsed_ = 0.0;  // since the last tick
+    double debt_s_ = 0.0;   // misses beyond the error budget, as a time in which all requests miss
+    double recent_need_ = 0.0;
+    double covered_load_ = 0.0;
+    bool covers_losses_ = false;
+};
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,254 @@
+// What the stage mix orders: the cheapest mixture that has stock, and what it takes to get there safely.
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+#include "plan/pipeline/decide/mix.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr std::size_t max_asked_pools = 8;   // without stock; each costs a search
+constexpr double probe_price_factor = 3.0;   // a pool that was never seen may be this much faster for each GPU
+constexpr double bridge_wait_share = 0.5;    // a bridge must come this much earlier than the mixture
+constexpr double stock_out_startups = 2.0;   // the time that it takes to find out that a pool has run out
+constexpr double cover_debt_factor = 80.0;   // one loss beyond the budget keeps a dear cover for about an hour
+constexpr double cover_keep_factor = 1.5;    // so that the cover is not bought and dropped in turn
+constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
+
+// Grants replicas in the order in which they are asked for, while they fit.
+class Placement {
+public:
+    Placement(const Market& market, const MixRoom& room) : counts(market.pools.size()), market_{market}, room_{room} {
+        for (std::size_t i = 0; i < counts.size(); ++i) {
+            use(room_.limit, i, market.pools[i].stuck);
+            use(room_.free, i, market.pools[i].ready + market.pools[i].stuck);
+        }
+    }
+    void raise(std::size_t i, std::int64_t to) {
+        if (to <= counts[i]) return;
+        const Offer& offer = market_.offers[i];
+        const std::int64_t held = std::max(counts[i], market_.pools[i].ready);
+        grant(i, std::min({to, counts[i] + fitting(offer, room_.limit), held + fitting(offer, room_.free)}));
+    }
+    void raise(const Counts& to) {
+        for (std::size_t i = 0; i < counts.size(); ++i) raise(i, to[i]);
+    }
+    void grant(std::size_t i, std::int64_t to) {
+        use(room_.limit, i, to - counts[i]);
+        use(room_.free, i, std::max<std::int64_t>(0, to - std::max(counts[i], market_.pools[i].ready)));
+        counts[i] = to;
+    }
+
+    Counts counts;
+
+private:
+    void use(Amounts& room, std::size_t i, std::int64_t count) const {
+        for (std::size_t r = 0; r < resource_count; ++r) room[r] -= market_.offers[i].takes[r] * static_cast<double>(count);
+    }
+    const Market& market_;
+    MixRoom room_;
+};
+
+// The ready replicas that stay until the plan's are ready. The dearest go first.
+Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted) {
+    const Offers offers = market.offers;
+    Counts kept(plan.size());
+    std::vector<std::size_t> leaving;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        kept[i] = std::min(market.pools[i].serving(), market.pools[i].too_slow ? INT64_MAX : market.pools[i].most);
+        if (kept[i] > plan[i]) leaving.push_back(i);
+    }
+    if (leaving.empty() || market.keeps_all) return kept;
+    std::ranges::stable_sort(leaving, std::greater{}, [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
+    const double need = std::min({wanted.capacity - replica_rounding, capacity_of(offers, plan), capacity_of(offers, kept)});
+    const double fewest = std::min(wanted.least[replica_resource], amounts_of(offers, kept)[replica_resource]);
+    for (const std::size_t i : leaving) {
+        const std::int64_t all = std::exchange(kept[i], plan[i]);
+        const auto suffices = [&] { return capacity_of(offers, kept) >= need && amounts_of(offers, kept)[replica_resource] >= fewest; };
+        if (suffices()) continue;
+        // The capacity rises with each replica after the first.
+        std::int64_t too_few = plan[i];
+        std::int64_t enough = all;
+        while (enough - too_few > 1) {
+            kept[i] = std::midpoint(too_few, enough);
+            (suffices() ? enough : too_few) = kept[i];
+        }
+        kept[i] = enough;
+    }
+    return kept;
+}
+
+// An overloaded role whose budget is full of the wrong replicas gives them up one at a time.
+void make_way(const Market& market, const Counts& plan, double wanted, Counts& target) {
+    const double serving = capacity_of(market.offers, target);
+    if (serving >= wanted - 1.0 || capacity_of(market.offers, plan) < better_mixture_factor * serving) return;
+    PoolIndex leaving;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (target[i] != market.pools[i].ready || target[i] != market.pools[i].desired) return;
+        if (target[i] > plan[i]) leaving = i;
+    }
+    if (leaving) --target[*leaving];
+}
+
+// What each pool without stock would get if it alone had stock again, and what all would get if all had.
+std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, const Amounts& room, const Counts& plan) {
+    std::vector<std::size_t> asked;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (market.offers[i].most < market.pools[i].most) asked.push_back(i);
+    }
+    Counts asks(plan.size());
+    if (asked.empty()) return {asks, plan};
+    std::vector<Offer> offers = market.offers;
+    std::ranges::stable_sort(asked, {}, [&](std::size_t i) { return offers[i].price / offers[i].pace; });
+    asked.resize(std::min(asked.size(), max_asked_pools));
+    for (const std::size_t i : asked) {
+        offers[i].most = market.pools[i].most;
+        asks[i] = cheapest_mixture(offers, wanted, room).counts[i];
+        offers[i].most = market.offers[i].most;
+    }
+    for (const std::size_t i : asked) offers[i].most = market.pools[i].most;
+    return {asks, cheapest_mixture(offers, wanted, room).counts};
+}
+
+}  // namespace
+
+// The longer a pool has kept its replicas, the less likely a loss is. So a cover is kept for a time that grows
+// with the debt of the error budget, and that is shorter the more it costs.
+bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open, const Mixture& covered) const {
+    double youngest_s = HUGE_VAL;
+    double open_price = 0.0;
+    double covered_price = 0.0;
+    for (std::size_t i = 0; i < open.counts.size(); ++i) {
+        const Offer& offer = market.offers[i];
+        const std::size_t index = market.pools[i].index;
+        if (offer.at_risk * offer.pace * static_cast<double>(open.counts[i]) > wanted.capacity - wanted.after_loss)
+            youngest_s = std::min(youngest_s, (*now_ - records_[index].steady_since).count());
+        open_price += config_[index].price.value_or(1.0) * static_cast<double>(open.counts[i]);
+        covered_price += config_[index].price.value_or(1.0) * static_cast<double>(covered.counts[i]);
+    }
+    const double premium = std::max(0.0, ratio(covered_price, open_price, 2.0) - 1.0);
+    return covered.missing <= 0.0 && std::isfinite(youngest_s) &&
+           youngest_s * premium < cover_debt_factor * debt_s_ * (covers_losses_ ? cover_keep_factor : 1.0);
+}
+
+// The pool whose new replicas would be ready well before those of the plan.
+PoolIndex MixStage::bridge_of(const Market& market, const Counts& plan) const {
+    const auto wait_s = [&](std::size_t i) {
+        const PoolView& pool = market.pools[i];
+        const PoolRecord& record = records_[pool.index];
+        const double left = std::max(0.0, pool.startup_s - (*now_ - record.starting_since).count());
+        return left + (record.runs_out() ? stock_out_startups * pool.startup_s : 0.0);
+    };
+    double planned_s = 0.0;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (plan[i] > market.pools[i].serving()) planned_s = std::max(planned_s, wait_s(i));
+    }
+    PoolIndex best;
+    const auto rank = [&](std::size_t i) { return market.offers[i].price / market.offers[i].pace; };
+    for (std::size_t i = 0; planned_s > 0.0 && i < plan.size(); ++i) {
+        const bool helps = market.offers[i].most > plan[i] && wait_s(i) <= bridge_wait_share * planned_s;
+        if (helps && (!best || rank(i) < rank(*best))) best = i;
+    }
+    return best;
+}
+
+// One replica of the cheapest pool that was never measured, and of those that were tried and had no stock.
+Counts MixStage::probes_of(const Market& market, const Counts& plan) const {
+    Counts probes(plan.size());
+    const auto price = [&](std::size_t i) { return config_[market.pools[i].index].price; };
+    PoolIndex dearest;
+    const auto rank = [&](std::size_t i) { return price(i) ? *price(i) / market.offers[i].pace : static_cast<double>(i); };
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (plan[i] > 0 && market.pools[i].known && (!dearest || rank(i) > rank(*dearest))) dearest = i;
+    }
+    PoolIndex next;
+    std::size_t waiting = 0;
+    for (std::size_t i = 0; dearest && i < plan.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        if (pool.known || pool.most <= 0) continue;
+        const double size = ratio(market.offers[i].takes[gpu_resource], market.offers[*dearest].takes[gpu_resource], 1.0);
+        if (rank(i) >= rank(*dearest) * (price(i) ? probe_price_factor * std::max(1.0, size) : 1.0)) continue;
+        if (pool.is_short || pool.desired > 0) probes[i] = !pool.is_short || waiting++ < max_asked_pools ? 1 : 0;
+        if (pool.is_short) continue;
+        if (!next || std::pair{pool.desired <= 0, rank(i)} < std::pair{market.pools[*next].desired <= 0, rank(*next)}) next = i;
+    }
+    if (next) probes[*next] = 1;
+    return probes;
+}
+
+MixProposal MixStage::propose(const Market& market, const MixDemand& demand, const MixRoom& room) const {
+    const Offers offers = market.offers;
+    MixProposal p;
+    Wanted wanted = wanted_of(demand);
+    const Mixture open = cheapest_mixture(offers, wanted, room.limit);
+    p.plan = open.counts;
+    if (debt_s_ > 0.0 && wanted.capacity > 0.0 && std::ranges::any_of(offers, [](const Offer& o) { return o.at_risk > 0.0; })) {
+        Wanted safe = wanted;
+        safe.after_loss = std::min(covered_load_, wanted.capacity);
+        const Mixture covered = cheapest_mixture(offers, safe, room.limit);
+        p.covers_losses = worth_covering(market, safe, open, covered);
+        if (p.covers_losses) p.plan = covered.counts;
+        if (p.covers_losses) wanted = safe;
+    }
+    auto [asks, with_stock] = asks_of(market, wanted, room.limit, p.plan);
+    const Counts kept = kept_ready(market, p.plan, wanted);
+    const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0 ? probes_of(market, p.plan) : Counts(offers.size());
+
+    Placement placement{market, room};
+    Counts& target = placement.counts;
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        const std::int64_t least = std::min(pool.most, config_[pool.index].min_replicas - pool.stuck);
+        placement.grant(i, std::clamp<std::int64_t>(least, 0, pool.desired));
+        asks[i] = std::max(asks[i], least);
+    }
+    for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
+    placement.raise(kept);
+    const Counts staying = target;
+    placement.raise(p.plan);
+    const double serving = capacity_of(offers, kept);
+    const PoolIndex bridge = serving < demand.present - replica_rounding ? bridge_of(market, p.plan) : std::nullopt;
+    if (bridge) {
+        const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
+        const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
+        placement.raise(*bridge, std::min(offers[*bridge].most, std::max(count, market.pools[*bridge].desired)));
+    }
+    const Counts bridged = target;
+    if (target == staying) make_way(market, p.plan, wanted.capacity, target);
+    const bool made_way = target != bridged;
+    if (!made_way) placement.raise(asks);
+    Counts asked = p.plan;
+    for (std::size_t i = 0; i < offers.size(); ++i) asked[i] = std::max(asked[i], std::min(asks[i], target[i]));
+    p.capacity = std::max(capacity_of(offers, p.plan), capacity_of(offers, asked));
+    p.lacks_stock = open.missing > 0.0 && asked != p.plan;
+    if (!made_way) placement.raise(probes);
+
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        const auto reason = [&] {
+            if (pool.is_short && target[i] > pool.ready) return PoolReason::unavailable;
+            if (target[i] < std::max({p.plan[i], asks[i], probes[i]})) return PoolReason::budget;
+            if (probes[i] > p.plan[i] && target[i] == probes[i]) return PoolReason::probe;
+            if (target[i] > p.plan[i]) return bridge == i || bridge_of(market, p.plan) == i ? PoolReason::bridge : PoolReason::leaving;
+            if (pool.too_slow) return PoolReason::too_slow;
+            if (p.plan[i] > with_stock[i]) return PoolReason::fallback;
+            if (p.plan[i] != open.counts[i]) return p.plan[i] > open.counts[i] ? PoolReason::loss_cover : PoolReason::loss_limit;
+            if (p.plan[i] >= pool.most) return PoolReason::maximum;
+            if (open.missing > 0.0 && !pool.is_short) return PoolReason::budget;
+            if (p.plan[i] == 0) return PoolReason::not_needed;
+            return p.plan[i] == offers[i].least ? PoolReason::minimum : PoolReason::cheapest;
+        };
+        p.reasons.push_back(reason());
+    }
+    // A scheduler may remove any replica, so each count comes on top of the stuck ones.
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        const std::int64_t most = config_[market.pools[i].index].max_replicas.value_or(INT64_MAX);
+        target[i] = std::min(most, target[i] > 0 ? target[i] + market.pools[i].stuck : 0);
+    }
+    p.target = std::move(target);
+    return p;
+}
+
+}  // namespace dynaplan::plan::pipeline

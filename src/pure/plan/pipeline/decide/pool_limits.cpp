@@ -1,0 +1,107 @@
+#include "plan/pipeline/decide/pool_limits.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double over_share_factor = 1.15;  // chance moves a role's share of a short budget by less
+
+// What a role's replicas use: those that are ordered, and those that have yet to stop.
+Amounts held_by(const Market& market, const Counts* target) {
+    Counts counts(market.pools.size());
+    for (std::size_t i = 0; i < counts.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        counts[i] = std::max(pool.ready + pool.stuck, target != nullptr ? (*target)[i] : pool.desired + pool.stuck);
+    }
+    return amounts_of(market.offers, counts);
+}
+
+// The most of a budget that a role may order. A short one is divided in proportion to the claims.
+double share_of(double budget, double claim, double other_claim, double held, double least, double other_least) {
+    if (claim + other_claim <= budget) return budget - other_claim;
+    const double share = budget * ratio(claim, claim + other_claim);
+    return std::max(least, std::min(std::max(share, std::min(held, over_share_factor * share)), budget - other_least));
+}
+
+bool fits(const Amounts& used, const Amounts& room) {
+    return std::ranges::equal(used, room, std::less_equal{});
+}
+
+struct Claim {
+    Amounts planned{};
+    Amounts least{};
+    Amounts held{};
+};
+
+MixRoom room_of(const Amounts& budget, const Claim& own, const Claim& other, const Amounts& bounds) {
+    MixRoom room{bounds, bounds};
+    for (const Resource r : {gpu_resource, watt_resource}) {
+        if (!std::isfinite(budget[r])) continue;
+        room.limit[r] = share_of(budget[r], own.planned[r], other.planned[r], own.held[r], own.least[r], other.least[r]);
+        room.free[r] = budget[r] - other.held[r];
+    }
+    return room;
+}
+
+Amounts bounds_of(Role role, const PlannerConfig& config) {
+    const std::optional<Replicas> most = config.maximum(role);
+    return {HUGE_VAL, HUGE_VAL, most ? static_cast<double>(most->count()) : HUGE_VAL};
+}
+
+Reason limit_reason(const Market& market, const MixProposal& unlimited, const MixProposal& limited, const MixRoom& room) {
+    if (limited.capacity >= unlimited.capacity) return Reason::maximum_applied;
+    const bool by_power = amounts_of(market.offers, unlimited.plan)[watt_resource] > room.limit[watt_resource];
+    return by_power ? Reason::power_budget_clamped : Reason::budget_capped;
+}
+
+}  // namespace
+
+PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& config) {
+    Amounts budget{HUGE_VAL, HUGE_VAL, HUGE_VAL};
+    if (config.max_gpu_budget >= 0) budget[gpu_resource] = static_cast<double>(config.max_gpu_budget);
+    if (config.enable_power_awareness && config.total_gpu_power_limit)
+        budget[watt_resource] = static_cast<double>(*config.total_gpu_power_limit);
+    PerRole<PooledResult> out;
+    PerRole<Claim> claims;
+    for (const Role role : roles_in(config.mode)) {
+        PooledRole& r = in[role];
+        const Offers offers = r.market->offers;
+        const Amounts bounds = bounds_of(role, config);
+        // The last role makes up the lower GPU bound.
+        if (role == roles_in(config.mode).back())
+            r.demand.least[gpu_resource] = static_cast<double>(config.min_gpu_budget) - claims.prefill.planned[gpu_resource];
+        const MixProposal& unlimited = out[role].proposal = r.mix->propose(*r.market, r.demand, {bounds, bounds});
+        out[role].gpus_without_budget = amounts_of(offers, unlimited.target)[gpu_resource];
+        Claim& claim = claims[role];
+        claim.held = held_by(*r.market, nullptr);
+        claim.planned = r.market->closed ? claim.held : amounts_of(offers, unlimited.plan);
+        for (const Resource k : {gpu_resource, watt_resource}) {
+            double smallest = HUGE_VAL;
+            for (const Offer& offer : offers) {
+                if (offer.most > 0) smallest = std::min(smallest, offer.takes[k]);
+                claim.least[k] += offer.takes[k] * static_cast<double>(offer.least);
+            }
+            const double replicas = std::max(r.demand.least[replica_resource], r.demand.wanted > Replicas{0} ? 1.0 : 0.0);
+            if (std::isfinite(smallest)) claim.least[k] = std::max(claim.least[k], replicas * smallest);
+            budget[k] -= r.foreign[k];
+        }
+    }
+    for (const Role role : roles_in(config.mode)) {
+        const PooledRole& r = in[role];
+        PooledResult& result = out[role];
+        const Claim& other = claims[role == Role::prefill ? Role::decode : Role::prefill];
+        const MixRoom room = room_of(budget, claims[role], other, bounds_of(role, config));
+        const MixProposal unlimited = result.proposal;
+        if (!fits(amounts_of(r.market->offers, unlimited.target), room.limit) || !fits(held_by(*r.market, &unlimited.target), room.free))
+            result.proposal = r.mix->propose(*r.market, r.demand, room);
+        if (result.proposal.capacity < static_cast<double>(r.demand.wanted.count()) - replica_rounding)
+            result.limited_by = limit_reason(*r.market, unlimited, result.proposal, room);
+        if (!r.market->closed) claims[role].held = held_by(*r.market, &result.proposal.target);
+    }
+    return out;
+}
+
+}  // namespace dynaplan::plan::pipeline

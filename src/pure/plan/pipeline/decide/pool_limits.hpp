@@ -1,0 +1,24 @@
+// The stage limit for pools: divides the GPU and power budgets between the roles, and bounds each role's list.
+#pragma once
+
+#include "plan/pipeline/decide/mix.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct PooledRole {
+    const MixStage* mix = nullptr;  // null: the mode does not have the role
+    const Market* market = nullptr;
+    MixDemand demand;
+    Amounts foreign{};  // used by workers that belong to no pool
+};
+
+struct PooledResult {
+    MixProposal proposal;
+    std::optional<Reason> limited_by;  // the role gets less capacity than it wants
+    double gpus_without_budget = 0.0;
+};
+
+// A role whose market is closed keeps its counts.
+[[nodiscard]] PerRole<PooledResult> limit_pools(PerRole<PooledRole>, const PlannerConfig&);
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,83 @@
+#include "wire/step/pool_text.hpp"
+
+#include "core/plural.hpp"
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+std::string pool_line(const PoolResult& pool) {
+    std::string out = "Pool " + pool.name + ": " + pluralized(pool.replicas.count(), "replica");
+    if (pool.ready != pool.replicas) out += " (" + std::to_string(pool.ready.count()) + " ready)";
+    out += ", because " + std::string{pool_cause(pool)} + " (" + std::string{to_string(pool.reason)} + ").";
+    if (pool.replica_rps) {
+        out += " A replica carries " + brief(*pool.replica_rps) + " requests/s";
+        if (pool.price_per_million_tokens) out += ", at " + brief(*pool.price_per_million_tokens) + " for a million tokens";
+        out += ".";
+    } else if (pool.reason != PoolReason::too_slow) {
+        out += " Its speed is not measured yet.";
+    }
+    if (pool.startup) out += " It starts in " + brief(pool.startup->count()) + " s.";
+    constexpr double least_losses_per_day = 0.05;
+    if (pool.losses_per_day >= least_losses_per_day)
+        out += " It loses replicas " + brief(*pool.losses_per_day) + " times a day.";
+    return out;
+}
+
+}  // namespace
+
+std::string_view pool_cause(const PoolResult& pool) {
+    switch (pool.reason) {
+        case PoolReason::cheapest: return pool.price ? "that is the cheapest mix" : "no earlier pool has room";
+        case PoolReason::not_needed: return "other pools carry the load";
+        case PoolReason::fallback: return "it stands in for replicas that have not come";
+        case PoolReason::unavailable: return "it is wanted, and is asked until its replicas come";
+        case PoolReason::leaving: return "they stay until their replacements are ready";
+        case PoolReason::bridge: return "it starts sooner than the replicas that will carry the load";
+        case PoolReason::loss_cover: return "it covers the next loss of another pool";
+        case PoolReason::loss_limit: return "the error budget allows no more load in a pool that loses replicas";
+        case PoolReason::probe: return "its speed and start-up time are being measured";
+        case PoolReason::minimum: return "that is its minimum";
+        case PoolReason::maximum: return "that is its maximum";
+        case PoolReason::budget: return "a budget or the role's maximum allows no more";
+        case PoolReason::too_slow: return "even an idle replica misses a latency target";
+    }
+    return "";
+}
+
+std::vector<std::string> pool_lines(const Stages& s) {
+    if (s.pools.empty()) return {};
+    double price = 0.0;
+    for (const PoolResult& pool : s.pools) {
+        const Replicas paid = std::max(Replicas{0}, pool.replicas - pool.unavailable);
+        price += pool.price.value_or(0.0) * static_cast<double>(paid.count());
+    }
+    std::string mix = "Mix: " + pluralized(s.limit.replicas.count(), "replica") + " in all";
+    if (s.pools.front().price) mix += ", for " + brief(price) + " an hour";
+    mix += s.reference_pool.empty() ? "." : ". The stages above count replicas of pool " + s.reference_pool + ".";
+    std::vector<std::string> lines{mix};
+    for (const PoolResult& pool : s.pools) lines.push_back(pool_line(pool));
+    return lines;
+}
+
+std::string pool_detail(const Stages& s) {
+    std::string out;
+    for (const PoolResult& pool : s.pools) {
+        if (pool.replicas != pool.ready) out += (out.empty() ? "" : ", ") + pool.name + " " + std::string{to_string(pool.reason)};
+    }
+    return out.empty() ? "replicas that had not started are cancelled" : out;
+}
+
+std::vector<std::string> pool_findings(const Stages& s) {
+    std::vector<std::string> findings;
+    if (s.without_pool > Replicas{0})
+        findings.push_back("Workers without a pool: " + std::to_string(s.without_pool.count()) +
+                           ". They are not scaled, and their GPUs count against the budget.");
+    if (s.in_two_pools > Replicas{0})
+        findings.push_back("Workers that two pools claim: " + std::to_string(s.in_two_pools.count()) +
+                           ". Each counts in the first; give the pools separate targets.");
+    return findings;
+}
+
+}  // namespace dynaplan::wire
