@@ -32,6 +32,7 @@ struct TestPool {
 class PooledFleet {
 public:
     static constexpr int step_s = 5;
+    static constexpr int timeout_s = 1800;   // of a decision
     static constexpr double fixed_s = 0.01;  // of a pass
     static constexpr double per_request_s = 5e-4;
     static constexpr double per_token_s = 5e-5;
@@ -41,9 +42,12 @@ public:
     static constexpr double work_s = osl * per_request_s + isl * per_token_s;
 
     // Requests per second of one replica at the ITL target.
-    static double replica_rps(double slowdown) { return (1.0 - slowdown * fixed_s / itl_s) / (slowdown * work_s); }
+    static double replica_rps(double slowdown) {
+        return (1.0 - slowdown * fixed_s / itl_s) / (slowdown * work_s);
+    }
 
-    static PlannerConfig config_of(const std::vector<TestPool>& pools, const std::vector<NamedValue>& settings = {}) {
+    static PlannerConfig config_of(const std::vector<TestPool>& pools,
+                                   const std::vector<NamedValue>& settings = {}) {
         PlannerConfig config;
         config.mode = Mode::agg;
         config.ttft = Millis{1000.0};
@@ -77,8 +81,12 @@ public:
         for (int left = seconds; left > 0; left -= step_s) {
             t += step_s;
             for (TestPool& pool : pools) reconcile(pool);
-            const bool arrived = std::ranges::all_of(pools, [](const TestPool& p) { return std::ssize(p.ready) >= p.desired; });
-            if (open_ && (arrived || !acknowledges_when_ready)) feed(DecisionOutcome{*std::exchange(open_, std::nullopt), OutcomeKind::acknowledged});
+            const bool arrived = std::ranges::all_of(
+                pools, [](const TestPool& p) { return std::ssize(p.ready) >= p.desired; });
+            if (open_ && (arrived || !acknowledges_when_ready))
+                feed(DecisionOutcome{*std::exchange(open_, std::nullopt), OutcomeKind::acknowledged});
+            if (open_ && t >= opened_at_ + timeout_s)
+                feed(DecisionOutcome{*std::exchange(open_, std::nullopt), OutcomeKind::timed_out});
             met += serve() ? 1 : 0;
             feed(TickDue{});
             most_gpus = std::max(most_gpus, gpus());
@@ -92,10 +100,14 @@ public:
     [[nodiscard]] std::int64_t ready(std::size_t pool) const { return std::ssize(pools[pool].ready); }
     [[nodiscard]] std::int64_t gpus() const {
         std::int64_t sum = 0;
-        for (const TestPool& pool : pools) sum += std::max<std::int64_t>(pool.desired, std::ssize(pool.ready)) * pool.config.gpus.value_or(1);
+        for (const TestPool& pool : pools)
+            sum +=
+                std::max<std::int64_t>(pool.desired, std::ssize(pool.ready)) * pool.config.gpus.value_or(1);
         return sum;
     }
-    [[nodiscard]] bool decided(Reason reason) const { return std::ranges::count(decisions, reason, &ScaleTo::reason) > 0; }
+    [[nodiscard]] bool decided(Reason reason) const {
+        return std::ranges::count(decisions, reason, &ScaleTo::reason) > 0;
+    }
 
     std::vector<TestPool> pools;
     Planner planner;
@@ -122,6 +134,7 @@ private:
         CHECK(scale.decode == sum);
         CHECK((!open_ || scale.cancels));
         open_ = scale.proposal;
+        opened_at_ = t;
         feed(DecisionPublished{scale.proposal, scale.proposal});
     }
 
@@ -135,11 +148,21 @@ private:
     void reconcile(TestPool& pool) {
         for (; !pool.starting.empty() && pool.starting.front() <= t; pool.starting.pop_front()) join(pool);
         const int placed = std::min(pool.desired, pool.stock);
-        while (std::ssize(pool.ready) + std::ssize(pool.starting) < placed) pool.starting.push_back(t + pool.startup_s);
-        while (std::ssize(pool.ready) + std::ssize(pool.starting) > placed && !pool.starting.empty()) pool.starting.pop_back();
-        for (; std::ssize(pool.ready) > placed; pool.ready.pop_back()) feed(EngineLeft{Role::decode, {pool.ready.back(), 0}});
+        while (std::ssize(pool.ready) + std::ssize(pool.starting) < placed)
+            pool.starting.push_back(t + pool.startup_s);
+        while (std::ssize(pool.ready) + std::ssize(pool.starting) > placed && !pool.starting.empty())
+            pool.starting.pop_back();
+        for (; std::ssize(pool.ready) > placed; pool.ready.pop_back())
+            feed(EngineLeft{Role::decode, {pool.ready.back(), 0}});
         const Replicas unschedulable{pool.tells_unschedulable ? pool.desired - placed : 0};
-        feed(InventoryRead{Role::decode, Replicas{std::ssize(pool.ready)}, Replicas{pool.desired}, false, {}, watts, pool.config.name, unschedulable});
+        feed(InventoryRead{Role::decode,
+                           Replicas{std::ssize(pool.ready)},
+                           Replicas{pool.desired},
+                           false,
+                           {},
+                           watts,
+                           pool.config.name,
+                           unschedulable});
     }
 
     // The router keeps the requests in flight equal, or takes turns. Requests that do not fit are dropped.
@@ -148,12 +171,14 @@ private:
         const auto pace = [this](const TestPool& pool) { return round_robin ? 1.0 : 1.0 / pool.slowdown; };
         double paces = 0.0;
         for (const TestPool& pool : pools) paces += pace(pool) * static_cast<double>(pool.ready.size());
-        const double arriving = load * replica_rps(1.0) * (1.0 + 0.04 * std::sin(0.7 * t) + 0.03 * std::sin(0.13 * t));
+        const double arriving =
+            load * replica_rps(1.0) * (1.0 + 0.04 * std::sin(0.7 * t) + 0.03 * std::sin(0.13 * t));
         feed(UnservedObserved{Seconds{step_s}, {}, paces > 0.0 ? 0.0 : arriving * step_s, {}, true});
         bool met = paces > 0.0 || load <= 0.0;
         for (const TestPool& pool : pools) {
             if (pool.ready.empty()) continue;
-            const double rps = std::min(arriving * pace(pool) / paces, busiest_share / (pool.slowdown * work_s));
+            const double rps =
+                std::min(arriving * pace(pool) / paces, busiest_share / (pool.slowdown * work_s));
             const double pass_s = pool.slowdown * fixed_s / (1.0 - pool.slowdown * rps * work_s);
             met = met && pass_s <= itl_s;
             for (const std::string& worker : pool.ready) report(worker, rps, pass_s);
@@ -180,6 +205,7 @@ private:
     }
 
     int workers_ = 0;
+    int opened_at_ = 0;
     std::optional<DecisionId> open_;
 };
 

@@ -13,22 +13,25 @@ constexpr double useless_pace = 0.01;        // of a pool that is too slow
 constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
 constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
 constexpr double max_discount_share = 0.5;
-constexpr double preference_factor = 4.0;  // between neighbours in a list without prices; outweighs any discount
-constexpr double last_resort_factor = 1e3;  // times the highest price
-constexpr double ready_rounding = 0.25;     // of a replica, for a count that no order has rounded
+constexpr double preference_factor =
+    4.0;  // between neighbours in a list without prices; outweighs any discount
+constexpr double last_resort_factor = 1e3;   // times the highest price
+constexpr double ready_rounding = 0.25;      // of a replica, for a count that no order has rounded
 constexpr double planned_miss_share = 0.85;  // of the error budget; the rest is for the loss that comes last
 constexpr double credit_s = 21600.0;         // the error budget of this time can be saved up,
 constexpr double max_debt_s = 86400.0;       // and that of this time can be owed
 constexpr double need_memory_s = 1800.0;     // a move follows the peaks of the load, and not each dip
-constexpr double covered_load_factor = 1.1;  // a smaller change of the load does not change the cover
 constexpr double warm_startup_share = 0.5;   // of the usual start-up time
 constexpr double warm_room_share = 0.25;     // of the role; a smaller reserve covers no jump
 
-double snapped(double factor) { return factor < same_speed_factor && factor > 1.0 / same_speed_factor ? 1.0 : factor; }
+double snapped(double factor) {
+    return factor < same_speed_factor && factor > 1.0 / same_speed_factor ? 1.0 : factor;
+}
 
 Replicas counted(Offers offers, const Counts& counts, double rounding) {
     const double capacity = capacity_of(offers, counts);
-    return Replicas{capacity > 0.0 ? static_cast<std::int64_t>(std::clamp(capacity + rounding, 1.0, most_replicas)) : 0};
+    return Replicas{
+        capacity > 0.0 ? static_cast<std::int64_t>(std::clamp(capacity + rounding, 1.0, most_replicas)) : 0};
 }
 
 template <class Count>
@@ -55,7 +58,8 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
         if (config_[i].role != role_) continue;
         PoolSpeed& speed = speeds.all()[i];
         if (speed.reporting > 0)
-            speed.ranks = ratio(static_cast<double>(speed.reporting), static_cast<double>(in.pools[i].workers.count()), 1.0);
+            speed.ranks = ratio(static_cast<double>(speed.reporting),
+                                static_cast<double>(in.pools[i].workers.count()), 1.0);
         records_[i].observe(in.pools[i], Replicas{speed.stuck}, speed.known(), elapsed_, in.now);
     }
     Market market = market_of(in, speeds, gpus, config);
@@ -81,7 +85,8 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
     const PoolIndex reference = speeds.reference();
     const PoolSpeed* unit = reference && all[*reference].request_load > 0.0 ? &all[*reference] : nullptr;
     // If no pool can meet the targets, the role does what it can with any of them.
-    const bool any_usable = std::ranges::any_of(all, [](const PoolSpeed& s) { return s.known() && !s.too_slow; });
+    const bool any_usable =
+        std::ranges::any_of(all, [](const PoolSpeed& s) { return s.known() && !s.too_slow; });
     const bool power = config.enable_power_awareness && config.total_gpu_power_limit;
     Market market;
     market.pools.reserve(config_.size());
@@ -94,10 +99,13 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         Offer& offer = market.offers.emplace_back();
         pool.index = i;
         if (speed.stuck > 0)
-            pool.stuck = std::min(std::min(facts.ready, facts.desired).count(), static_cast<std::int64_t>(std::llround(ratio(static_cast<double>(speed.stuck), speed.ranks))));
+            pool.stuck = std::min(std::min(facts.ready, facts.desired).count(),
+                                  static_cast<std::int64_t>(
+                                      std::llround(ratio(static_cast<double>(speed.stuck), speed.ranks))));
         pool.ready = facts.ready.count() - pool.stuck;
         pool.desired = facts.desired.count() - pool.stuck;
-        pool.most = std::max<std::int64_t>(0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
+        pool.most = std::max<std::int64_t>(
+            0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
         // A rolling update draws power that the counts do not show.
         if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
         pool.is_short = records_[i].is_short();
@@ -141,7 +149,8 @@ void MixStage::set_prices(Market& market) const {
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         const PoolView& pool = market.pools[i];
         Offer& offer = market.offers[i];
-        offer.kept_price = offer.price * (1.0 - std::min(max_discount_share, least_saving_share + pool.startup_s / payback_s));
+        offer.kept_price = offer.price * (1.0 - std::min(max_discount_share,
+                                                         least_saving_share + pool.startup_s / payback_s));
         // Nothing moves on a speed that is not measured yet.
         if (measuring || !any_known) offer.price += last_resort;
         if (!pool.known && any_known) offer.price += last_resort;
@@ -150,13 +159,17 @@ void MixStage::set_prices(Market& market) const {
 
 void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInput& in) {
     // Somebody else has set the counts, or the last decision was not applied.
-    const auto foreign = [&](const PoolView& pool) { return records_[pool.index].ordered != pool.desired + pool.stuck; };
+    const auto foreign = [&](const PoolView& pool) {
+        return records_[pool.index].ordered != pool.desired + pool.stuck;
+    };
     if (!granted_ || std::ranges::any_of(market.pools, foreign)) {
-        const Counts coming = counts_of(market, [](const PoolView& pool) { return pool.is_short ? pool.serving() : pool.desired; });
+        const Counts coming = counts_of(
+            market, [](const PoolView& pool) { return pool.is_short ? pool.serving() : pool.desired; });
         const Counts asked = counts_of(market, [](const PoolView& pool) { return pool.desired; });
         // An order for a pool without stock still stands for a need.
-        granted_ = std::max(counted(market.offers, coming, ready_rounding),
-                            std::min(granted_.value_or(Replicas{INT64_MAX}), counted(market.offers, asked, ready_rounding)));
+        granted_ = std::max(
+            counted(market.offers, coming, ready_rounding),
+            std::min(granted_.value_or(Replicas{INT64_MAX}), counted(market.offers, asked, ready_rounding)));
         for (std::size_t i = 0; i < market.pools.size(); ++i) {
             records_[market.pools[i].index].planned = coming[i];
             records_[market.pools[i].index].ordered = market.pools[i].desired + market.pools[i].stuck;
@@ -173,9 +186,10 @@ void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInpu
     }
     market.keeps_all = r.shrink_blocked.has_value();
     // A scheduler that acknowledges only what is ready would never let a fallback through.
-    market.supersedes = r.closed == Reason::decision_pending && std::ranges::any_of(in.pools, [](const PoolFacts& facts) {
-                            return facts.lost + facts.overdue > Replicas{0};
-                        });
+    market.supersedes =
+        r.closed == Reason::decision_pending && std::ranges::any_of(in.pools, [](const PoolFacts& facts) {
+            return facts.lost + facts.overdue > Replicas{0};
+        });
     if (r.frozen && !market.supersedes) return;
     r.frozen = false;
     r.closed = tick.ready < *granted_ ? std::optional{Reason::scaling_in_progress} : std::nullopt;
@@ -194,9 +208,11 @@ void MixStage::set_startup(RoleTick& tick, const Market& market) const {
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         const PoolView& pool = market.pools[i];
         const PoolRecord& record = records_[pool.index];
-        if (pool.startup_s > warm_startup_share * usual || pool.is_short || record.runs_out() || !pool.known) continue;
+        if (pool.startup_s > warm_startup_share * usual || pool.is_short || record.runs_out() || !pool.known)
+            continue;
         quickest = std::min(quickest, pool.startup_s);
-        room += market.offers[i].pace * static_cast<double>(std::max<std::int64_t>(0, pool.most - record.planned));
+        room += market.offers[i].pace *
+                static_cast<double>(std::max<std::int64_t>(0, pool.most - record.planned));
     }
     const bool warm = room >= warm_room_share * static_cast<double>(tick.counted_replicas.count());
     tick.startup = Seconds{warm ? quickest : usual};
@@ -211,8 +227,9 @@ void MixStage::spend(double misses, double allowed) {
 
 void MixStage::follow(const MixDemand& demand) {
     recent_need_ = std::max(demand.forecast, recent_need_ * std::exp(-elapsed_ / need_memory_s));
-    const bool differs = demand.load > covered_load_factor * covered_load_ || covered_load_factor * demand.load < covered_load_;
-    if (demand.load > 0.0 && (differs || demand.wanted != granted_)) covered_load_ = demand.load;
+    // The cover follows the highest load since the count last changed, so that noise does not move replicas.
+    if (demand.load > 0.0 && demand.wanted != granted_) covered_load_ = 0.0;
+    covered_load_ = std::max(covered_load_, demand.load);
 }
 
 Wanted MixStage::wanted_of(const MixDemand& demand) const {
@@ -232,7 +249,8 @@ Replicas MixStage::commit(const Market& market, const MixDemand& demand, const M
     granted_ = demand.wanted;
     if (proposal.capacity < wanted_of(demand).unrounded - replica_rounding || proposal.capacity <= 0.0) {
         const auto whole = static_cast<std::int64_t>(proposal.capacity + replica_rounding);
-        granted_ = std::min(demand.wanted, Replicas{proposal.capacity > 0.0 ? std::max<std::int64_t>(1, whole) : 0});
+        granted_ =
+            std::min(demand.wanted, Replicas{proposal.capacity > 0.0 ? std::max<std::int64_t>(1, whole) : 0});
     }
     return *granted_;
 }
@@ -241,7 +259,8 @@ Replicas MixStage::commit(const Market& market, const MixDemand& demand, const M
 PoolIndex MixStage::next_reference(const Market& market, const Counts& plan, PoolIndex present) {
     const auto rank = [&](std::size_t i) {
         const PoolView& pool = market.pools[i];
-        return std::tuple{pool.too_slow, !pool.known, market.offers[i].level, pool.index != present, -plan[i]};
+        return std::tuple{pool.too_slow, !pool.known, market.offers[i].level, pool.index != present,
+                          -plan[i]};
     };
     PoolIndex best;
     for (std::size_t i = 0; i < plan.size(); ++i) {
@@ -256,7 +275,8 @@ PoolIndex MixStage::next_reference(const Market& market, const Counts& plan, Poo
 void MixStage::change_unit(double capacity) {
     if (capacity == 1.0) return;
     const double need = wanted_of({*granted_}).unrounded / capacity;
-    granted_ = Replicas{static_cast<std::int64_t>(std::clamp(std::ceil(need - replica_rounding), need > 0.0 ? 1.0 : 0.0, most_replicas))};
+    granted_ = Replicas{static_cast<std::int64_t>(
+        std::clamp(std::ceil(need - replica_rounding), need > 0.0 ? 1.0 : 0.0, most_replicas))};
     recent_need_ /= capacity;
     covered_load_ /= capacity;
 }

@@ -9,18 +9,19 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr std::size_t max_asked_pools = 8;   // without stock; each costs a search
-constexpr double probe_price_factor = 3.0;   // a pool that was never seen may be this much faster for each GPU
-constexpr double bridge_wait_share = 0.5;    // a bridge must come this much earlier than the mixture
-constexpr double stock_out_startups = 2.0;   // the time that it takes to find out that a pool has run out
-constexpr double cover_debt_factor = 80.0;   // one loss beyond the budget keeps a dear cover for about an hour
-constexpr double cover_keep_factor = 1.5;    // so that the cover is not bought and dropped in turn
+constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a search
+constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
+constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
+constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
+constexpr double cover_debt_factor = 80.0;  // one loss beyond the budget keeps a dear cover for about an hour
+constexpr double cover_keep_factor = 1.5;   // so that the cover is not bought and dropped in turn
 constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
 
 // Grants replicas in the order in which they are asked for, while they fit.
 class Placement {
 public:
-    Placement(const Market& market, const MixRoom& room) : counts(market.pools.size()), market_{market}, room_{room} {
+    Placement(const Market& market, const MixRoom& room)
+        : counts(market.pools.size()), market_{market}, room_{room} {
         for (std::size_t i = 0; i < counts.size(); ++i) {
             use(room_.limit, i, market.pools[i].stuck);
             use(room_.free, i, market.pools[i].ready + market.pools[i].stuck);
@@ -45,7 +46,8 @@ public:
 
 private:
     void use(Amounts& room, std::size_t i, std::int64_t count) const {
-        for (std::size_t r = 0; r < resource_count; ++r) room[r] -= market_.offers[i].takes[r] * static_cast<double>(count);
+        for (std::size_t r = 0; r < resource_count; ++r)
+            room[r] -= market_.offers[i].takes[r] * static_cast<double>(count);
     }
     const Market& market_;
     MixRoom room_;
@@ -57,16 +59,22 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
     Counts kept(plan.size());
     std::vector<std::size_t> leaving;
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        kept[i] = std::min(market.pools[i].serving(), market.pools[i].too_slow ? INT64_MAX : market.pools[i].most);
+        kept[i] =
+            std::min(market.pools[i].serving(), market.pools[i].too_slow ? INT64_MAX : market.pools[i].most);
         if (kept[i] > plan[i]) leaving.push_back(i);
     }
     if (leaving.empty() || market.keeps_all) return kept;
-    std::ranges::stable_sort(leaving, std::greater{}, [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
-    const double need = std::min({wanted.capacity - replica_rounding, capacity_of(offers, plan), capacity_of(offers, kept)});
-    const double fewest = std::min(wanted.least[replica_resource], amounts_of(offers, kept)[replica_resource]);
+    std::ranges::stable_sort(leaving, std::greater{},
+                             [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
+    const double need =
+        std::min({wanted.unrounded - replica_rounding, capacity_of(offers, plan), capacity_of(offers, kept)});
+    const double fewest =
+        std::min(wanted.least[replica_resource], amounts_of(offers, kept)[replica_resource]);
     for (const std::size_t i : leaving) {
         const std::int64_t all = std::exchange(kept[i], plan[i]);
-        const auto suffices = [&] { return capacity_of(offers, kept) >= need && amounts_of(offers, kept)[replica_resource] >= fewest; };
+        const auto suffices = [&] {
+            return capacity_of(offers, kept) >= need && amounts_of(offers, kept)[replica_resource] >= fewest;
+        };
         if (suffices()) continue;
         // The capacity rises with each replica after the first.
         std::int64_t too_few = plan[i];
@@ -93,7 +101,8 @@ void make_way(const Market& market, const Counts& plan, double wanted, Counts& t
 }
 
 // What each pool without stock would get if it alone had stock again, and what all would get if all had.
-std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, const Amounts& room, const Counts& plan) {
+std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, const Amounts& room,
+                                  const Counts& plan) {
     std::vector<std::size_t> asked;
     for (std::size_t i = 0; i < plan.size(); ++i) {
         if (market.offers[i].most < market.pools[i].most) asked.push_back(i);
@@ -114,16 +123,18 @@ std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, co
 
 }  // namespace
 
-// The longer a pool has kept its replicas, the less likely a loss is. So a cover is kept for a time that grows
-// with the debt of the error budget, and that is shorter the more it costs.
-bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open, const Mixture& covered) const {
+// The longer a pool has kept its replicas, the less likely a loss is. So a cover is kept for a time that
+// grows with the debt of the error budget, and that is shorter the more it costs.
+bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open,
+                              const Mixture& covered) const {
     double youngest_s = HUGE_VAL;
     double open_price = 0.0;
     double covered_price = 0.0;
     for (std::size_t i = 0; i < open.counts.size(); ++i) {
         const Offer& offer = market.offers[i];
         const std::size_t index = market.pools[i].index;
-        if (offer.at_risk * offer.pace * static_cast<double>(open.counts[i]) > wanted.capacity - wanted.after_loss)
+        if (offer.at_risk * offer.pace * static_cast<double>(open.counts[i]) >
+            wanted.capacity - wanted.after_loss)
             youngest_s = std::min(youngest_s, (*now_ - records_[index].steady_since).count());
         open_price += config_[index].price.value_or(1.0) * static_cast<double>(open.counts[i]);
         covered_price += config_[index].price.value_or(1.0) * static_cast<double>(covered.counts[i]);
@@ -159,7 +170,9 @@ Counts MixStage::probes_of(const Market& market, const Counts& plan) const {
     Counts probes(plan.size());
     const auto price = [&](std::size_t i) { return config_[market.pools[i].index].price; };
     PoolIndex dearest;
-    const auto rank = [&](std::size_t i) { return price(i) ? *price(i) / market.offers[i].pace : static_cast<double>(i); };
+    const auto rank = [&](std::size_t i) {
+        return price(i) ? *price(i) / market.offers[i].pace : static_cast<double>(i);
+    };
     for (std::size_t i = 0; i < plan.size(); ++i) {
         if (plan[i] > 0 && market.pools[i].known && (!dearest || rank(i) > rank(*dearest))) dearest = i;
     }
@@ -168,11 +181,15 @@ Counts MixStage::probes_of(const Market& market, const Counts& plan) const {
     for (std::size_t i = 0; dearest && i < plan.size(); ++i) {
         const PoolView& pool = market.pools[i];
         if (pool.known || pool.most <= 0) continue;
-        const double size = ratio(market.offers[i].takes[gpu_resource], market.offers[*dearest].takes[gpu_resource], 1.0);
+        const double size =
+            ratio(market.offers[i].takes[gpu_resource], market.offers[*dearest].takes[gpu_resource], 1.0);
         if (rank(i) >= rank(*dearest) * (price(i) ? probe_price_factor * std::max(1.0, size) : 1.0)) continue;
-        if (pool.is_short || pool.desired > 0) probes[i] = !pool.is_short || waiting++ < max_asked_pools ? 1 : 0;
+        if (pool.is_short || pool.desired > 0)
+            probes[i] = !pool.is_short || waiting++ < max_asked_pools ? 1 : 0;
         if (pool.is_short) continue;
-        if (!next || std::pair{pool.desired <= 0, rank(i)} < std::pair{market.pools[*next].desired <= 0, rank(*next)}) next = i;
+        if (!next ||
+            std::pair{pool.desired <= 0, rank(i)} < std::pair{market.pools[*next].desired <= 0, rank(*next)})
+            next = i;
     }
     if (next) probes[*next] = 1;
     return probes;
@@ -184,7 +201,8 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     Wanted wanted = wanted_of(demand);
     const Mixture open = cheapest_mixture(offers, wanted, room.limit);
     p.plan = open.counts;
-    if (debt_s_ > 0.0 && wanted.capacity > 0.0 && std::ranges::any_of(offers, [](const Offer& o) { return o.at_risk > 0.0; })) {
+    if (debt_s_ > 0.0 && wanted.capacity > 0.0 &&
+        std::ranges::any_of(offers, [](const Offer& o) { return o.at_risk > 0.0; })) {
         Wanted safe = wanted;
         safe.after_loss = std::min(covered_load_, wanted.capacity);
         const Mixture covered = cheapest_mixture(offers, safe, room.limit);
@@ -194,7 +212,8 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     }
     auto [asks, with_stock] = asks_of(market, wanted, room.limit, p.plan);
     const Counts kept = kept_ready(market, p.plan, wanted);
-    const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0 ? probes_of(market, p.plan) : Counts(offers.size());
+    const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0 ? probes_of(market, p.plan)
+                                                                                 : Counts(offers.size());
 
     Placement placement{market, room};
     Counts& target = placement.counts;
@@ -209,18 +228,21 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     const Counts staying = target;
     placement.raise(p.plan);
     const double serving = capacity_of(offers, kept);
-    const PoolIndex bridge = serving < demand.present - replica_rounding ? bridge_of(market, p.plan) : std::nullopt;
+    const PoolIndex bridge =
+        serving < demand.present - replica_rounding ? bridge_of(market, p.plan) : std::nullopt;
     if (bridge) {
         const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
         const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
-        placement.raise(*bridge, std::min(offers[*bridge].most, std::max(count, market.pools[*bridge].desired)));
+        placement.raise(*bridge,
+                        std::min(offers[*bridge].most, std::max(count, market.pools[*bridge].desired)));
     }
     const Counts bridged = target;
     if (target == staying) make_way(market, p.plan, wanted.capacity, target);
     const bool made_way = target != bridged;
     if (!made_way) placement.raise(asks);
     Counts asked = p.plan;
-    for (std::size_t i = 0; i < offers.size(); ++i) asked[i] = std::max(asked[i], std::min(asks[i], target[i]));
+    for (std::size_t i = 0; i < offers.size(); ++i)
+        asked[i] = std::max(asked[i], std::min(asks[i], target[i]));
     p.capacity = std::max(capacity_of(offers, p.plan), capacity_of(offers, asked));
     p.lacks_stock = open.missing > 0.0 && asked != p.plan;
     if (!made_way) placement.raise(probes);
@@ -231,10 +253,13 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
             if (pool.is_short && target[i] > pool.ready) return PoolReason::unavailable;
             if (target[i] < std::max({p.plan[i], asks[i], probes[i]})) return PoolReason::budget;
             if (probes[i] > p.plan[i] && target[i] == probes[i]) return PoolReason::probe;
-            if (target[i] > p.plan[i]) return bridge == i || bridge_of(market, p.plan) == i ? PoolReason::bridge : PoolReason::leaving;
+            if (target[i] > p.plan[i])
+                return bridge == i || bridge_of(market, p.plan) == i ? PoolReason::bridge
+                                                                     : PoolReason::leaving;
             if (pool.too_slow) return PoolReason::too_slow;
             if (p.plan[i] > with_stock[i]) return PoolReason::fallback;
-            if (p.plan[i] != open.counts[i]) return p.plan[i] > open.counts[i] ? PoolReason::loss_cover : PoolReason::loss_limit;
+            if (p.plan[i] != open.counts[i])
+                return p.plan[i] > open.counts[i] ? PoolReason::loss_cover : PoolReason::loss_limit;
             if (p.plan[i] >= pool.most) return PoolReason::maximum;
             if (open.missing > 0.0 && !pool.is_short) return PoolReason::budget;
             if (p.plan[i] == 0) return PoolReason::not_needed;

@@ -5,7 +5,8 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double millions_per_token_hour = 3600.0 / 1e6;  // millions of tokens in an hour, at 1 token per second
+constexpr double millions_per_token_hour =
+    3600.0 / 1e6;  // millions of tokens in an hour, at 1 token per second
 
 }  // namespace
 
@@ -14,10 +15,12 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
     const Role role = c.tick.role;
     RoleWhy& why = *out.why.role[role];
     Stages& stages = *why.stages;
-    const double tokens = stages.demand.isl.value_or(0.0) + (role == Role::prefill ? 0.0 : stages.demand.osl.value_or(0.0));
+    const double tokens =
+        stages.demand.isl.value_or(0.0) + (role == Role::prefill ? 0.0 : stages.demand.osl.value_or(0.0));
     why.ready = stages.limit.replicas = Replicas{0};
     stages.without_pool = in.without_pool[role];
-    if (const PoolIndex reference = meter.pools().reference()) stages.reference_pool = config.pools[*reference].name;
+    if (const PoolIndex reference = meter.pools().reference())
+        stages.reference_pool = config.pools[*reference].name;
     stages.pools.reserve(c.market.pools.size());
     std::optional<TimePoint> short_since;
     for (std::size_t i = 0; i < c.market.pools.size(); ++i) {
@@ -43,10 +46,12 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
         stages.limit.replicas = stages.limit.replicas + r.replicas;
     }
     out.asked[role] = stages.limit.replicas;
-    if (proposal.lacks_stock && short_since) out.holds.push_back({role, Reason::pools_unavailable, *short_since, std::nullopt});
+    if (proposal.lacks_stock && short_since)
+        out.holds.push_back({role, Reason::pools_unavailable, *short_since, std::nullopt});
 }
 
-void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in, const PlannerConfig& config, TickResult& out) {
+void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in, const PlannerConfig& config,
+                         TickResult& out) {
     const bool resized = std::exchange(out.scale_to, std::nullopt).has_value();
     ScalingTarget sums;
     bool changed = false;
@@ -57,7 +62,8 @@ void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in,
         for (std::size_t i = 0; i < own.pools.size(); ++i) {
             const Replicas desired = in.pools[stages[role].market.pools[i].index].desired;
             changed = changed || own.pools[i].replicas != desired;
-            falls_back = falls_back || (own.pools[i].reason == PoolReason::fallback && own.pools[i].replicas > desired);
+            falls_back = falls_back ||
+                         (own.pools[i].reason == PoolReason::fallback && own.pools[i].replicas > desired);
         }
         out.cancels = out.cancels || stages[role].market.supersedes;
     }
@@ -66,9 +72,10 @@ void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in,
     out.pools.resize(config.pools.size());
     for (const Role role : roles_in(config.mode)) {
         const std::vector<PoolResult>& own = out.why.role[role]->stages->pools;
-        for (std::size_t i = 0; i < own.size(); ++i) out.pools[stages[role].market.pools[i].index] = {own[i].name, own[i].replicas};
+        for (std::size_t i = 0; i < own.size(); ++i)
+            out.pools[stages[role].market.pools[i].index] = {own[i].name, own[i].replicas};
     }
-    if (resized) return;
+    if (resized && (!falls_back || out.reason == Reason::scale_from_zero)) return;
     out.reason = falls_back ? Reason::pool_fallback : Reason::pool_change;
     out.diagnostics.load_decision_reason = out.reason;
 }

@@ -91,7 +91,8 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     e.card = limits_of(report.capabilities, card_);
     for (std::size_t i = 0; !e.working && i < engines_.size(); ++i) {
         const Engine& other = engines_[i];
-        if (other.card == e.card && other.pool == e.pool && other.batch.valid_s() > e.batch.valid_s()) e.batch.inherit(other.batch);
+        if (other.card == e.card && other.pool == e.pool && other.batch.valid_s() > e.batch.valid_s())
+            e.batch.inherit(other.batch);
     }
     e.working = true;
     add_work(e, facts, seconds, seen.typical);
@@ -103,7 +104,8 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     e.batch.observe(facts, queue, limits);
     cost_.averaged = facts.averaged;
     if (totals != nullptr) {
-        (e.pool ? pools_.all()[*e.pool].slots : slots_).observe(facts, queue, {0.0, e.card.sequences, limits.kv_tokens}, cost_);
+        (e.pool ? pools_.all()[*e.pool].slots : slots_)
+            .observe(facts, queue, {0.0, e.card.sequences, limits.kv_tokens}, cost_);
         e.pass_tokens = std::max(e.pass_tokens, totals->pass_tokens);
     }
     const double held = facts.running + queue.prompts + queue.requests;
@@ -118,7 +120,10 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
 
 void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double predicted) {
     const double n = facts.weight;
-    const double busy = n * seconds / (e.slowdown * pools_.slowdown(e.pool));
+    // Until the speed of a pool is known, its work is what the model predicts.
+    const double busy = !pools_.teaches(e.pool) && predicted > 0.0
+                            ? n * predicted
+                            : n * seconds / (e.slowdown * pools_.slowdown(e.pool));
     open_.busy += busy;
     open_.modelled += predicted > 0.0 ? busy : 0.0;
     // Prompt tokens activate experts too.
@@ -229,7 +234,9 @@ void Meter::close_engines(const Work& work) {
         e.slowdown = e.working && distinct ? std::max(e.pace, least_slowdown) : 1.0;
         const double own = std::max(0.0, std::exchange(e.arrivals, 0.0));
         const PoolSpeed* pool = e.pool ? &pools_.all()[*e.pool] : nullptr;
-        if (e.working) e.share += share_gain * (ratio(own, pool != nullptr ? pool->arrivals / pool->working : even) - e.share);
+        if (e.working)
+            e.share +=
+                share_gain * (ratio(own, pool != nullptr ? pool->arrivals / pool->working : even) - e.share);
         e.skewed = (e.hot || e.skewed) && e.share > skewed_share;
         e.sticky = e.skewed && (e.sticky || e.share > sticky_share);
     }
