@@ -252,11 +252,14 @@ void DrainTracker::close(const decision::DecisionRecord& record, TimePoint at) {
     }
 }
 
+bool DrainTracker::has_reached_target(Role role, TimePoint now) const {
+    return Replicas{std::ssize(candidates(role, now))} <= roles_[role].target;
+}
+
 void DrainTracker::expire(Role role, TimePoint now) {
     RoleState& state = roles_[role];
     if (state.entries.empty()) return;
-    const bool reached =
-        state_ != DecisionState::published && Replicas{std::ssize(candidates(role, now))} <= state.target;
+    const bool reached = state_ != DecisionState::published && has_reached_target(role, now);
     state.reached_at = reached ? std::optional{state.reached_at.value_or(now)} : std::nullopt;
     if (state.reached_at && now >= *state.reached_at + retention) {
         // A terminating pod is no longer a replica, but stays listed until it is gone.

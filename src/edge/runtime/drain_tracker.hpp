@@ -67,6 +67,7 @@ private:
     struct RoleState {
         // The ranks that discovery lists for each worker, with the running requests of the last scrape.
         std::map<std::string, std::map<std::int64_t, std::optional<std::int64_t>>> listed;
+        std::map<std::string, std::string> pool_of;  // by worker, as its first engine_joined said
         std::map<std::string, Entry> entries;
         std::optional<Replicas> target;
         std::optional<TimePoint> reached_at;
@@ -78,6 +79,7 @@ private:
     }
     [[nodiscard]] Seconds silent_after() const { return planner_.config().policy.engine_silent; }
     [[nodiscard]] std::vector<Candidate> candidates(Role, TimePoint now) const;
+    [[nodiscard]] bool has_reached_target(Role, TimePoint now) const;
     [[nodiscard]] Entry new_entry(Role, const std::string& worker_id) const;
     [[nodiscard]] bool is_gone(const std::string& worker_id, const Entry&, TimePoint now) const;
     void observe_discovery(const EventBody&, TimePoint now);
@@ -91,6 +93,7 @@ private:
     PerRole<RoleState> roles_;
     bool listing_complete_ = false;
     std::optional<DecisionId> decision_id_;
+    PoolCounts pools_;  // of that decision
     DecisionState state_ = DecisionState::published;
     TimePoint next_expiry_check_{};
 };

@@ -129,6 +129,12 @@ public:
     void archive(Archive& a) {
         bool stale = stale_ || under_way_ != UnderWay::nothing;
         a(known_, highest_, unwritten_, published_at_, refused_since_, restored_, stale, tickets_);
+        // The pools end the state, and only if there are any: a state without them keeps its bytes.
+        bool pools_follow = has_pools();
+        if constexpr (Archive::reading) pools_follow = !a.at_end();
+        if (pools_follow) {
+            for (DecisionRecord& record : known_.records) a(record.pools);
+        }
         if constexpr (Archive::reading) {
             stale_ = stale;
             under_way_ = UnderWay::nothing;
@@ -182,6 +188,7 @@ private:
     void expire(TimePoint now);
     void put_unwritten(Transaction& transaction) const;
     [[nodiscard]] bool differs(const ScaleTo&) const;
+    [[nodiscard]] bool has_pools() const;
     [[nodiscard]] Seconds age_of(const DecisionRecord& record, std::int64_t wall_ms) const;
     void emit_outcome(DecisionId id, DecisionState state);
     DecisionRecord* record_of(DecisionId id);

@@ -63,7 +63,7 @@ std::optional<TimePoint> Coordinator::timeout_at() const {
 // Connectors 1.4, step 1. A role that is not given never asks for a change. After a decision that failed or
 // timed out nobody knows what stands, so the same target may be proposed again (DESIGN 6).
 bool Coordinator::differs(const ScaleTo& scale) const {
-    if (!scale.prefill && !scale.decode) return false;
+    if (!scale.prefill && !scale.decode && scale.pools.empty()) return false;
     const DecisionRecord* newest = current();
     if (newest && (newest->state == DecisionState::failed || newest->state == DecisionState::timed_out)) {
         return true;
@@ -75,8 +75,17 @@ bool Coordinator::differs(const ScaleTo& scale) const {
     if (!open() &&
         (changes(scale.prefill, scale.observed.prefill) || changes(scale.decode, scale.observed.decode)))
         return true;
+    const auto moves = [&](const PoolCount& pool) {
+        return changes(pool.replicas, count_of(scale.observed_pools, pool.name));
+    };
+    if (!open() && std::ranges::any_of(scale.pools, moves)) return true;
+    if (newest ? !std::ranges::is_permutation(scale.pools, newest->pools) : !scale.pools.empty()) return true;
     return (scale.prefill && scale.prefill != known_.prefill) ||
            (scale.decode && scale.decode != known_.decode);
+}
+
+bool Coordinator::has_pools() const {
+    return std::ranges::any_of(known_.records, [](const DecisionRecord& r) { return !r.pools.empty(); });
 }
 
 // Connectors 1.4, steps 1 to 6.
@@ -117,7 +126,8 @@ void Coordinator::consider_publish(Work& work) {
                                    .published_wall_ms = work.wall_ms,
                                    .timeout = config_.timeout,
                                    .forced = forced,
-                                   .why_json = work.why_json});
+                                   .why_json = work.why_json,
+                                   .pools = work.proposal.pools});
     const auto& records = known_.records;
     if (records.size() >= records_kept) {
         t.drop_below = records[records.size() - (records_kept - 1)].decision_id;
@@ -205,7 +215,8 @@ void Coordinator::adopt(const StoredState& state, std::int64_t wall_ms, bool ann
             const Seconds age = is_over(after->state)
                                     ? age_of(*after, wall_ms)
                                     : std::clamp(now_ - published_at_, Seconds{0.0}, after->timeout);
-            emit(DecisionRestored{after->decision_id, after->prefill, after->decode, after->state, age});
+            emit(DecisionRestored{after->decision_id, after->prefill, after->decode, after->state, age,
+                                  after->pools});
         } else if (!is_over(before->state) && is_over(after->state)) {
             emit_outcome(after->decision_id, after->state);
         }

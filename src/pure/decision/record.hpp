@@ -23,8 +23,11 @@ struct DecisionRecord {
     Seconds timeout{1800.0};
     bool forced = false;   // the one before was never acknowledged, and its time-out had passed
     std::string why_json;  // the core's `why` as JSON text, empty when none was given
+    // Every pool; the roles' counts are their sums. A store may change the order, so look them up by name.
+    PoolCounts pools{};
     bool operator==(const DecisionRecord&) const = default;
 
+    // Without `pools`: this layout has no room for a new field, so Coordinator::archive appends them.
     template <class Archive>
     void archive(Archive& a) {
         a(decision_id, proposal, prefill, decode, reason, state, published_wall_ms, timeout, forced,

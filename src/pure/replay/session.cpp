@@ -120,6 +120,7 @@ void Session::restore(const DecisionRestored& earlier, std::vector<Moment>& out)
     record.decision_id = earlier.decision_id;
     record.prefill = earlier.prefill;
     record.decode = earlier.decode;
+    record.pools = earlier.pools;
     record.state = earlier.state;
     record.published_wall_ms =
         static_cast<std::int64_t>(std::floor((seconds_of(now_) - earlier.age.count()) * ms_per_second));
