@@ -18,11 +18,12 @@ constexpr double preference_factor =
 constexpr double last_resort_factor = 1e3;   // times the highest price
 constexpr double ready_rounding = 0.25;      // of a replica, for a count that no order has rounded
 constexpr double planned_miss_share = 0.85;  // of the error budget; the rest is for the loss that comes last
-constexpr double credit_s = 21600.0;         // the error budget of this time can be saved up,
-constexpr double max_debt_s = 86400.0;       // and that of this time can be owed
-constexpr double need_memory_s = 1800.0;     // a move follows the peaks of the load, and not each dip
-constexpr double warm_startup_share = 0.5;   // of the usual start-up time
-constexpr double warm_room_share = 0.25;     // of the role; a smaller reserve covers no jump
+constexpr double debt_unit_s = 21600.0;      // the error budget of this time is a debt of 1
+constexpr double least_debt = -2.0;          // bound how long the past counts
+constexpr double most_debt = 4.0;
+constexpr double need_memory_s = 1800.0;    // a move follows the peaks of the load, and not each dip
+constexpr double warm_startup_share = 0.5;  // of the usual start-up time
+constexpr double warm_room_share = 0.25;    // of the role; a smaller reserve covers no jump
 
 double snapped(double factor) {
     return factor < same_speed_factor && factor > 1.0 / same_speed_factor ? 1.0 : factor;
@@ -217,12 +218,12 @@ void MixStage::set_startup(RoleTick& tick, const Market& market) const {
     const bool warm = room >= warm_room_share * static_cast<double>(tick.counted_replicas.count());
     tick.startup = Seconds{warm ? quickest : usual};
     // Bursts are left to the quick pool for as long as the error budget bears it.
-    if (debt_s_ <= 0.0) tick.warm_engines = room * tick.ranks;
+    if (debt_ <= 0.0) tick.warm_engines = room * tick.ranks;
 }
 
 void MixStage::spend(double misses, double allowed) {
-    const double planned = planned_miss_share * allowed;
-    debt_s_ = std::clamp(debt_s_ + (misses - planned) * elapsed_, -planned * credit_s, planned * max_debt_s);
+    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s,
+                       least_debt, most_debt);
 }
 
 void MixStage::follow(const MixDemand& demand) {

@@ -63,7 +63,8 @@ class MixStage {
 public:
     void configure(const PlannerConfig&, Role);
     // Call once per tick. Rewrites the counts of the tick in replicas of the reference pool.
-    [[nodiscard]] Market observe(RoleTick&, const TickInput&, PoolSpeeds&, std::optional<Gpus>, const PlannerConfig&);
+    [[nodiscard]] Market observe(RoleTick&, const TickInput&, PoolSpeeds&, std::optional<Gpus>,
+                                 const PlannerConfig&);
     // Takes the share of the requests that missed since the last tick.
     void spend(double misses, double allowed);
     // Call once per tick, before propose().
@@ -79,17 +80,19 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(records_, granted_, now_, debt_s_, recent_need_, covered_load_, covers_losses_);
+        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_);
         if constexpr (Archive::reading) match_pools(records_, config_);
     }
 
 private:
-    [[nodiscard]] Market market_of(const TickInput&, const PoolSpeeds&, std::optional<Gpus>, const PlannerConfig&) const;
+    [[nodiscard]] Market market_of(const TickInput&, const PoolSpeeds&, std::optional<Gpus>,
+                                   const PlannerConfig&) const;
     void set_prices(Market&) const;
     void count_as_reference(RoleTick&, Market&, const TickInput&);
     void set_startup(RoleTick&, const Market&) const;
     [[nodiscard]] Wanted wanted_of(const MixDemand&) const;
-    [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open, const Mixture& covered) const;
+    [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open,
+                                      const Mixture& covered) const;
     [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan) const;
     [[nodiscard]] Counts probes_of(const Market&, const Counts& plan) const;
 
@@ -99,7 +102,7 @@ private:
     std::optional<Replicas> granted_;
     std::optional<TimePoint> now_;
     double elapsed_ = 0.0;  // since the last tick
-    double debt_s_ = 0.0;   // misses beyond the error budget, as a time in which all requests miss
+    double debt_ = 0.0;     // misses beyond the error budget; below 0 while some of it is saved
     double recent_need_ = 0.0;
     double covered_load_ = 0.0;
     bool covers_losses_ = false;

@@ -13,8 +13,9 @@ constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a searc
 constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
 constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
 constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
-constexpr double cover_debt_factor = 80.0;  // one loss beyond the budget keeps a dear cover for about an hour
-constexpr double cover_keep_factor = 1.5;   // so that the cover is not bought and dropped in turn
+constexpr double cover_s =
+    3000.0;  // of a cover that doubles the price, without a debt; most losses come sooner
+constexpr double cover_keep_factor = 1.5;      // so that the cover is not bought and dropped in turn
 constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
 
 // Grants replicas in the order in which they are asked for, while they fit.
@@ -141,7 +142,7 @@ bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const 
     }
     const double premium = std::max(0.0, ratio(covered_price, open_price, 2.0) - 1.0);
     return covered.missing <= 0.0 && std::isfinite(youngest_s) &&
-           youngest_s * premium < cover_debt_factor * debt_s_ * (covers_losses_ ? cover_keep_factor : 1.0);
+           youngest_s * premium < cover_s * std::exp(debt_) * (covers_losses_ ? cover_keep_factor : 1.0);
 }
 
 // The pool whose new replicas would be ready well before those of the plan.
@@ -201,7 +202,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     Wanted wanted = wanted_of(demand);
     const Mixture open = cheapest_mixture(offers, wanted, room.limit);
     p.plan = open.counts;
-    if (debt_s_ > 0.0 && wanted.capacity > 0.0 &&
+    if (wanted.capacity > 0.0 &&
         std::ranges::any_of(offers, [](const Offer& o) { return o.at_risk > 0.0; })) {
         Wanted safe = wanted;
         safe.after_loss = std::min(covered_load_, wanted.capacity);
