@@ -77,6 +77,8 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
     count_as_reference(tick, market, in);
     set_prices(market);
     set_startup(tick, market);
+    // Headroom is the cheapest way to pay a debt off.
+    if (debt_ > 0.0) tick.gain = std::max(tick.gain, 1.0);
     return market;
 }
 
@@ -222,8 +224,8 @@ void MixStage::set_startup(RoleTick& tick, const Market& market) const {
 }
 
 void MixStage::spend(double misses, double allowed) {
-    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s,
-                       least_debt, most_debt);
+    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s, least_debt,
+                       most_debt);
 }
 
 void MixStage::follow(const MixDemand& demand) {

@@ -93,7 +93,7 @@ private:
     [[nodiscard]] Wanted wanted_of(const MixDemand&) const;
     [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open,
                                       const Mixture& covered) const;
-    [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan) const;
+    [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan, bool overloaded) const;
     [[nodiscard]] Counts probes_of(const Market&, const Counts& plan) const;
 
     Role role_{};

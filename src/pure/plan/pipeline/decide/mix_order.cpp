@@ -13,8 +13,8 @@ constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a searc
 constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
 constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
 constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
-constexpr double cover_s =
-    3000.0;  // of a cover that doubles the price, without a debt; most losses come sooner
+constexpr double cover_premium = 1.1;  // without a debt, a second cheap pool is worth its price, and a dear one is not
+constexpr double half_risk_s = 14400.0;  // a pool that has kept its replicas this long is half as likely to lose them
 constexpr double cover_keep_factor = 1.5;      // so that the cover is not bought and dropped in turn
 constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
 
@@ -124,8 +124,7 @@ std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, co
 
 }  // namespace
 
-// The longer a pool has kept its replicas, the less likely a loss is. So a cover is kept for a time that
-// grows with the debt of the error budget, and that is shorter the more it costs.
+// What a cover may add to the price grows with the debt of the error budget, and falls with the time since the last loss.
 bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open,
                               const Mixture& covered) const {
     double youngest_s = HUGE_VAL;
@@ -141,24 +140,32 @@ bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const 
         covered_price += config_[index].price.value_or(1.0) * static_cast<double>(covered.counts[i]);
     }
     const double premium = std::max(0.0, ratio(covered_price, open_price, 2.0) - 1.0);
-    return covered.missing <= 0.0 && std::isfinite(youngest_s) &&
-           youngest_s * premium < cover_s * std::exp(debt_) * (covers_losses_ ? cover_keep_factor : 1.0);
+    const double worth = cover_premium * std::exp(debt_) / (1.0 + youngest_s / half_risk_s);
+    return covered.missing <= 0.0 && premium < worth * (covers_losses_ ? cover_keep_factor : 1.0);
 }
 
 // The pool whose new replicas would be ready well before those of the plan.
-PoolIndex MixStage::bridge_of(const Market& market, const Counts& plan) const {
+PoolIndex MixStage::bridge_of(const Market& market, const Counts& plan, bool overloaded) const {
+    const auto rank = [&](std::size_t i) { return market.offers[i].price / market.offers[i].pace; };
+    // Cheap pools often run out together. An overload does not wait to find that out.
+    double sure_rank = 0.0;
+    if (overloaded && std::ranges::any_of(market.pools, &PoolView::is_short)) {
+        for (std::size_t i = 0; i < plan.size(); ++i) {
+            if (market.pools[i].known && market.offers[i].most > market.pools[i].serving())
+                sure_rank = std::max(sure_rank, rank(i));
+        }
+    }
     const auto wait_s = [&](std::size_t i) {
         const PoolView& pool = market.pools[i];
         const PoolRecord& record = records_[pool.index];
         const double left = std::max(0.0, pool.startup_s - (*now_ - record.starting_since).count());
-        return left + (record.runs_out() ? stock_out_startups * pool.startup_s : 0.0);
+        return left + (record.runs_out() || rank(i) < sure_rank ? stock_out_startups * pool.startup_s : 0.0);
     };
     double planned_s = 0.0;
     for (std::size_t i = 0; i < plan.size(); ++i) {
         if (plan[i] > market.pools[i].serving()) planned_s = std::max(planned_s, wait_s(i));
     }
     PoolIndex best;
-    const auto rank = [&](std::size_t i) { return market.offers[i].price / market.offers[i].pace; };
     for (std::size_t i = 0; planned_s > 0.0 && i < plan.size(); ++i) {
         const bool helps = market.offers[i].most > plan[i] && wait_s(i) <= bridge_wait_share * planned_s;
         if (helps && (!best || rank(i) < rank(*best))) best = i;
@@ -229,9 +236,8 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     const Counts staying = target;
     placement.raise(p.plan);
     const double serving = capacity_of(offers, kept);
-    const PoolIndex bridge =
-        serving < demand.present - replica_rounding ? bridge_of(market, p.plan) : std::nullopt;
-    if (bridge) {
+    const PoolIndex bridge = bridge_of(market, p.plan, serving < covered_load_);
+    if (bridge && serving < demand.present - replica_rounding) {
         const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
         const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
         placement.raise(*bridge,
@@ -254,9 +260,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
             if (pool.is_short && target[i] > pool.ready) return PoolReason::unavailable;
             if (target[i] < std::max({p.plan[i], asks[i], probes[i]})) return PoolReason::budget;
             if (probes[i] > p.plan[i] && target[i] == probes[i]) return PoolReason::probe;
-            if (target[i] > p.plan[i])
-                return bridge == i || bridge_of(market, p.plan) == i ? PoolReason::bridge
-                                                                     : PoolReason::leaving;
+            if (target[i] > p.plan[i]) return bridge == i ? PoolReason::bridge : PoolReason::leaving;
             if (pool.too_slow) return PoolReason::too_slow;
             if (p.plan[i] > with_stock[i]) return PoolReason::fallback;
             if (p.plan[i] != open.counts[i])

@@ -47,12 +47,16 @@ std::vector<Lot> lots_of(Offers offers, bool by_gpus) {
         if (std::min(o.kept, o.most) > o.least) add(std::min(o.kept, o.most), o.kept_price);
         if (o.most > std::max(o.kept, o.least)) add(o.most, o.price);
     }
-    std::ranges::sort(lots, {}, [](const Lot& lot) { return std::tuple{lot.rank, lot.price, lot.offer, lot.up_to}; });
+    // Among equal prices, the load stays together, which exposes it to fewer losses.
+    std::ranges::sort(lots, {}, [&](const Lot& lot) {
+        return std::tuple{lot.rank, lot.price, -offers[lot.offer].kept, lot.offer, lot.up_to};
+    });
     return lots;
 }
 
 // Takes the lots in their order. No pool gets more capacity at risk than `exposure`.
-Mixture fill(Offers offers, std::span<const Lot> lots, double lowest_level, Wanted wanted, Amounts room, double exposure) {
+Mixture fill(Offers offers, std::span<const Lot> lots, double lowest_level, Wanted wanted, Amounts room,
+             double exposure) {
     Mixture m{Counts(offers.size())};
     MixCapacity capacity;
     const auto take = [&](std::size_t i, std::int64_t count, double price) {
@@ -78,14 +82,21 @@ Mixture fill(Offers offers, std::span<const Lot> lots, double lowest_level, Want
         if (o.level < lowest_level) continue;
         MixCapacity with = capacity;
         with.add(o, 1);
-        double count = enough ? 0.0 : std::max(1.0, ((need(with) - replica_rounding) / with.level() - capacity.paces) / o.pace);
+        double count =
+            enough
+                ? 0.0
+                : std::max(1.0, ((need(with) - replica_rounding) / with.level() - capacity.paces) / o.pace);
         for (std::size_t r = 0; r < resource_count; ++r) {
             if (o.takes[r] > 0.0) count = std::max(count, wanted.least[r] / o.takes[r]);
         }
         std::int64_t up_to = lot.up_to;
         if (o.at_risk > 0.0)
-            up_to = std::min(up_to, whole(std::max(1.0, exposure / (o.at_risk * with.level() * o.pace) + replica_rounding)));
-        take(lot.offer, std::max<std::int64_t>(0, std::min({whole(std::ceil(count)), up_to - m.counts[lot.offer], fitting(o, room)})), lot.price);
+            up_to = std::min(up_to, whole(std::max(1.0, exposure / (o.at_risk * with.level() * o.pace) +
+                                                            replica_rounding)));
+        take(lot.offer,
+             std::max<std::int64_t>(
+                 0, std::min({whole(std::ceil(count)), up_to - m.counts[lot.offer], fitting(o, room)})),
+             lot.price);
     }
     m.missing = std::max(0.0, need(capacity) - replica_rounding - capacity.total());
     // Mixtures that fall short are compared by their capacity alone.
@@ -116,7 +127,8 @@ double capacity_of(Offers offers, const Counts& counts) {
 Amounts amounts_of(Offers offers, const Counts& counts) {
     Amounts sum{};
     for (std::size_t i = 0; i < offers.size(); ++i) {
-        for (std::size_t r = 0; r < resource_count; ++r) sum[r] += offers[i].takes[r] * static_cast<double>(counts[i]);
+        for (std::size_t r = 0; r < resource_count; ++r)
+            sum[r] += offers[i].takes[r] * static_cast<double>(counts[i]);
     }
     return sum;
 }
@@ -144,7 +156,9 @@ Mixture cheapest_mixture(Offers offers, const Wanted& wanted, const Amounts& roo
                     if (m.counts[i] > offers[i].least) lowest = std::min(lowest, offers[i].level);
                 }
                 level = std::nextafter(lowest, HUGE_VAL);
-                if (best.counts.empty() || std::pair{m.missing, m.price} < std::pair{best.missing, best.price}) best = std::move(m);
+                if (best.counts.empty() ||
+                    std::pair{m.missing, m.price} < std::pair{best.missing, best.price})
+                    best = std::move(m);
             }
         }
     }
