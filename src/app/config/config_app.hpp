@@ -125,6 +125,7 @@ struct BusEndpoint {
     std::string url;
     std::optional<Role> role;                             // empty: from the component, else from the mode
     std::optional<std::string> worker_id = std::nullopt;  // for discovery.backend static: who reports there
+    std::optional<std::string> pool = std::nullopt;
     bool operator==(const BusEndpoint&) const = default;
 };
 struct BusConfig {
@@ -161,10 +162,11 @@ struct ScrapeEntry {
     std::optional<std::string> workers{};            // the URL of a router's list
     std::optional<std::string> token_file{};         // for that URL
     std::optional<bool> trust_workers{};             // the listed addresses get scrape.token_file
+    std::string pool{};  // not a field: the pool that lists this target, if any
     bool operator==(const ScrapeEntry&) const = default;
 };
 struct ScrapeConfig {
-    std::vector<ScrapeEntry> targets;  // not empty: replaces the bus and discovery
+    std::vector<ScrapeEntry> targets;  // with those of the pools; not empty: replaces the bus and discovery
     Seconds interval{1.0};
     Seconds timeout{2.0};
     std::optional<std::string> token_file;
@@ -179,6 +181,7 @@ struct ListedWorker {
     std::int64_t rank_first = 0;  // data-parallel ranks
     std::int64_t ranks = 1;
     Capabilities capabilities;  // what is not given is as for its role
+    std::optional<std::string> pool{};
     bool operator==(const ListedWorker&) const = default;
 };
 enum class DiscoveryBackend : std::uint8_t { engines, static_list, file, etcd, kubernetes };
@@ -300,8 +303,19 @@ struct WarmupConfig : wire::RequestTraceOptions {
     bool operator==(const WarmupConfig&) const = default;
 };
 
+// Where the replicas of a pool run, and how its engines are found.
+struct PoolPlace {
+    std::string name;
+    std::optional<std::string> workload{};   // KIND/NAME
+    std::optional<std::string> component{};  // of a Dynamo graph
+    std::vector<ScrapeEntry> targets{};
+    Capabilities capabilities{};  // of its engines; what is not given is as for its role
+    bool operator==(const PoolPlace&) const = default;
+};
+
 struct AppConfig {
     PlannerConfig planner;
+    std::vector<PoolPlace> pools;  // one for each of planner.pools, in the same order
     std::vector<schedule::Entry> schedules;
     DeploymentConfig deployment;
     MetricsConfig metrics;

@@ -383,6 +383,9 @@ std::span<const ListField> list_fields() {
                  "{workers, token_file, trust_workers}, and can have a role. See "
                  "docs/guides/engines.md.",
          .targets = &list_at<&C::scrape, &ScrapeConfig::targets>},
+        {.path = "pools",
+         .help = "Sets of like replicas, each with its own price and workload.",
+         .is_pools = true},
         {.path = "schedules",
          .help = "Time ranges with a minimum or an expected load. Reloaded on SIGHUP. See "
                  "docs/guides/schedules.md.",

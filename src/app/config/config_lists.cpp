@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "app/config/config_pools.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "app/config/target_file.hpp"
@@ -339,6 +340,7 @@ Json entries_json(const std::vector<Entry>& entries) {
 
 void take_list(const ListField& f, const Setting& s, AppConfig& config,
                std::vector<PlacedProblem>& problems) {
+    if (f.is_pools) return;
     ListReader reader{s, config.planner, problems};
     const bool wants_map = f.pairs != nullptr;
     const bool none = s.node.kind == Node::Kind::scalar && s.node.scalar == FieldValue{};
@@ -348,7 +350,9 @@ void take_list(const ListField& f, const Setting& s, AppConfig& config,
 }
 
 std::string list_text(const ListField& f, const AppConfig& config) {
+    if (f.is_pools) return pools_text(config);
     AppConfig copy = config;  // the accessors are for writing
+    std::erase_if(copy.scrape.targets, [](const ScrapeEntry& target) { return !target.pool.empty(); });
     Json json;
     visit_list(f, copy, [&]<class List>(const List& list) {
         if constexpr (HasTable<List>) {
@@ -361,6 +365,7 @@ std::string list_text(const ListField& f, const AppConfig& config) {
 }
 
 EntryShape entry_shape(const ListField& f) {
+    if (f.is_pools) return pool_shape();
     AppConfig config;
     EntryShape shape;
     visit_list(f, config, [&]<class List>(const List& list) {

@@ -11,6 +11,7 @@
 #include "app/config/config_gather.hpp"
 #include "app/config/config_lists.hpp"
 #include "app/config/config_login.hpp"
+#include "app/config/config_pools.hpp"
 #include "app/config/config_scrape.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
@@ -158,8 +159,9 @@ private:
             if (s.row.planner != nullptr) s.row.planner->set(planner, s.value);
         }
         force_easy_target(planner);
-        for (const Problem& p : find_problems(planner)) problem(p.field, p.message);
         out_.config.planner = planner;
+        take_pools(gathered_, out_.config);
+        for (const Problem& p : find_problems(out_.config.planner)) problem(p.field, p.message);
     }
 
     void take_rest() {
@@ -177,6 +179,7 @@ private:
             if (s.row.app != nullptr) s.row.app->set(out_.config, s.value);
             if (s.row.list != nullptr) take_list(*s.row.list, s, out_.config, gathered_.problems);
         }
+        add_pool_targets(out_.config);
         take_control_port();
         if (out_.config.http.system_port.value_or(0) < 0) out_.config.http.system_port.reset();
         if (out_.share) give_own_places(*out_.share, own_, out_.config);
@@ -210,6 +213,7 @@ private:
             problem("bus.server", "must not be empty");
         for (const Problem& p : login_problems(c)) problem(p.field, p.message);
         for (const Problem& p : workload_problems(c)) problem(p.field, p.message);
+        for (const Problem& p : pool_source_problems(c)) problem(p.field, p.message);
         for (const Problem& p : gateway_setting_problems(c)) problem(p.field, p.message);
         const bool listed = c.discovery.backend == DiscoveryBackend::static_list;
         if (listed && !gathered_.has_items("bus.endpoints") && !gathered_.has_items("discovery.workers"))
@@ -317,7 +321,9 @@ private:
     void warn_gpu_counts(const PlannerConfig& p) {
         if (out_.config.deployment.environment != DeployedBy::virtual_connector) return;
         for (const Role role : all_roles) {
-            if (!has_role(p.mode, role) || p.gpus(role) || out_.config.kubernetes.workloads[role]) continue;
+            if (!has_role(p.mode, role) || p.gpus(role) || scales_workloads(out_.config)) continue;
+            const auto unknown = [role](const PoolConfig& pool) { return pool.role == role && !pool.gpus; };
+            if (!p.pools.empty() && std::ranges::none_of(p.pools, unknown)) continue;
             out_.warnings.push_back(
                 line_of({place_, 0,
                          std::string{to_string(role)} +

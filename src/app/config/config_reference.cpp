@@ -68,6 +68,7 @@ std::string list_kind(const ListField& f) {
     if (f.workers != nullptr) return "list of {worker_id, role, ...}";
     if (f.targets != nullptr) return "list of URLs, {url}, {file}, {service} or {workers}";
     if (f.schedules != nullptr) return "list of {name, cron, duration_s, ...}";
+    if (f.is_pools) return "list of {name, price, ...}";
     if (f.pools != nullptr) return "list of {graph, role, replicas, gpus}";
     return f.texts != nullptr ? "list of strings" : "list of {url, role}";
 }
@@ -100,12 +101,13 @@ std::string take_table(std::vector<Row>& rows, const std::vector<std::string>& n
     return out;
 }
 
-std::string schedule_table() {
-    std::string out =
-        "The fields of each [schedule](../guides/schedules.md).\n\n| Field | Values | Description "
-        "|\n|---|---|---|\n";
-    for (const auto& f : schedule::entry_fields())
-        out += "| " + code(f.path()) + " | " + values_text(f) + " | " + std::string{f.help} + " |\n";
+// The fields of a list's entries.
+std::string entry_table(std::string_view list) {
+    const ListField& field = *find_row(list).list;
+    std::string out = "| Field | Values | Description |\n|---|---|---|\n";
+    for (const FieldInfo& f : entry_shape(field).fields) {
+        out += "| " + code(f.path()) + (field.is_pools && f.while_running ? " (runtime)" : "") + " | " + values_text(f) + " | " + std::string{f.help} + " |\n";
+    }
     return out;
 }
 
@@ -150,7 +152,7 @@ std::string config_reference() {
         "Common settings",
         take_table(rows, {"mode", "ttft", "itl", "slo_attainment", "max_gpu_budget", "min_endpoint",
                           "max_endpoint", "prefill_engine_num_gpu", "decode_engine_num_gpu", "startup_time_s",
-                          "advisory", "environment", "scrape.targets", "bus.endpoints",
+                          "advisory", "environment", "scrape.targets", "bus.endpoints", "pools",
                           "capabilities.decode.max_num_seqs", "capabilities.decode.max_num_batched_tokens",
                           "kubernetes.decode_workload", "kubernetes.pod_deletion_cost"}));
     std::vector<std::string> scaling;
@@ -165,7 +167,8 @@ std::string config_reference() {
             take_table(rows, {"decisions.", "kubernetes.", "etcd.", "global_planner.", "scale_requests."}));
     chapter("Listeners, journal and log", take_table(rows, {"http.", "journal.", "log."}));
     chapter("Prometheus, profiles and reports", take_table(rows, {""}));
-    chapter("schedules:", schedule_table());
+    chapter("pools:", entry_table("pools") + "| `scrape.targets` | list | The pool's engines. |\n");
+    chapter("schedules:", "The fields of each [schedule](../guides/schedules.md).\n\n" + entry_table("schedules"));
     chapter("deployments:",
             "A list of deployments that [share `max_gpu_budget` and "
             "`min_gpu_budget`](../guides/shared-gpus.md) in one process.\n"

@@ -54,11 +54,16 @@ Json list_type(const ListField& f) {
         if (!row.help.empty()) property["description"] = row.help;
         map["additionalProperties"] = false;
     }
+    if (f.is_pools) {
+        Json& scrape = entry["properties"]["scrape"] = {{"type", "object"}, {"additionalProperties", false}};
+        scrape["properties"]["targets"] = list_type(*find_row("scrape.targets").list);
+    }
     if (*form.required != '\0') entry["required"] = Json::array({form.required});
     entry.merge_patch(Json::parse(form.schema));
     if (form.single) entry = Json{{"anyOf", {entry["properties"].front(), entry}}};
     Json list{{"type", "array"}, {"items", entry}};
     if (f.schedules != nullptr) list["maxItems"] = schedule::max_entries;
+    if (f.is_pools) list["maxItems"] = PoolConfig::max_pools;
     return list;
 }
 

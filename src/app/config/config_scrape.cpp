@@ -12,6 +12,15 @@ bool changes_default(const Setting& setting) {
     return !setting.node.items.empty();
 }
 
+// The first list of scrape targets that has entries, at the top level or in a pool.
+const Setting* first_targets(const Gathered& gathered) {
+    for (const auto& [path, setting] : gathered.settings) {
+        if (path.ends_with("scrape.targets") && setting.node.kind != Node::Kind::map && gathered.has_items(path))
+            return &setting;
+    }
+    return nullptr;
+}
+
 }  // namespace
 
 std::vector<AppField> scrape_rows() {
@@ -37,7 +46,7 @@ std::vector<AppField> scrape_rows() {
 }
 
 void drop_replaced_sources(Gathered& gathered) {
-    if (!gathered.has_items("scrape.targets")) return;
+    if (first_targets(gathered) == nullptr) return;
     std::erase_if(gathered.settings, [&](const auto& entry) {
         const auto& [path, setting] = entry;
         if (!path.starts_with("bus.") && !path.starts_with("discovery.")) return false;
@@ -53,14 +62,15 @@ void drop_replaced_sources(Gathered& gathered) {
 }
 
 void check_scrape_settings(const AppConfig& config, bool has_traffic_source, Gathered& gathered) {
-    if (!gathered.has_items("scrape.targets")) {
+    const Setting* targets = first_targets(gathered);
+    if (targets == nullptr) {
         for (const auto& [path, setting] : gathered.settings) {
             if (path.starts_with("scrape.") && changes_default(setting))
                 gathered.warn(path, "has no effect without scrape.targets");
         }
         return;
     }
-    const std::string place = gathered.settings.at("scrape.targets").origin.place;
+    const std::string place = targets->origin.place;
     const auto refuse = [&](const char* path, const std::string& why) { gathered.refuse(path, why, place); };
     const auto warn = [&](const char* path, const std::string& why) { gathered.warn(path, why, place); };
     const PlannerConfig& planner = config.planner;

@@ -22,7 +22,7 @@ namespace dynaplan::app {
 
 using AppField = FieldOf<AppConfig>;
 
-// A list or a map; exactly one of the accessors is set.
+// A list or a map; exactly one of the accessors, or `is_pools`, is set.
 struct ListField {
     std::string_view path{};
     std::string_view environment{};
@@ -34,6 +34,7 @@ struct ListField {
     std::vector<ScrapeEntry>& (*targets)(AppConfig&) = nullptr;
     std::vector<schedule::Entry>& (*schedules)(AppConfig&) = nullptr;
     std::map<std::string, std::string>& (*pairs)(AppConfig&) = nullptr;
+    bool is_pools = false;  // config_pools.hpp reads and prints it
 };
 
 // Known to Dynamo, not here yet: accepted at its default. With `harmless` any valid value is accepted, since

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <string>
 
 #include "app/config/config_words.hpp"
+#include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::app {
@@ -17,35 +19,68 @@ bool is_object_name(std::string_view text) {
     });
 }
 
-bool names_a_deployment(const std::string& workload) {
-    const std::string kind = ascii_lower(workload.substr(0, workload.find_first_of("./")));
-    return kind == "deploy" || kind == "deployment" || kind == "deployments";
+// The same text for every common spelling of a workload's kind.
+std::string canonical_workload(const std::string& workload) {
+    std::string kind = ascii_lower(workload.substr(0, workload.find_first_of("./")));
+    if (kind == "deploy") kind = "deployment";
+    if (kind == "sts") kind = "statefulset";
+    if (kind == "lws") kind = "leaderworkerset";
+    if (kind.ends_with('s')) kind.pop_back();
+    return kind + "/" + workload.substr(workload.find('/') + 1);
 }
 
-void check_workload(const AppConfig& config, Role role, std::vector<Problem>& problems) {
+void check_workload(const AppConfig& config, const std::string& field, const std::string& workload,
+                    std::vector<Problem>& problems) {
+    const std::size_t slash = workload.find('/');
+    if (slash == std::string::npos || !is_object_name(workload.substr(0, slash)) ||
+        !is_object_name(workload.substr(slash + 1)))
+        return problems.push_back(
+            {field, "must be KIND/NAME, such as deployment/vllm, not \"" + printable(workload) + '"'});
+    if (config.deployment.environment != DeployedBy::kubernetes)
+        problems.push_back({field, "requires environment: kubernetes"});
+    if (config.kubernetes.pod_deletion_cost && !canonical_workload(workload).starts_with("deployment/"))
+        problems.push_back({"kubernetes.pod_deletion_cost",
+                            "applies only to Deployments, not to " + workload + "; remove it"});
+}
+
+void check_role_workload(const AppConfig& config, Role role, std::vector<Problem>& problems) {
     const std::string field = "kubernetes." + std::string{to_string(role)} + "_workload";
     const std::string mode{to_string(config.planner.mode)};
     const auto& workload = config.kubernetes.workloads[role];
-    if (!has_role(config.planner.mode, role)) {
+    if (!config.pools.empty()) {
+        if (workload) problems.push_back({field, "conflicts with pools; remove it, and give each pool a workload"});
+    } else if (!has_role(config.planner.mode, role)) {
         if (workload)
             problems.push_back({field, "is not used in mode " + mode + "; remove it or change mode"});
-        return;
-    }
-    if (!workload) {
+    } else if (workload) {
+        check_workload(config, field, *workload, problems);
+    } else {
         const std::string hint =
             role == Role::prefill ? "; for engines that serve whole requests, set mode: agg" : "";
-        return problems.push_back({field, "is required in mode " + mode + hint});
+        problems.push_back({field, "is required in mode " + mode + hint});
     }
-    const std::size_t slash = workload->find('/');
-    if (slash == std::string::npos || !is_object_name(workload->substr(0, slash)) ||
-        !is_object_name(workload->substr(slash + 1)))
-        return problems.push_back(
-            {field, "must be KIND/NAME, such as deployment/vllm, not \"" + printable(*workload) + '"'});
-    if (config.deployment.environment != DeployedBy::kubernetes)
-        problems.push_back({field, "requires environment: kubernetes"});
-    if (config.kubernetes.pod_deletion_cost && !names_a_deployment(*workload))
-        problems.push_back({"kubernetes.pod_deletion_cost",
-                            "applies only to Deployments, not to " + *workload + "; remove it"});
+}
+
+// Either all pools are workloads, or all are components of one graph.
+void check_pool_workloads(const AppConfig& config, std::vector<Problem>& problems) {
+    const bool workloads = scales_workloads(config);
+    std::map<std::string, std::string> owners;
+    for (const PoolPlace& pool : config.pools) {
+        const std::string field = pool_setting_name(pool.name, "workload");
+        if (workloads && pool.component)
+            problems.push_back({pool_setting_name(pool.name, "component"),
+                                "cannot be mixed with workloads; give every pool a workload, or every pool a component"});
+        if (pool.workload) {
+            check_workload(config, field, *pool.workload, problems);
+            const auto [owner, is_new] = owners.emplace(canonical_workload(*pool.workload), pool.name);
+            if (!is_new)
+                problems.push_back({field, printable(*pool.workload) + " already belongs to pool " + owner->second +
+                                               "; give each pool its own workload"});
+        } else if (!pool.component && config.deployment.environment == DeployedBy::kubernetes) {
+            problems.push_back({field, "is missing; with environment kubernetes, each pool needs a workload, "
+                                       "such as deployment/vllm, or the component of a graph"});
+        }
+    }
 }
 
 }  // namespace
@@ -53,6 +88,7 @@ void check_workload(const AppConfig& config, Role role, std::vector<Problem>& pr
 std::vector<Problem> workload_problems(const AppConfig& config) {
     const KubernetesConfig& kubernetes = config.kubernetes;
     std::vector<Problem> problems;
+    check_pool_workloads(config, problems);
     if (!scales_workloads(config)) {
         if (kubernetes.pod_deletion_cost)
             problems.push_back(
@@ -60,7 +96,7 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
                  "requires a Deployment in kubernetes.decode_workload or kubernetes.prefill_workload"});
         return problems;
     }
-    for (const Role role : all_roles) check_workload(config, role, problems);
+    for (const Role role : all_roles) check_role_workload(config, role, problems);
     const std::string graph_only = "applies only to a DynamoGraphDeployment; remove it to scale a workload";
     if (kubernetes.graph) problems.push_back({"kubernetes.graph", graph_only});
     if (kubernetes.api_version != GraphVersion::automatic)

@@ -1,6 +1,7 @@
 // Checks the settings that scale Kubernetes workloads instead of a DynamoGraphDeployment.
 #pragma once
 
+#include <algorithm>
 #include <vector>
 
 #include "app/config/config_app.hpp"
@@ -9,7 +10,8 @@
 namespace dynaplan::app {
 
 inline bool scales_workloads(const AppConfig& config) {
-    return config.kubernetes.workloads.prefill || config.kubernetes.workloads.decode;
+    return config.kubernetes.workloads.prefill || config.kubernetes.workloads.decode ||
+ std::ranges::any_of(config.pools, [](const PoolPlace& pool) { return pool.workload.has_value(); });
 }
 
 // The problems that can be found without an API server.
