@@ -374,8 +374,9 @@ std::span<const AppField> app_fields() {
 std::span<const ListField> list_fields() {
     static const std::vector<ListField> rows{
         {.path = "bus.endpoints",
-         .help = "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id}. With "
-                 "discovery.backend static and a worker_id in every entry, other workers are ignored.",
+         .help =
+             "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id, pool}. With "
+             "discovery.backend static and a worker_id in every entry, other workers are ignored.",
          .endpoints = &list_at<&C::bus, &BusConfig::endpoints>},
         {.path = "scrape.targets",
          .help = "Inference servers whose metrics replace the bus and discovery. Each entry "
@@ -392,7 +393,8 @@ std::span<const ListField> list_fields() {
          .schedules = &list_at<&C::schedules>},
         {.path = "discovery.workers",
          .help = "Workers for discovery.backend static; all others are ignored. Each entry is a worker_id or "
-                 "{worker_id, role, rank_first, ranks, capabilities}. Omitted capabilities default to those "
+                 "{worker_id, role, pool, rank_first, ranks, capabilities}. Omitted capabilities default to "
+                 "those "
                  "of the role.",
          .workers = &list_at<&C::discovery, &DiscoveryConfig::workers>},
         {.path = "etcd.endpoints",

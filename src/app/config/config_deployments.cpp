@@ -111,7 +111,7 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         const PlannerConfig& c = one.config.planner;
         const std::string& name = one.share->name;
         for (const Role role : all_roles) {
-            if (budget < 0 || !has_role(c.mode, role) || c.gpus(role)) continue;
+            if (budget < 0 || !has_role(c.mode, role) || knows_gpus(c, role)) continue;
             problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
                                "_engine_num_gpu: is required when deployments share a budget");
         }
@@ -135,9 +135,25 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
 std::int64_t minimum_gpus(const PlannerConfig& c) {
     std::int64_t all = 0;
     for (const Role role : all_roles) {
-        if (has_role(c.mode, role)) all += (c.minimum(role) * c.gpus(role).value_or(Gpus{1})).count();
+        if (!has_role(c.mode, role)) continue;
+        const std::int64_t usual = c.gpus(role).value_or(Gpus{1}).count();
+        std::int64_t missing = c.minimum(role).count();
+        std::optional<std::int64_t> smallest;
+        for (const PoolConfig& pool : c.pools) {
+            if (pool.role != role) continue;
+            const std::int64_t each = pool.gpus.value_or(usual);
+            all += pool.min_replicas * each;
+            missing -= pool.min_replicas;
+            if (pool.max_replicas != 0) smallest = std::min(smallest.value_or(each), each);
+        }
+        all += std::max<std::int64_t>(missing, 0) * smallest.value_or(usual);
     }
     return all;
+}
+
+bool knows_gpus(const PlannerConfig& c, Role role) {
+    const auto unknown = [role](const PoolConfig& pool) { return pool.role == role && !pool.gpus; };
+    return c.gpus(role) || (!c.pools.empty() && std::ranges::none_of(c.pools, unknown));
 }
 
 SplitDocument split_document(Document document, std::vector<PlacedProblem>& problems) {

@@ -48,5 +48,7 @@ struct LoadedDeployments {
 
 // The GPUs that a deployment's minimums need.
 [[nodiscard]] std::int64_t minimum_gpus(const PlannerConfig&);
+// Whether the configuration gives the GPUs of every replica of a role of the mode.
+[[nodiscard]] bool knows_gpus(const PlannerConfig&, Role);
 
 }  // namespace dynaplan::app

@@ -134,25 +134,26 @@ EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&) {
 EntryTable<BusEndpoint> table_of(const std::vector<BusEndpoint>&) {
     using E = BusEndpoint;
     return {{.single = true, .required = "url", .expected = "{url, role, worker_id} or a url"},
-            {entry_row<E, &E::url>("url"), role_row<E>(), entry_row<E, &E::worker_id>("worker_id")},
+            {entry_row<E, &E::url>("url"), role_row<E>(), entry_row<E, &E::worker_id>("worker_id"),
+             entry_row<E, &E::pool>("pool")},
             check_endpoint};
 }
 
 EntryTable<ListedWorker> table_of(const std::vector<ListedWorker>&) {
     using E = ListedWorker;
     using C = Capabilities;
-    return {
-        {.single = true,
-         .required = "worker_id",
-         .expected = "{worker_id, role, ...} or a worker_id",
-         .schema = R"({"properties": {"worker_id": {"type": ["string", "integer"]},
+    return {{.single = true,
+             .required = "worker_id",
+             .expected = "{worker_id, role, ...} or a worker_id",
+             .schema = R"({"properties": {"worker_id": {"type": ["string", "integer"]},
                                           "rank_first": {"minimum": 0}, "ranks": {"minimum": 1}}})"},
-        {entry_row<E, &E::worker_id>("worker_id"), role_row<E>(), entry_row<E, &E::rank_first>("rank_first"),
-         entry_row<E, &E::ranks>("ranks"), capability_row<&C::num_gpu>("num_gpu"),
-         capability_row<&C::max_num_batched_tokens>("max_num_batched_tokens"),
-         capability_row<&C::max_num_seqs>("max_num_seqs"),
-         capability_row<&C::context_length>("context_length"),
-         capability_row<&C::max_kv_tokens>("max_kv_tokens")}};
+            {entry_row<E, &E::worker_id>("worker_id"), role_row<E>(),
+             entry_row<E, &E::rank_first>("rank_first"), entry_row<E, &E::ranks>("ranks"),
+             entry_row<E, &E::pool>("pool"), capability_row<&C::num_gpu>("num_gpu"),
+             capability_row<&C::max_num_batched_tokens>("max_num_batched_tokens"),
+             capability_row<&C::max_num_seqs>("max_num_seqs"),
+             capability_row<&C::context_length>("context_length"),
+             capability_row<&C::max_kv_tokens>("max_kv_tokens")}};
 }
 
 EntryTable<ListedPool> table_of(const std::vector<ListedPool>&) {

@@ -321,9 +321,7 @@ private:
     void warn_gpu_counts(const PlannerConfig& p) {
         if (out_.config.deployment.environment != DeployedBy::virtual_connector) return;
         for (const Role role : all_roles) {
-            if (!has_role(p.mode, role) || p.gpus(role) || scales_workloads(out_.config)) continue;
-            const auto unknown = [role](const PoolConfig& pool) { return pool.role == role && !pool.gpus; };
-            if (!p.pools.empty() && std::ranges::none_of(p.pools, unknown)) continue;
+            if (!has_role(p.mode, role) || knows_gpus(p, role) || scales_workloads(out_.config)) continue;
             out_.warnings.push_back(
                 line_of({place_, 0,
                          std::string{to_string(role)} +

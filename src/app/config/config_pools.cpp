@@ -24,8 +24,8 @@ const std::vector<FieldOf<PoolPlace>>& place_rows() {
         row_of<P, &P::capabilities, &C::max_num_seqs>("capabilities", "max_num_seqs",
                                                       {.unit = "requests", .minimum = 1},
                                                       "Overrides the role's limit."),
-        row_of<P, &P::capabilities, &C::max_num_batched_tokens>("capabilities", "max_num_batched_tokens",
-                                                                {.unit = "tokens", .minimum = 1}, "Likewise."),
+        row_of<P, &P::capabilities, &C::max_num_batched_tokens>(
+            "capabilities", "max_num_batched_tokens", {.unit = "tokens", .minimum = 1}, "Likewise."),
     };
     return rows;
 }
@@ -119,7 +119,8 @@ private:
             node.scalar = text_of(node.scalar);
         const auto value = is_own ? parse_single(*own, node) : parse_single(*planners, node);
         if (field == "name") {
-            gathered_.problems.push_back(placed(setting.origin, "a flag cannot rename a pool; edit the list"));
+            gathered_.problems.push_back(
+                placed(setting.origin, "a flag cannot rename a pool; edit the list"));
         } else if (!value) {
             gathered_.problems.push_back(placed(setting.origin, value.error().message));
             // A price that is wrong should not also be reported as missing.
@@ -150,17 +151,35 @@ void check_distinct(const AppConfig& config, std::vector<Problem>& out) {
         const auto claim = [&](std::string_view field, const std::string& what, std::string_view remedy) {
             const auto owner = owners.emplace(std::string{field} + what, pool.name).first;
             if (owner->second != pool.name)
-                out.push_back({pool_setting_name(pool.name, field), printable(what) + " already belongs to pool " +
-                                                                        owner->second + "; " + std::string{remedy}});
+                out.push_back(
+                    {pool_setting_name(pool.name, field), printable(what) + " already belongs to pool " +
+                                                              owner->second + "; " + std::string{remedy}});
         };
         if (pool.component) claim("component", *pool.component, "give each pool its own component");
         for (const ScrapeEntry& target : pool.targets) {
             claim(pool_targets, target_text(target),
-                  target.workers ? "move the router to the top-level scrape.targets, and list each pool's URLs"
-                                 : "give each pool its own targets");
+                  target.workers
+                      ? "move the router to the top-level scrape.targets, and list each pool's URLs"
+                      : "give each pool its own targets");
             if (target.role && target.role != config.planner.pools[i].role)
                 out.push_back({pool_setting_name(pool.name, pool_targets),
                                "has a target whose role differs from the pool's; set role on the pool only"});
+        }
+    }
+}
+
+// `Listed` is a worker of the static list or an endpoint.
+template <class Listed>
+void check_listed(const AppConfig& config, const std::string& field, const std::vector<Listed>& list,
+                  std::vector<Problem>& out) {
+    for (const Listed& listed : list) {
+        if (!listed.pool) continue;
+        const auto pool = std::ranges::find(config.planner.pools, *listed.pool, &PoolConfig::name);
+        const std::string name = "pool " + printable(*listed.pool);
+        if (pool == config.planner.pools.end()) {
+            out.push_back({field, name + " is not in pools; add it there, or correct the name"});
+        } else if (listed.role && listed.role != pool->role) {
+            out.push_back({field, name + " has another role than its worker; correct one of them"});
         }
     }
 }
@@ -181,11 +200,13 @@ void take_pools(Gathered& gathered, AppConfig& config) {
             reader.read(node.items[i], i);
     }
     for (const PoolPlace& pool : config.pools) {
-        for (const FieldInfo& field : pool_shape().fields) flags.erase(pool_setting_name(pool.name, field.path()));
+        for (const FieldInfo& field : pool_shape().fields)
+            flags.erase(pool_setting_name(pool.name, field.path()));
         flags.erase(pool_setting_name(pool.name, pool_targets));
     }
     for (const std::string& flag : flags)
-        gathered.refuse(flag, "no such pool or field; write pools.NAME.FIELD for a pool of the configuration");
+        gathered.refuse(flag,
+                        "no such pool or field; write pools.NAME.FIELD for a pool of the configuration");
 }
 
 void add_pool_targets(AppConfig& config) {
@@ -201,6 +222,16 @@ void add_pool_targets(AppConfig& config) {
 std::vector<Problem> pool_source_problems(const AppConfig& config) {
     std::vector<Problem> problems;
     check_distinct(config, problems);
+    check_listed(config, "discovery.workers", config.discovery.workers, problems);
+    check_listed(config, "bus.endpoints", config.bus.endpoints, problems);
+    const bool lists_endpoints =
+        config.discovery.backend == DiscoveryBackend::static_list && config.discovery.workers.empty();
+    for (const BusEndpoint& endpoint : config.bus.endpoints) {
+        if (endpoint.pool && !(lists_endpoints && endpoint.worker_id))
+            problems.push_back({"bus.endpoints",
+                                "pool needs a worker_id and discovery.backend static; with "
+                                "discovery.workers, set pool there"});
+    }
     return problems;
 }
 
@@ -224,16 +255,17 @@ std::string pools_text(const AppConfig& config) {
         }
         AppConfig own;
         own.scrape.targets = place->targets;
-        if (!place->targets.empty()) map["scrape"]["targets"] = PoolJson::parse(list_text(targets_field(), own));
+        if (!place->targets.empty())
+            map["scrape"]["targets"] = PoolJson::parse(list_text(targets_field(), own));
     }
     return list.dump(-1, ' ', false, PoolJson::error_handler_t::replace);
 }
 
 EntryShape pool_shape() {
-    EntryShape shape{{.required = "name",
-                      .schema = R"({"properties": {"name": {"type": ["string", "number", "boolean"]},
+    EntryShape shape{
+        {.required = "name", .schema = R"({"properties": {"name": {"type": ["string", "number", "boolean"]},
                                                    "role": {"enum": ["prefill", "decode", "agg"]}}})"},
-                     {place_rows().begin(), place_rows().end()}};
+        {place_rows().begin(), place_rows().end()}};
     auto next = shape.fields.begin() + 1;
     for (FieldInfo field : pool_fields()) {
         field.section = "";
