@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Compares the CPU time of a load tick of 1,000 engines in the working tree with that in a commit.
+"""Compares the CPU time of a load tick of 1,000 engines in the working tree with that in a commit, or with and without 100 pools.
 Builds only the planner's libraries, at -O2, in build-tick directories. In each round, the two programs take turns on one core."""
 import argparse
 import contextlib
@@ -17,7 +17,7 @@ BUILD = "build-tick"
 LIBRARIES = [f"src/pure/{name}.a" for name in
              ("plan/libplan", "profile/libprofile", "forecast/libforecast", "model/libmodel", "model/libpass_fit", "core/libcore")]
 # Both programs take these from the working tree, so they time the same work.
-SOURCES = ("fleet", "fleet_run", "measure", "samples", "tick_bench")
+SOURCES = ("fleet", "fleet_run", "measure", "samples")
 TICKS_PER_TURN = 10  # about 20 ms with the reports; the speed of a shared machine changes within seconds
 TURNS = 120  # as many ticks as the benchmark's row has
 
@@ -35,17 +35,17 @@ def export(commit: str) -> Path:
     return tree
 
 
-def build(tree: Path) -> Path:
+def build(tree: Path, program: str = "tick_bench") -> Path:
     directory = tree / BUILD
     subprocess.run([tree / "tools/setup", "--for", "build", "--configure", BUILD, "-Doptimization=2", "-Dtests=false"], check=True)
     subprocess.run(["ninja", "--quiet", *LIBRARIES], cwd=directory, check=True)
     compiler = shlex.split(os.environ.get("CXX", "ccache c++" if shutil.which("ccache") else "c++"))
-    for name in SOURCES:
+    for name in (*SOURCES, program):
         subprocess.run([*compiler, "-std=c++20", "-O2", "-ffp-contract=off", "-I../src/pure", f"-I{ROOT / 'tests'}",
                         "-c", str(ROOT / f"tests/bench/{name}.cpp")], cwd=directory, check=True)
-    subprocess.run([*compiler, *(f"{name}.o" for name in SOURCES), *LIBRARIES, "-lqhull_r", "-o", "tick_bench"],
+    subprocess.run([*compiler, *(f"{name}.o" for name in (*SOURCES, program)), *LIBRARIES, "-lqhull_r", "-o", program],
                    cwd=directory, check=True)
-    return directory / "tick_bench"
+    return directory / program
 
 
 def run_round(programs: list[Path]) -> list[float]:
@@ -70,18 +70,21 @@ def summary(values: list[float], digits: int) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("commit", help="the baseline")
+    baseline = parser.add_mutually_exclusive_group(required=True)
+    baseline.add_argument("commit", nargs="?", help="the baseline")
+    baseline.add_argument("--pools", action="store_true", help="compare 100 pools with none, in the working tree")
     parser.add_argument("--rounds", type=int, default=5, choices=range(1, 101), metavar="N", help="default: 5")
     options = parser.parse_args()
     try:
-        programs = [build(export(options.commit)), build(ROOT)]
+        programs = [build(ROOT), build(ROOT, "pool_tick_bench")] if options.pools else [build(export(options.commit)), build(ROOT)]
     except subprocess.CalledProcessError as error:
         sys.exit(f"tick_ratio.py: {error.cmd[0]} failed. See the messages above.")
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     rounds = [run_round(programs) for _ in range(options.rounds)]
     print(f"Median and range of {options.rounds} rounds")
-    print(f"{options.commit}, µs: {summary([before for before, _ in rounds], 0)}")
-    print(f"Working tree, µs: {summary([after for _, after in rounds], 0)}")
+    names = ("No pools", "100 pools") if options.pools else (options.commit, "Working tree")
+    print(f"{names[0]}, µs: {summary([before for before, _ in rounds], 0)}")
+    print(f"{names[1]}, µs: {summary([after for _, after in rounds], 0)}")
     print(f"Ratio: {summary([after / before for before, after in rounds], 2)}")
 
 

@@ -26,6 +26,22 @@ const decision::DecisionRecord* standing_before(const decision::Coordinator& coo
     return found;
 }
 
+// The replicas of pools differ in size, so their role is counted in single GPUs.
+Gpus unit_of(const plan::Planner& planner, Role role) {
+    return planner.config().pools.empty() ? planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1})
+                                          : Gpus{1};
+}
+
+Replicas units_in(const plan::Planner& planner, Role role, const PoolCounts& pools) {
+    return Replicas{planner.gpus_of(role, pools).count()};
+}
+
+// What a proposal or a decision orders for a role.
+std::optional<Replicas> units_of(const plan::Planner& planner, Role role, const auto& order) {
+    if (!planner.config().pools.empty()) return units_in(planner, role, order.pools);
+    return role == Role::prefill ? order.prefill : order.decode;
+}
+
 }  // namespace
 
 SharedBudget::SharedBudget(budget::Arbiter arbiter, std::vector<Member> members, Parts parts)
@@ -82,11 +98,11 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     PerRole<Replicas> targets;
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
-        const auto& wanted = role == Role::prefill ? scale.prefill : scale.decode;
+        const std::optional<Replicas> wanted = units_of(planner, role, scale);
         const Replicas standing =
             seat.ask && seat.ask->role[role] ? seat.ask->role[role]->target : Replicas{0};
         targets[role] = wanted.value_or(std::max(standing, scale.observed[role].value_or(standing)));
-        all = all + targets[role] * planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
+        all = all + targets[role] * unit_of(planner, role);
     }
     const budget::Permission permission =
         call({{}, budget::Proposed{static_cast<std::int64_t>(member), all}}).permission;
@@ -111,21 +127,24 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
         if (!has_role(planner.config().mode, role)) continue;
         if (!planner.without_budget()[role]) return std::nullopt;
         budget::RoleAsk& r = ask.role[role].emplace();
-        r.each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
-        r.minimum = planner.config().minimum(role);
+        const bool pooled = !planner.config().pools.empty();
+        r.each = unit_of(planner, role);
+        r.minimum = pooled ? Replicas{planner.least_gpus(role).count()} : planner.config().minimum(role);
         r.wanted = *planner.without_budget()[role];
-        r.running = planner.ready_at(role, service.now());
+        r.running =
+            pooled ? units_in(planner, role, planner.ready_pools()) : planner.ready_at(role, service.now());
         if (!service.bus_connected() && seat.ask && seat.ask->role[role])
             r.running = std::max(r.running, seat.ask->role[role]->running);
-        r.target = std::max(planner.expected(role).value_or(r.running), seat.proposed[role]);
+        const Replicas expected = pooled ? units_in(planner, role, planner.observed_pools())
+                                         : planner.expected(role).value_or(r.running);
+        r.target = std::max(expected, seat.proposed[role]);
         if (!unsure || decided->state == DecisionState::failed) continue;
-        const auto& target = role == Role::prefill ? decided->prefill : decided->decode;
-        r.target = std::max(r.target, target.value_or(Replicas{0}));
+        r.target = std::max(r.target, units_of(planner, role, *decided).value_or(Replicas{0}));
     }
     ask.most = seat.member.most;
     if (const auto* before = unsure ? standing_before(service.coordinator()) : nullptr) {
         for (const Role role : all_roles) {
-            const auto& target = role == Role::prefill ? before->prefill : before->decode;
+            const std::optional<Replicas> target = units_of(planner, role, *before);
             if (ask.role[role])
                 ask.earlier = ask.earlier + target.value_or(Replicas{0}) * ask.role[role]->each;
         }

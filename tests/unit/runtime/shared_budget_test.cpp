@@ -18,10 +18,12 @@ using namespace dynaplan::runtime;
 namespace {
 
 struct Deployment {
-    explicit Deployment(std::string n) : name{std::move(n)}, rig{config()} {}
-    static PlannerConfig config() {
+    Deployment(std::string n, const std::vector<PoolConfig>& pools) : name{std::move(n)}, rig{config(pools)} {}
+    static PlannerConfig config(const std::vector<PoolConfig>& pools) {
         PlannerConfig c = decode_config();
         c.max_gpu_budget = 6;
+        c.pools = pools;
+        if (!pools.empty()) c.policy = Policy{};
         return c;
     }
     [[nodiscard]] std::int64_t target() const {
@@ -44,11 +46,11 @@ struct Deployment {
 };
 
 struct Pool {
-    explicit Pool(std::int64_t most) {
+    explicit Pool(std::int64_t most, const std::vector<PoolConfig>& pools_of_a = {}) {
         budget::ArbiterConfig config;
         std::vector<SharedBudget::Member> members;
         for (const char* name : {"a", "b"}) {
-            all.push_back(std::make_unique<Deployment>(name));
+            all.push_back(std::make_unique<Deployment>(name, all.empty() ? pools_of_a : std::vector<PoolConfig>{}));
             config.names.emplace_back(name);
             config.minimum.emplace_back(1);
             members.push_back({all.back()->rig.service, 1.0, std::nullopt});
@@ -97,6 +99,14 @@ struct Pool {
 }  // namespace
 
 TEST_SUITE("unit") {
+    TEST_CASE("shared budget: a pool's replicas count with their own GPUs") {
+        Pool pool{12, {{"large", Role::decode, 1.0, 0, std::nullopt, 3}}};
+        pool.run(400.0, 500'000);
+        CHECK(pool.all[0]->target() >= 2);
+        CHECK(3 * pool.all[0]->target() + pool.all[1]->target() <= 12);
+        CHECK(pool.shared->arbiter().limit(0).count() >= 3 * pool.all[0]->target());
+    }
+
     TEST_CASE("shared budget: planners grow into it, and never above") {
         Pool pool{6};
         pool.run(400.0, 500'000);
