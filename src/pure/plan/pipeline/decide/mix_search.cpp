@@ -11,7 +11,9 @@ namespace {
 
 constexpr double least_level_share = 0.5;  // of the highest level in use; a slower pool gets to miss instead
 
-std::int64_t whole(double count) { return static_cast<std::int64_t>(std::clamp(count, 0.0, most_replicas)); }
+std::int64_t whole(double count) {
+    return count > 0.0 ? static_cast<std::int64_t>(std::min(count, most_replicas)) : 0;
+}
 
 struct MixCapacity {
     void add(const Offer& offer, std::int64_t count) {

@@ -305,6 +305,7 @@ void Meter::update_cost() {
     }
     cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
+    cost_.pace = pools_.slowdown(pools_.reference());
     if (!pools_.empty()) price_as_reference(traits);
     cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},
                  hit_rate_, traits);

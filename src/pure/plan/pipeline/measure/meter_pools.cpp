@@ -11,7 +11,8 @@ void Meter::assign_pool(EngineIndex index, PoolIndex pool) {
 }
 
 double Meter::slowdown_of_pool(std::optional<EngineIndex> index) const {
-    return index && number_of(*index) < engines_.size() ? pools_.slowdown(engines_[number_of(*index)].pool) : 1.0;
+    return index && number_of(*index) < engines_.size() ? pools_.slowdown(engines_[number_of(*index)].pool)
+                                                        : 1.0;
 }
 
 double Meter::set_reference(std::size_t pool) {
@@ -52,12 +53,12 @@ void Meter::price_as_reference(std::span<EngineTraits> traits) {
     }
     for (std::size_t i = 0; i < pools.size(); ++i) {
         for (const auto limit : {&EngineLimits::sequences, &EngineLimits::kv_tokens}) {
-            if (lowest[i].*limit > 0.0 || pools[i].running_s > relearn_s) pools[i].limits.*limit = lowest[i].*limit;
+            if (lowest[i].*limit > 0.0 || pools[i].running_s > relearn_s)
+                pools[i].limits.*limit = lowest[i].*limit;
         }
         pools[i].limits.pass_tokens = cost_.limits.pass_tokens;
     }
     const PoolIndex reference = pools_.reference();
-    cost_.pace = pools_.slowdown(reference);
     if (!reference || pools[*reference].intervals <= 0.0) return;
     for (EngineTraits& engine : traits) {
         engine.limits = pools[*reference].limits;
@@ -77,8 +78,9 @@ void Meter::price_pools(const Work& mix) {
         if (!pool.known()) continue;
         pool.request_load = per_second * cost_.load_on(mix, pool.limits, pool.slowdown);
         const double slower = pool.slowdown / cost_.pace / (pool.too_slow ? usable_again_share : 1.0);
-        pool.too_slow = slower * cost_.best.pass > cost_.configured.pass ||
-                        (cost_.prompt_s > 0.0 && slower * cost_.prompt_s + cost_.elsewhere > cost_.configured.ttft);
+        pool.too_slow =
+            slower * cost_.best.pass > cost_.configured.pass ||
+            (cost_.prompt_s > 0.0 && slower * cost_.prompt_s + cost_.elsewhere > cost_.configured.ttft);
     }
 }
 

@@ -7,11 +7,11 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;               // of an interval, until the speed is known
-constexpr double speed_intervals = 60.0;         // the memory of a known speed
-constexpr double max_slowdown = 100.0;           // bounds what a broken report can do, in both directions
-constexpr double unequal_speed_factor = 1.15;    // closer speeds do not show what the router does
-constexpr double routing_requests = 2000.0;      // the memory of the routing; leaves an error of 3%
+constexpr double young_gain = 0.5;             // of an interval, until the speed is known
+constexpr double speed_intervals = 60.0;       // the memory of a known speed
+constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
+constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
+constexpr double routing_requests = 2000.0;    // the memory of the routing; leaves an error of 3%
 constexpr double least_routing_requests = 300.0;
 
 }  // namespace
@@ -23,6 +23,8 @@ void PoolSpeeds::configure(std::span<const PoolConfig> pools) {
 
 void PoolSpeeds::restore(const std::string& reference) {
     match_pools(pools_, config_);
+    for (PoolSpeed& pool : pools_)
+        pool.slowdown = std::clamp(pool.slowdown, 1.0 / max_slowdown, max_slowdown);
     const auto found = std::ranges::find(pools_, reference, &PoolSpeed::name);
     reference_ = found == pools_.end() ? std::nullopt : PoolIndex{found - pools_.begin()};
     any_known_ = std::ranges::any_of(pools_, &PoolSpeed::known);
@@ -47,7 +49,8 @@ void PoolSpeeds::learn_speeds() {
     const auto error = [](const PoolSpeed& pool) { return pool.seconds / (pool.predicted * pool.slowdown); };
     const PoolSpeed* anchor = nullptr;
     for (const PoolSpeed& pool : pools_) {
-        if (measured(pool) && (pool.known() || !any_known_) && (anchor == nullptr || pool.intervals > anchor->intervals))
+        if (measured(pool) && (pool.known() || !any_known_) &&
+            (anchor == nullptr || pool.intervals > anchor->intervals))
             anchor = &pool;
     }
     const double common = anchor != nullptr ? error(*anchor) : 1.0;
@@ -56,7 +59,8 @@ void PoolSpeeds::learn_speeds() {
         const double gain = pool.known() ? 1.0 / std::min(speed_intervals, pool.intervals) : young_gain;
         const double factor = error(pool) / common;
         if (std::isfinite(factor))
-            pool.slowdown = std::clamp(pool.slowdown * std::pow(factor, gain), 1.0 / max_slowdown, max_slowdown);
+            pool.slowdown =
+                std::clamp(pool.slowdown * std::pow(factor, gain), 1.0 / max_slowdown, max_slowdown);
         pool.intervals += 1.0;
     }
 }
@@ -76,7 +80,8 @@ void PoolSpeeds::learn_routing() {
     fast_requests_ = kept * fast_requests_ + weight * fast->arrivals / fast->working;
     slow_requests_ = kept * slow_requests_ + slow_requests;
     if (slow_requests_ < least_routing_requests || fast_requests_ <= 0.0) return;
-    following_ = std::clamp(std::log(fast_requests_ / slow_requests_) / std::log(slow->slowdown / fast->slowdown), 0.0, 1.0);
+    following_ = std::clamp(
+        std::log(fast_requests_ / slow_requests_) / std::log(slow->slowdown / fast->slowdown), 0.0, 1.0);
 }
 
 }  // namespace dynaplan::plan::pipeline
