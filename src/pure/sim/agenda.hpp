@@ -2,7 +2,7 @@
 // put in, and places to leave what an item carries.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -23,6 +23,9 @@ enum class Kind : std::uint8_t {
     replica_ready,   // index: replica
     fault,           // index: fault that begins or ends
     reclaim,
+    stock,  // index: pool whose stock may have changed
+    loss,   // index: pool
+    engine_scrape,
     inventory,
     frontend_scrape,
     acknowledge,  // index: acknowledgement
@@ -41,24 +44,43 @@ struct AgendaItem {
 class Agenda {
 public:
     void put(TimePoint at, Kind kind, std::uint32_t index = 0, std::uint32_t epoch = 0) {
-        heap_.push_back({at, order_++, kind, index, epoch});
-        std::push_heap(heap_.begin(), heap_.end(), later);
+        const AgendaItem item{at, order_++, kind, index, epoch};
+        heap_.emplace_back();
+        rise(heap_.size() - 1, item);
     }
     [[nodiscard]] std::optional<TimePoint> next() const {
         return heap_.empty() ? std::nullopt : std::optional{heap_.front().at};
     }
     AgendaItem take() {
         DYNAPLAN_ASSERT(!heap_.empty());
-        std::pop_heap(heap_.begin(), heap_.end(), later);
-        const AgendaItem item = heap_.back();
+        const AgendaItem first = heap_.front();
+        const AgendaItem last = heap_.back();
         heap_.pop_back();
-        return item;
+        const std::size_t size = heap_.size();
+        std::size_t hole = 0;
+        for (std::size_t child = 1; child < size; child = 2 * hole + 1) {
+            child += child + 1 < size && before(heap_[child + 1], heap_[child]);
+            heap_[hole] = heap_[child];
+            hole = child;
+        }
+        if (size > 0) rise(hole, last);
+        return first;
     }
 
 private:
-    static constexpr auto later = [](const AgendaItem& a, const AgendaItem& b) {
-        return a.at != b.at ? a.at > b.at : a.order > b.order;
-    };
+    // Comparing the plain numbers takes half the time of the standard heap with time points.
+    static bool before(const AgendaItem& a, const AgendaItem& b) {
+        const double x = a.at.time_since_epoch().count();
+        const double y = b.at.time_since_epoch().count();
+        if (x == y) [[unlikely]]
+            return a.order < b.order;
+        return x < y;
+    }
+    void rise(std::size_t hole, const AgendaItem& item) {
+        for (; hole > 0 && before(item, heap_[(hole - 1) / 2]); hole = (hole - 1) / 2)
+            heap_[hole] = heap_[(hole - 1) / 2];
+        heap_[hole] = item;
+    }
     std::vector<AgendaItem> heap_;
     std::uint64_t order_ = 0;
 };
@@ -80,6 +102,14 @@ public:
     T take(std::uint32_t i) {
         free_.push_back(i);
         return std::move(values_[i]);
+    }
+    template <class F>
+    void for_each(F f) const {
+        std::vector<bool> empty(values_.size());
+        for (const std::uint32_t i : free_) empty[i] = true;
+        for (std::size_t i = 0; i < values_.size(); ++i) {
+            if (!empty[i]) f(values_[i]);
+        }
     }
 
 private:

@@ -10,8 +10,18 @@ namespace {
 bool probability(double p) { return p >= 0.0 && p <= 1.0; }
 bool duration(Seconds s) { return s.count() >= 0.0 && s.count() < 1e9; }
 
-void role_problems(const RoleConfig& r, Role role, std::vector<std::string>& found) {
-    const std::string name{to_string(role)};
+void pool_problems(const Pool& pool, std::vector<std::string>& found) {
+    constexpr double most_losses_per_day = 1440.0;
+    const RoleConfig& r = pool.config;
+    const std::string name = pool.name.empty() ? std::string{to_string(pool.role)} : "pool " + pool.name;
+    const auto valid = [](const StockStep& s) { return duration(s.from) && s.replicas >= 0; };
+    if (!std::ranges::all_of(pool.stock, valid) || !std::ranges::is_sorted(pool.stock, {}, &StockStep::from))
+        found.push_back(name + ": stock must be in order of time, and not negative");
+    if (!(pool.losses.per_day >= 0.0 && pool.losses.per_day <= most_losses_per_day) ||
+        !probability(pool.losses.share) || !duration(pool.losses.outage))
+        found.push_back(
+            name +
+            ": losses must be 0 to 1440 a day, with a share from 0 to 1 and an outage of at least 0 s");
     for (const std::string& p : problems(r.engine)) found.push_back(name + ": " + p);
     if (r.replicas < 0 || r.replicas > 100'000)
         found.push_back(name + ": replicas must be between 0 and 100,000");
@@ -33,15 +43,25 @@ void role_problems(const RoleConfig& r, Role role, std::vector<std::string>& fou
 
 }  // namespace
 
+std::vector<Pool> pools_of(const FleetConfig& c) {
+    if (!c.pools.empty()) return c.pools;
+    std::vector<Pool> pools;
+    for (const Role role : roles_in(c.mode)) pools.push_back({"", role, c.role[role]});
+    return pools;
+}
+
 std::vector<std::string> problems(const FleetConfig& c) {
     std::vector<std::string> found = problems(c.traffic);
+    const std::vector<Pool> pools = pools_of(c);
+    for (const Pool& pool : pools) pool_problems(pool, found);
     for (const Role role : all_roles) {
-        if (has_role(c.mode, role)) role_problems(c.role[role], role, found);
+        if (has_role(c.mode, role) != (std::ranges::count(pools, role, &Pool::role) > 0))
+            found.emplace_back("pools: each role of the mode, and no other, requires a pool");
         if (!probability(c.router_skew[role].share) || !duration(c.router_skew[role].from))
             found.emplace_back("router skew: the share must be between 0 and 1, and the start at least 0 s");
     }
     for (const Seconds s : {c.handover, c.inventory_interval, c.traffic_delay, c.crash_noticed,
-                            c.acknowledge.delay, c.channel.lateness, c.clients.timeout}) {
+                            c.acknowledge.delay, c.channel.lateness, c.clients.timeout, c.scrape_interval}) {
         if (!duration(s)) found.emplace_back("fleet: delays must be finite and not negative");
     }
     if (!(c.heartbeat.count() > 0.0)) found.emplace_back("fleet: heartbeat must be above 0 s");

@@ -88,6 +88,29 @@ struct Reclaims {
     Seconds interval{600.0};
 };
 
+// From `from` on, a pool can have so many replicas. A lower count takes replicas away.
+struct StockStep {
+    Seconds from{0.0};
+    std::int64_t replicas = 0;
+};
+
+// At random times, each serving replica of a pool is lost with probability `share`. The pool then has no
+// stock beyond the remaining replicas for `outage`.
+struct Losses {
+    double per_day = 0.0;
+    double share = 0.5;
+    Seconds outage{0.0};
+};
+
+// Like replicas of one role. Those that wait for stock cost nothing, and are reported as unschedulable.
+struct Pool {
+    std::string name;
+    Role role = Role::decode;
+    RoleConfig config{};
+    std::vector<StockStep> stock{};  // in order of time; unlimited before the first step
+    Losses losses{};
+};
+
 struct Clients {
     // A request that is not finished after `timeout` is sent again, up to `retries` times. The engines still
     // work on the abandoned attempts, and each attempt is scored as a request.
@@ -108,6 +131,7 @@ struct FleetConfig {
     Mode mode = Mode::disagg;
     TimePoint start{};
     PerRole<RoleConfig> role;
+    std::vector<Pool> pools;  // if any, they replace `role`
     TrafficConfig traffic;
     Clients clients;
     GatewayConfig gateway;
@@ -131,10 +155,15 @@ struct FleetConfig {
     std::vector<Outage> traffic_outages;
     double traffic_counted = 1.0;  // what readings tell of the number of requests, over what came
     bool reports = true;  // engines report passes and heartbeats; who does not listen saves half the time
+    // Above 0, engines report the totals of their passes at this interval, as scraped ones do.
+    Seconds scrape_interval{0.0};
     std::int64_t queued_most = 200'000;  // requests in the whole fleet; further ones are refused and counted
     Millis ttft{500.0};                  // for the scores
     Millis itl{50.0};
 };
+
+// The pools of the configuration, or else one without a name for each role.
+std::vector<Pool> pools_of(const FleetConfig&);
 
 // What is wrong with it, one line each; empty when a fleet can be made of it.
 std::vector<std::string> problems(const FleetConfig&);

@@ -54,7 +54,7 @@ void Engine::Spread::each_grows_by(std::int64_t x) {
 }
 // (n x sum of squares - square of the sum) / n^2: exact until the division.
 double Engine::Spread::variance() const {
-    if (n == 0) return 0.0;
+    if (n <= 1) return 0.0;
     const __int128 above = squares * n - static_cast<__int128>(sum) * sum;
     // Converting 128 bits is a slow library call.
     const auto narrow = static_cast<std::int64_t>(above);
@@ -147,6 +147,8 @@ void Engine::admit_waiting(std::int64_t& budget) {
         const std::int64_t tokens = std::min(head.context() - held, budget);
         if (kv_tokens_ + held + tokens > config_.max_kv_tokens) return;
         uncount_waiting(head);
+        started_ += head.preempted ? 0 : 1;
+        cached_tokens_ += head.prefilling && !head.preempted ? held : 0;
         head.computed = held;
         kv_tokens_ += held + tokens;
         budget -= tokens;

@@ -76,6 +76,9 @@ public:
     [[nodiscard]] std::int64_t num_waiting() const { return static_cast<std::int64_t>(waiting_.size()); }
     [[nodiscard]] std::int64_t num_running() const { return static_cast<std::int64_t>(running_.size()); }
     [[nodiscard]] std::int64_t kv_tokens() const { return kv_tokens_; }
+    // Requests that it has taken into a batch, not counting preempted ones again.
+    [[nodiscard]] std::int64_t started() const { return started_; }
+    [[nodiscard]] std::int64_t cached_tokens() const { return cached_tokens_; }  // of their prompts
     // The queue that its next FPM would report.
     [[nodiscard]] QueuedRequests queued() const;
     // Tokens of work ahead of a new request: for routing.
@@ -142,6 +145,8 @@ private:
     std::vector<TimePoint> first_answered_;
     Spread waiting_prompts_;
     Spread waiting_contexts_;
+    std::int64_t started_ = 0;
+    std::int64_t cached_tokens_ = 0;
     std::int64_t counter_ = 0;
     std::int64_t passes_ = 0;
     bool backlog_as_prefill_ = false;

@@ -18,6 +18,20 @@ constexpr std::uint64_t stream_startup = 3;
 constexpr std::uint64_t stream_arrivals = 4;
 constexpr std::uint64_t stream_router = 5;
 constexpr std::uint64_t stream_reclaims = 6;
+constexpr std::uint64_t stream_losses = 7;
+
+// A pool meets the same losses whichever other pools there are.
+Random losses_of(const Pool& pool, std::uint64_t seed) {
+    Random random = Random{seed}.fork(stream_losses);
+    for (const char c : pool.name) random = random.fork(static_cast<unsigned char>(c));
+    return random;
+}
+
+std::int64_t longest_request_of(const RoleConfig& r) {
+    std::int64_t most = std::min(r.engine.context_length, r.engine.max_kv_tokens);
+    for (const Variant& v : r.variants) most = std::min(most, v.max_kv_tokens.value_or(most));
+    return most;
+}
 
 }  // namespace
 
@@ -26,6 +40,10 @@ std::vector<Arrival> arrivals_of(const FleetConfig& config, std::uint64_t seed, 
     std::vector<Arrival> all;
     for (auto next = arrivals.next(); next && next->at < end; next = arrivals.next()) all.push_back(*next);
     return all;
+}
+
+std::optional<Arrival> first_arrival(const FleetConfig& config, std::uint64_t seed) {
+    return Arrivals{config.traffic, config.start, Random{seed}.fork(stream_arrivals)}.next();
 }
 
 Fleet::Fleet(FleetConfig config, std::uint64_t seed)
@@ -40,11 +58,18 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
       gateway_{config_.gateway, config_.start},
       book_{config_.ttft, config_.itl} {
     DYNAPLAN_ASSERT(problems(config_).empty());
-    for (const Role role : all_roles) {
-        if (!has_role(config_.mode, role)) continue;
-        target_[role] = config_.role[role].replicas;
-        for (std::int64_t i = 0; i < target_[role]; ++i) {
-            const std::uint32_t replica = add_replica(role);
+    for (const Pool& given : pools_of(config_)) {
+        const auto index = static_cast<std::uint32_t>(pools_.size());
+        PoolState& pool =
+            pools_.emplace_back(PoolState{given, losses_of(given, seed), given.config.replicas});
+        pool.outage_until = now_;
+        pool.waiting = pool.target - std::min(pool.target, stock_of(pool));
+        target_[pool.role] += pool.target;
+        longest_request_ = std::min(longest_request_, longest_request_of(pool.config));
+        for (const StockStep& step : pool.stock) agenda_.put(config_.start + step.from, Kind::stock, index);
+        schedule_loss(index);
+        for (std::int64_t i = pool.waiting; i < pool.target; ++i) {
+            const std::uint32_t replica = add_replica(index);
             for (const std::uint32_t engine : replicas_[replica].engines) slots_[engine].engine.warm_up();
             serve(replica);
         }
@@ -63,6 +88,7 @@ Fleet::Fleet(FleetConfig config, std::uint64_t seed)
         agenda_.put(now_ + config_.inventory_interval, Kind::inventory);
     }
     if (config_.frontend_metrics) agenda_.put(now_ + FrontendMetrics::interval, Kind::frontend_scrape);
+    if (scraped() && config_.reports) agenda_.put(now_ + config_.scrape_interval, Kind::engine_scrape);
     schedule_reclaim();
     schedule_arrival();
 }
@@ -75,13 +101,14 @@ std::optional<TimePoint> Fleet::next_time() const {
 void Fleet::run_until(TimePoint t, std::vector<Event>& out) {
     while (true) {
         const auto next = agenda_.next();
-        if (!next || *next > t) break;
+        if (!next || seconds_of(*next) > seconds_of(t)) break;
         const AgendaItem item = agenda_.take();
         now_ = item.at;
         happen(item);
-        release_from_gateway();
+        if (!gateway_.queue().empty()) release_from_gateway();
     }
-    if (t > now_) now_ = t;
+    if (seconds_of(t) > seconds_of(now_)) now_ = t;
+    if (out.empty()) return out.swap(outbox_);
     out.insert(out.end(), std::make_move_iterator(outbox_.begin()), std::make_move_iterator(outbox_.end()));
     outbox_.clear();
 }
@@ -101,6 +128,9 @@ void Fleet::happen(const AgendaItem& item) {
             break;
         case Kind::fault: on_fault(config_.faults[item.index]); break;
         case Kind::reclaim: on_reclaim(); break;
+        case Kind::stock: on_stock(item.index); break;
+        case Kind::loss: on_loss(item.index); break;
+        case Kind::engine_scrape: scrape_engines(); break;
         case Kind::frontend_scrape: scrape_frontend(); break;
         case Kind::inventory:
             for (const Role role : all_roles) {
@@ -138,10 +168,11 @@ void Fleet::apply(const ScaleTo& decision, TimePoint now, DecisionId id) {
     // Shrinking first: a swap at a full budget never holds more than the budget.
     PerRole<std::optional<Replicas>> wanted{decision.prefill, decision.decode};
     for (const bool grow : {false, true}) {
-        for (const Role role : all_roles) {
-            if (!has_role(config_.mode, role) || !wanted[role]) continue;
-            const std::int64_t n = wanted[role]->count();
-            if (n != target_[role] && (n > target_[role]) == grow) set_target(role, n);
+        for (std::uint32_t i = 0; i < pools_.size(); ++i) {
+            const PoolState& pool = pools_[i];
+            const auto count = pool.name.empty() ? wanted[pool.role] : count_of(decision.pools, pool.name);
+            const std::int64_t n = count ? count->count() : pool.target;
+            if (n != pool.target && (n > pool.target) == grow) set_target(i, n);
         }
     }
     open_ = id;
@@ -165,6 +196,38 @@ std::int64_t Fleet::in_flight(Role role) const {
     return requests;
 }
 
+PoolCounts Fleet::pool_targets() const {
+    PoolCounts counts;
+    for (std::size_t i = 0; i < config_.pools.size(); ++i)
+        counts.push_back({pools_[i].name, Replicas{pools_[i].target}});
+    return counts;
+}
+
+std::vector<PoolUse> Fleet::pool_uses() const {
+    std::vector<PoolUse> uses;
+    for (std::size_t i = 0; i < config_.pools.size(); ++i) uses.push_back(pools_[i].use);
+    for (const Replica& r : replicas_) {
+        if (r.state != State::gone && r.pool < uses.size()) uses[r.pool].replica_time += now_ - r.since;
+    }
+    return uses;
+}
+
+TimePoint Fleet::settled_until() const {
+    TimePoint oldest = now_;
+    const auto look = [&](const Request& r) { oldest = std::min(oldest, r.arrived); };
+    for_each_held(look);
+    in_transfer_.for_each(look);
+    return oldest;
+}
+
+void Fleet::for_each_held(const std::function<void(const Request&)>& look) const {
+    for (const Slot& slot : slots_) slot.engine.for_each(std::cref(look));
+    for (const Role role : all_roles) {
+        for (const Request& r : parked_[role]) look(r);
+    }
+    for (const Request& r : gateway_.queue()) look(r);
+}
+
 std::vector<TimePoint> Fleet::overdue() const {
     std::vector<TimePoint> arrived;
     const auto look = [&](const Request& r) {
@@ -172,11 +235,7 @@ std::vector<TimePoint> Fleet::overdue() const {
         const bool slow = r.generated > 0 && now_ - r.first_token > config_.itl * static_cast<double>(r.osl);
         if (no_token || slow) arrived.push_back(r.arrived);
     };
-    for (const Slot& slot : slots_) slot.engine.for_each(look);
-    for (const Role role : all_roles) {
-        for (const Request& r : parked_[role]) look(r);
-    }
-    for (const Request& r : gateway_.queue()) look(r);
+    for_each_held(look);
     return arrived;
 }
 
@@ -186,7 +245,7 @@ Scores Fleet::scores(TimePoint from, TimePoint to) const {
                             std::ranges::count_if(late, [&](TimePoint at) { return at >= from && at < to; }));
     for (const Replica& r : replicas_) {
         if (r.state != State::gone)
-            s.gpu_time += static_cast<double>(gpus_of(r.role).count()) * (now_ - r.since);
+            s.gpu_time += static_cast<double>(pools_[r.pool].config.engine.num_gpu) * (now_ - r.since);
     }
     return s;
 }

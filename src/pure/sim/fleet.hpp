@@ -12,6 +12,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -33,6 +35,7 @@ namespace dynaplan::sim {
 
 // The requests that a fleet of this configuration and seed will meet before `end`.
 std::vector<Arrival> arrivals_of(const FleetConfig&, std::uint64_t seed, TimePoint end);
+std::optional<Arrival> first_arrival(const FleetConfig&, std::uint64_t seed);
 
 class Fleet {
 public:
@@ -44,8 +47,8 @@ public:
     // Lets everything up to and including t happen and appends the events of it, in order.
     void run_until(TimePoint t, std::vector<Event>& out);
     // Carries a decision out: starts replicas, drains the newest ones. Roles without an opinion keep their
-    // target. The acknowledgement, if the configuration wants one, comes as an event, unless another decision
-    // came first.
+    // target. A fleet with pools follows only their counts. The acknowledgement, if the configuration wants
+    // one, comes as an event, unless another decision came first.
     void apply(const ScaleTo& decision, TimePoint now, DecisionId id);
     // Answers with TrafficObserved over (now - window, now] after the configured delay.
     void ask_traffic(Seconds window, TimePoint now);
@@ -60,6 +63,14 @@ public:
     [[nodiscard]] Scores scores(TimePoint from, TimePoint to = end_of_time) const;
     [[nodiscard]] Replicas serving(Role role) const { return Replicas{serving_[role]}; }
     [[nodiscard]] Replicas target(Role role) const { return Replicas{target_[role]}; }
+    [[nodiscard]] PoolCounts pool_targets() const;         // empty without pools
+    [[nodiscard]] std::vector<PoolUse> pool_uses() const;  // likewise
+    // When the oldest request arrived that is not finished, or now.
+    [[nodiscard]] TimePoint settled_until() const;
+    // See Scorebook::retire.
+    std::deque<Scorebook::Done> retire(const std::function<bool(TimePoint)>& past) {
+        return book_.retire(past);
+    }
     [[nodiscard]] std::int64_t requests_inside() const { return inside_; }
     [[nodiscard]] std::int64_t requests_arrived() const { return next_request_; }
     // Requests that run on the role's serving replicas or wait for one.
@@ -71,8 +82,18 @@ public:
 
 private:
     enum class State : std::uint8_t { starting, serving, draining, gone };
+    struct PoolState : Pool {
+        Random chance;  // of its losses
+        std::int64_t target = 0;
+        std::int64_t serving = 0;
+        std::int64_t waiting = 0;  // for stock
+        std::int64_t outage_stock = 0;
+        TimePoint outage_until{};
+        PoolUse use{};  // without the time of the replicas that still exist
+    };
     struct Replica {
         Role role{};
+        std::uint32_t pool = 0;
         std::int64_t number = 0;  // within the role, in order of creation
         std::string worker_id;
         State state = State::starting;
@@ -88,6 +109,7 @@ private:
         std::uint32_t epoch = 0;  // counts passes begun: a heartbeat of an older idleness is void
         bool alive = true;
         TimePoint reported{};  // time of its last FPM
+        PassTotals totals{};   // since the last scrape; `requests` and `cached_tokens` until then
     };
     struct Retry {
         Arrival arrival;
@@ -99,7 +121,12 @@ private:
     };
 
     void happen(const AgendaItem& item);
-    void emit(EventBody body) { outbox_.push_back({now_, std::move(body)}); }
+    template <class Body>
+    void emit(Body&& body) {
+        outbox_.push_back({now_, std::forward<Body>(body)});
+    }
+    // The requests in engines and queues.
+    void for_each_held(const std::function<void(const Request&)>& look) const;
 
     // Requests (fleet_requests.cpp).
     void schedule_arrival();
@@ -121,14 +148,16 @@ private:
     void rest(std::uint32_t engine);
     void finish(const Request& r);
     void report(Slot& slot, ForwardPass pass);
-    void publish(Slot& slot, const ForwardPass& pass);
+    void publish(Slot& slot, const ForwardPass& pass, const std::optional<PassTotals>& totals = {});
+    void scrape_engines();
+    [[nodiscard]] bool scraped() const { return config_.scrape_interval.count() > 0.0; }
     [[nodiscard]] Role entry_role() const;
     [[nodiscard]] std::int64_t past_gateway() const { return inside_ - std::ssize(gateway_.queue()); }
     [[nodiscard]] std::int64_t limited_replicas() const { return serving_[roles_in(config_.mode).back()]; }
 
     // Replicas (fleet_replicas.cpp).
-    std::uint32_t add_replica(Role role);
-    void start_replica(Role role);
+    std::uint32_t add_replica(std::uint32_t pool);
+    void start_replica(std::uint32_t pool);
     void serve(std::uint32_t replica);
     void drain(std::uint32_t replica);
     void end_if_empty(std::uint32_t replica);
@@ -137,8 +166,14 @@ private:
     void crash(std::uint32_t replica);
     void schedule_reclaim();
     void on_reclaim();
-    void set_target(Role role, std::int64_t target);
-    void fill(Role role);
+    std::vector<Request> lose(std::uint32_t replica);
+    void take_away(std::uint32_t pool, std::int64_t left);
+    void schedule_loss(std::uint32_t pool);
+    void on_loss(std::uint32_t pool);
+    void on_stock(std::uint32_t pool);
+    [[nodiscard]] std::int64_t stock_of(const PoolState& pool) const;
+    void set_target(std::uint32_t pool, std::int64_t target);
+    void fill(std::uint32_t pool);
     void leave_discovery(const Replica& r, Seconds delay);
     void counts_changed(Role role);
     void read_inventory(Role role);
@@ -159,11 +194,13 @@ private:
     Arrivals arrivals_;
     std::optional<Arrival> next_arrival_;
 
-    std::vector<Replica> replicas_;                 // every one that ever was
-    std::vector<Slot> slots_;                       // likewise
-    PerRole<std::vector<std::uint32_t>> routable_;  // engines of serving replicas
-    PerRole<std::deque<Request>> parked_;           // no engine serves the role
-    PerRole<std::int64_t> target_;
+    std::vector<PoolState> pools_;
+    std::int64_t longest_request_ = std::numeric_limits<std::int64_t>::max();  // tokens
+    std::vector<Replica> replicas_;                                            // every one that ever was
+    std::vector<Slot> slots_;                                                  // likewise
+    PerRole<std::vector<std::uint32_t>> routable_;                             // engines of serving replicas
+    PerRole<std::deque<Request>> parked_;                                      // no engine serves the role
+    PerRole<std::int64_t> target_;                                             // of all its pools
     PerRole<std::int64_t> serving_;
     PerRole<std::int64_t> created_;
     PerRole<std::size_t> turn_;  // round robin

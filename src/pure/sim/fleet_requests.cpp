@@ -36,14 +36,7 @@ void Fleet::send(const Arrival& arrival, std::int64_t attempt) {
         agenda_.put(now_ + config_.clients.timeout, Kind::client_timeout, static_cast<std::uint32_t>(r.id));
     }
     // What no engine of the fleet can hold is cut, as a frontend with a context limit would refuse or cut it.
-    std::int64_t most = arrival.isl + arrival.osl;
-    for (const Role role : all_roles) {
-        if (!has_role(config_.mode, role)) continue;
-        const EngineConfig& e = config_.role[role].engine;
-        most = std::min({most, e.context_length, e.max_kv_tokens});
-        for (const Variant& v : config_.role[role].variants)
-            most = std::min(most, v.max_kv_tokens.value_or(most));
-    }
+    const std::int64_t most = std::min(arrival.isl + arrival.osl, longest_request_);
     if (most < arrival.isl + arrival.osl) book_.cut();
     r.isl = std::min(arrival.isl, most - 1);
     r.osl = std::min(arrival.osl, most - r.isl);
@@ -174,7 +167,7 @@ void Fleet::complete_pass(std::uint32_t engine) {
 void Fleet::measure_tokens(const Slot& slot, const ForwardPass& pass) {
     for (const TimePoint arrived : slot.engine.first_answered()) frontend_.first_token(now_ - arrived);
     const Replica& replica = replicas_[slot.replica];
-    const double tokens = config_.role[replica.role].engine.accept_length;  // of each request
+    const double tokens = pools_[replica.pool].config.engine.accept_length;  // of each request
     frontend_.next_tokens(tokens * static_cast<double>(pass.scheduled.num_decode_requests),
                           std::max(replica.step, Seconds{pass.wall_time}) / tokens);
 }
@@ -191,7 +184,7 @@ void Fleet::scrape_frontend() {
 }
 
 void Fleet::rest(std::uint32_t engine) {
-    if (!config_.dialect.timer_heartbeats)
+    if (!config_.dialect.timer_heartbeats && !scraped())
         agenda_.put(now_ + config_.heartbeat, Kind::heartbeat, engine, slots_[engine].epoch);
     end_if_empty(slots_[engine].replica);
 }
@@ -226,6 +219,15 @@ void Fleet::report(Slot& slot, ForwardPass pass) {
     if (!config_.reports) return;
     const Replica& replica = replicas_[slot.replica];
     if (replica.step.count() > 0.0) pass.wall_time = replica.step.count();
+    if (scraped()) {
+        PassTotals& t = slot.totals;
+        t.passes += 1.0;
+        t.seconds += pass.wall_time;
+        t.prompt_tokens += static_cast<double>(pass.scheduled.sum_prefill_tokens);
+        t.decodes += static_cast<double>(pass.scheduled.num_decode_requests);
+        t.kv_tokens += static_cast<double>(pass.scheduled.sum_decode_kv_tokens);
+        return;
+    }
     if (config_.dialect.queue_on_rank_zero) {
         if (slot.dp_rank == 0) {
             for (std::size_t rank = 1; rank < replica.engines.size(); ++rank)
@@ -238,12 +240,42 @@ void Fleet::report(Slot& slot, ForwardPass pass) {
     publish(slot, pass);
 }
 
-void Fleet::publish(Slot& slot, const ForwardPass& pass) {
+void Fleet::scrape_engines() {
+    for (Slot& slot : slots_) {
+        const Replica& replica = replicas_[slot.replica];
+        if (!slot.alive || replica.state == State::starting) continue;
+        PassTotals t =
+            std::exchange(slot.totals, {.requests = static_cast<double>(slot.engine.started()),
+                                        .cached_tokens = static_cast<double>(slot.engine.cached_tokens())});
+        t.requests = slot.totals.requests - t.requests;
+        t.cached_tokens = slot.totals.cached_tokens - t.cached_tokens;
+        t.running = static_cast<double>(slot.engine.num_running());
+        t.accept_length = pools_[replica.pool].config.engine.accept_length;
+        ForwardPass mean = slot.engine.heartbeat();
+        if (t.passes > 0.0) {
+            const auto each = [&](double sum) {
+                return sum > 0.0 ? std::llround(std::max(sum / t.passes, 1.0)) : 0;
+            };
+            mean.wall_time = t.seconds / t.passes;
+            mean.scheduled.sum_prefill_tokens = each(t.prompt_tokens);
+            mean.scheduled.num_prefill_requests = t.prompt_tokens > 0.0 ? std::max(each(t.requests), 1LL) : 0;
+            mean.scheduled.num_decode_requests = each(t.decodes);
+            mean.scheduled.sum_decode_kv_tokens = each(t.kv_tokens);
+        }
+        if (config_.dialect.unreported_queues) mean.queued = {};
+        publish(slot, mean, t);
+    }
+    agenda_.put(now_ + config_.scrape_interval, Kind::engine_scrape);
+}
+
+void Fleet::publish(Slot& slot, const ForwardPass& pass, const std::optional<PassTotals>& totals) {
     slot.reported = now_;
     const Replica& replica = replicas_[slot.replica];
     if (replica.state == State::draining && !config_.reports_when_draining) return;
     ++sent_;
     const Channel& c = config_.channel;
+    if (c.lost == 0.0 && c.doubled == 0.0 && c.late == 0.0 && config_.faults.empty())
+        return emit(FpmArrived{replica.role, Fpm{1, replica.worker_id, slot.dp_rank, pass}, totals});
     // The same number of draws for every report: a fault of one does not change the luck of the next.
     const bool lost = channel_.chance(c.lost);
     const bool doubled = channel_.chance(c.doubled);
@@ -253,7 +285,7 @@ void Fleet::publish(Slot& slot, const ForwardPass& pass) {
         ++lost_;
         return;
     }
-    FpmArrived message{replica.role, Fpm{1, replica.worker_id, slot.dp_rank, pass}};
+    FpmArrived message{replica.role, Fpm{1, replica.worker_id, slot.dp_rank, pass}, totals};
     if (doubled) agenda_.put(now_ + delay, Kind::deliver, held_back_.put({now_ + delay, message}));
     if (late) {
         agenda_.put(now_ + delay, Kind::deliver, held_back_.put({now_ + delay, std::move(message)}));

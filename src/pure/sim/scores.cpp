@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <utility>
+
+#include "core/assert.hpp"
 
 namespace dynaplan::sim {
 
@@ -22,51 +25,61 @@ void Scorebook::finished(const Request& r) {
 
 std::int64_t Scorebook::reversals(Role role, Seconds within) const {
     std::int64_t n = 0;
-    const TargetChange* last = nullptr;
+    std::map<std::size_t, const TargetChange*> latest;
     for (const TargetChange& c : targets_) {
         if (c.role != role) continue;
+        const TargetChange*& last = latest[c.pool];
         if (last != nullptr && (c.to > c.from) != (last->to > last->from) && c.at - last->at < within) ++n;
         last = &c;
     }
     return n;
 }
 
+void Scorebook::add(Tally& t, const Done& d) const {
+    t.ttft_met += d.ttft <= ttft_;
+    t.itl_met += d.itl <= itl_;
+    t.good += d.ttft <= ttft_ && d.itl <= itl_;
+    t.tokens += d.tokens;
+    t.ttft_ms.push_back(d.ttft.count());
+    t.itl_ms.push_back(d.itl.count());
+}
+
+std::deque<Scorebook::Done> Scorebook::retire(const std::function<bool(TimePoint)>& past) {
+    for (; !arrivals_.empty() && past(arrivals_.front()); arrivals_.pop_front()) ++retired_.arrived;
+    std::deque<Done> retired;
+    for (const Done& d : std::exchange(done_, {})) (past(d.arrived) ? retired : done_).push_back(d);
+    for (const Done& d : retired) add(retired_, d);
+    return retired;
+}
+
 Scores Scorebook::scores(TimePoint from, TimePoint to, std::int64_t overdue) const {
     Scores s;
     s.overdue = overdue;
     const auto within = [&](TimePoint at) { return at >= from && at < to; };
-    s.arrived = std::ranges::count_if(arrivals_, within);
+    Tally selected;
+    selected.arrived = std::ranges::count_if(arrivals_, within);
+    for (const Done& d : done_) {
+        if (within(d.arrived)) add(selected, d);
+    }
+    DYNAPLAN_ASSERT(retired_.arrived == 0 || selected.arrived == 0);
+    Tally& t = retired_.arrived > 0 ? retired_ : selected;
+    s.arrived = t.arrived;
     s.refused = std::ranges::count_if(refused_, within);
     s.lost = std::ranges::count_if(lost_, within);
     s.cut = cut_;
-    std::int64_t ttft_met = 0;
-    std::int64_t itl_met = 0;
-    std::vector<Millis> ttft;
-    ttft.reserve(done_.size());
-    for (const Done& d : done_) {
-        if (!within(d.arrived)) continue;
-        ttft_met += d.ttft <= ttft_;
-        itl_met += d.itl <= itl_;
-        s.good += d.ttft <= ttft_ && d.itl <= itl_;
-        s.output_tokens += d.tokens;
-        ttft.push_back(d.ttft);
-    }
-    s.finished = static_cast<std::int64_t>(ttft.size());
+    s.good = t.good;
+    s.output_tokens = t.tokens;
+    s.finished = std::ssize(t.ttft_ms);
     const std::int64_t known = s.finished + overdue + s.refused + s.lost;
-    s.ttft_attainment = part_of(ttft_met, known);
-    s.itl_attainment = part_of(itl_met, s.finished);
+    s.ttft_attainment = part_of(t.ttft_met, known);
+    s.itl_attainment = part_of(t.itl_met, s.finished);
     s.attainment = part_of(s.good, known);
-    s.ttft_median = quantile(ttft, 0.5);
-    s.ttft_p95 = quantile(ttft, 0.95);
-    s.ttft_p99 = quantile(ttft, 0.99);
-    std::vector<Millis> itl = std::move(ttft);  // reuses the memory
-    itl.clear();
-    for (const Done& d : done_) {
-        if (within(d.arrived)) itl.push_back(d.itl);
-    }
-    s.itl_median = quantile(itl, 0.5);
-    s.itl_p95 = quantile(itl, 0.95);
-    s.itl_p99 = quantile(itl, 0.99);
+    s.ttft_median = Millis{quantile(t.ttft_ms, 0.5)};
+    s.ttft_p95 = Millis{quantile(t.ttft_ms, 0.95)};
+    s.ttft_p99 = Millis{quantile(t.ttft_ms, 0.99)};
+    s.itl_median = Millis{quantile(t.itl_ms, 0.5)};
+    s.itl_p95 = Millis{quantile(t.itl_ms, 0.95)};
+    s.itl_p99 = Millis{quantile(t.itl_ms, 0.99)};
     s.gpu_time = gpu_time_;
     s.gpus_most = gpus_most_;
     for (const Role role : all_roles) s.reversals[role] = reversals(role, reversal_window);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <limits>
 #include <vector>
 
@@ -15,9 +16,9 @@
 namespace dynaplan::sim {
 
 // The value that the given part of the list does not exceed; zero of an empty list. Reorders the list.
-template <class T>
-T quantile(std::vector<T>& values, double part) {
-    if (values.empty()) return T{0.0};
+template <class List>
+typename List::value_type quantile(List& values, double part) {
+    if (values.empty()) return {};
     const auto nth =
         values.begin() + static_cast<std::ptrdiff_t>(part * static_cast<double>(values.size() - 1));
     std::nth_element(values.begin(), nth, values.end());
@@ -29,12 +30,24 @@ struct TargetChange {
     Role role{};
     Replicas from{};
     Replicas to{};
+    std::size_t pool = 0;  // that the counts are of, in the order of pools_of()
 };
 struct ReplicaCount {  // one line for each change of either number
     TimePoint at{};
     Role role{};
     Replicas target{};
     Replicas serving{};
+};
+
+// What a pool had, from the start until now.
+struct PoolUse {
+    struct Count {
+        TimePoint at{};
+        Replicas serving{};
+    };
+    Seconds replica_time{0.0};  // starting, serving or draining, but not waiting for stock
+    std::int64_t lost = 0;      // serving replicas that were taken away
+    std::vector<Count> counts;  // one for each change
 };
 
 struct Scores {
@@ -86,18 +99,33 @@ public:
 
     [[nodiscard]] const std::vector<TargetChange>& targets() const { return targets_; }
     [[nodiscard]] const std::vector<ReplicaCount>& counts() const { return counts_; }
-    // In the order in which they were finished.
+    // Sums up the finished requests that arrived in the `past`, which then take a third of the memory, and
+    // returns them. From then on, only scores of exactly the retired requests can be asked for.
+    std::deque<Done> retire(const std::function<bool(TimePoint)>& past);
+    // In the order in which they were finished, without the retired ones.
     [[nodiscard]] const std::deque<Done>& done() const { return done_; }
     // When those arrived that were refused or lost, in two runs of time.
     [[nodiscard]] const std::vector<TimePoint>& refusals() const { return refused_; }
     [[nodiscard]] const std::vector<TimePoint>& losses() const { return lost_; }
-    // A change of a role's target that undoes the direction of the one before, made less than `within`
-    // earlier.
+    // A change of the target of a role's pool that undoes the direction of the one before, made less than
+    // `within` earlier.
     [[nodiscard]] std::int64_t reversals(Role role, Seconds within) const;
     // Requests that arrived from `from` until before `to`; `overdue` of them is for the fleet to know.
     [[nodiscard]] Scores scores(TimePoint from, TimePoint to, std::int64_t overdue) const;
 
 private:
+    struct Tally {
+        std::int64_t arrived = 0;
+        std::int64_t ttft_met = 0;
+        std::int64_t itl_met = 0;
+        std::int64_t good = 0;
+        std::int64_t tokens = 0;
+        std::deque<double> ttft_ms;
+        std::deque<double> itl_ms;
+    };
+    void add(Tally&, const Done&) const;
+
+    mutable Tally retired_;  // quantiles reorder its lists
     Millis ttft_;
     Millis itl_;
     std::deque<TimePoint> arrivals_;

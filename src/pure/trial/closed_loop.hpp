@@ -37,6 +37,7 @@ concept Scales = requires(F& fleet, TimePoint now, std::vector<Event>& events, c
     fleet.ask_traffic(Seconds{}, now);
     has_role(fleet.mode(), Role{});
     fleet.target(Role{}) * fleet.gpus_of(Role{});
+    fleet.pool_targets().empty();
 };
 
 struct LoopLimits {
@@ -45,6 +46,7 @@ struct LoopLimits {
     Seconds decision_timeout{1800.0};  // then an open decision has timed out (DESIGN 6)
     bool explained = true;             // every change has to name its reason for the role
     PerRole<std::optional<Replicas>> maximum{};
+    std::vector<PoolConfig> pools{};  // without `gpus`, a pool has those of its role
 };
 
 struct Decision {
@@ -71,16 +73,19 @@ struct Breaches {
 template <Steps P, Scales F = sim::Fleet>
 class ClosedLoop {
 public:
-    ClosedLoop(P& planner, F& fleet, LoopLimits limits) : planner_{planner}, fleet_{fleet}, limits_{limits} {}
+    ClosedLoop(P& planner, F& fleet, LoopLimits limits)
+        : planner_{planner}, fleet_{fleet}, limits_{std::move(limits)} {}
 
     void run_until(TimePoint end) {
         while (!failed_) {
-            const auto fleet_at = fleet_.next_time();
-            const TimePoint due = std::min(wake_.value_or(sim::end_of_time), timeout_at());
-            const TimePoint next = std::min(due, fleet_at.value_or(sim::end_of_time));
-            if (next > end || next == sim::end_of_time) break;
+            // Plain numbers, since this runs for every pass.
+            const double fleet_s = seconds_of(fleet_.next_time().value_or(sim::end_of_time));
+            const double wake_s = seconds_of(wake_.value_or(sim::end_of_time));
+            const double next_s = std::min(fleet_s, std::min(wake_s, seconds_of(timeout_at())));
+            if (next_s > seconds_of(end) || next_s == seconds_of(sim::end_of_time)) break;
+            const TimePoint next = at_seconds(next_s);
             // Events of a time come before the wake-up of that time (step protocol).
-            if (fleet_at && *fleet_at == next) {
+            if (fleet_s == next_s) {
                 batch_.clear();
                 fleet_.run_until(next, batch_);
                 for (const Event& event : batch_) feed(event);
@@ -150,7 +155,7 @@ private:
         check(now, s);
         const PerRole<std::optional<Replicas>> wanted{s.prefill, s.decode};
         const auto changes = [&](Role role) { return wanted[role] && *wanted[role] != fleet_.target(role); };
-        if (!changes(Role::prefill) && !changes(Role::decode)) {
+        if (!changes(Role::prefill) && !changes(Role::decode) && s.pools == fleet_.pool_targets()) {
             refuse(now, s, Refusal::unchanged);
             return;
         }
@@ -214,6 +219,7 @@ private:
                 violate(now, name + ": target changed without a reason");
             }
         }
+        if (!limits_.pools.empty()) gpus = check_pools(now, s);
         if (limits_.budget && gpus > *limits_.budget) {
             ++breaches_.budget;
             violate(now,
@@ -222,6 +228,25 @@ private:
         if (s.reason == Reason::no_change || s.reason == Reason::disabled) {
             violate(now, "invalid decision reason " + std::string{to_string(s.reason)});
         }
+    }
+
+    // Every pool has a count within its bounds, and the roles have the sums. Returns the GPUs of all.
+    Gpus check_pools(TimePoint now, const ScaleTo& s) {
+        Gpus gpus{};
+        PerRole<Replicas> sum;
+        for (const PoolConfig& pool : limits_.pools) {
+            const std::optional<Replicas> named = count_of(s.pools, pool.name);
+            if (!named) violate(now, "pool " + pool.name + ": the decision has no count");
+            const std::int64_t n = named.value_or(Replicas{}).count();
+            breaches_.minimum += n < pool.min_replicas ? 1 : 0;
+            if (n < pool.min_replicas || n > pool.max_replicas.value_or(n))
+                violate(now, "pool " + pool.name + ": target " + std::to_string(n) + " is out of bounds");
+            sum[pool.role] = sum[pool.role] + Replicas{n};
+            gpus = gpus + Replicas{n} * (pool.gpus ? Gpus{*pool.gpus} : fleet_.gpus_of(pool.role));
+        }
+        if (s.prefill.value_or(sum.prefill) != sum.prefill || s.decode.value_or(sum.decode) != sum.decode)
+            violate(now, "a role's target is not the sum of its pools");
+        return gpus;
     }
 
     void violate(TimePoint now, const std::string& what) {

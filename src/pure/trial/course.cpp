@@ -15,32 +15,8 @@ Millis mean(const std::vector<Millis>& values) {
     return values.empty() ? sum : sum / static_cast<double>(values.size());
 }
 
-void add_latencies(Course& course, const sim::Fleet& fleet) {
-    struct Lists {
-        std::vector<Millis> ttft;
-        std::vector<Millis> itl;
-    };
+void add_unanswered(Course& course, const sim::Fleet& fleet) {
     const std::size_t count = course.stretches.size();
-    for (const sim::Scorebook::Done& d : fleet.book().done()) {
-        if (const std::size_t i = course.index(d.arrived); i < count) ++course.stretches[i].known;
-    }
-    std::map<std::size_t, Lists> incomplete;
-    const sim::FleetConfig& c = fleet.config();
-    for (const sim::Scorebook::Done& d : fleet.book().done()) {
-        const std::size_t i = course.index(d.arrived);
-        if (i >= count) continue;
-        Stretch& s = course.stretches[i];
-        Lists& lists = incomplete[i];
-        lists.ttft.push_back(d.ttft);
-        lists.itl.push_back(d.itl);
-        s.missed += d.ttft > c.ttft || d.itl > c.itl;
-        if (std::ssize(lists.ttft) < s.known) continue;
-        s.ttft = mean(lists.ttft);
-        s.itl = mean(lists.itl);
-        s.ttft_p95 = sim::quantile(lists.ttft, 0.95);
-        s.itl_p95 = sim::quantile(lists.itl, 0.95);
-        incomplete.erase(i);
-    }
     const std::vector<TimePoint> overdue = fleet.overdue();
     for (const auto* unanswered : {&fleet.book().refusals(), &fleet.book().losses(), &overdue}) {
         for (const TimePoint at : *unanswered) {
@@ -77,12 +53,50 @@ void add_replicas(Course& course, const sim::Fleet& fleet) {
 
 }  // namespace
 
-Course course_of(const sim::Fleet& fleet, TimePoint end, Seconds stretch) {
+void add_finished(Course& course, const sim::Fleet& fleet, const std::deque<sim::Scorebook::Done>& done) {
+    struct Lists {
+        std::vector<Millis> ttft;
+        std::vector<Millis> itl;
+    };
+    const std::size_t count = course.stretches.size();
+    for (const sim::Scorebook::Done& d : done) {
+        if (const std::size_t i = course.index(d.arrived); i < count) ++course.stretches[i].known;
+    }
+    std::map<std::size_t, Lists> incomplete;
+    const sim::FleetConfig& c = fleet.config();
+    for (const sim::Scorebook::Done& d : done) {
+        const std::size_t i = course.index(d.arrived);
+        if (i >= count) continue;
+        Stretch& s = course.stretches[i];
+        Lists& lists = incomplete[i];
+        lists.ttft.push_back(d.ttft);
+        lists.itl.push_back(d.itl);
+        s.missed += d.ttft > c.ttft || d.itl > c.itl;
+        if (std::ssize(lists.ttft) < s.known) continue;
+        s.ttft = mean(lists.ttft);
+        s.itl = mean(lists.itl);
+        s.ttft_p95 = sim::quantile(lists.ttft, 0.95);
+        s.itl_p95 = sim::quantile(lists.itl, 0.95);
+        incomplete.erase(i);
+    }
+}
+
+Course empty_course(const sim::Fleet& fleet, TimePoint end, Seconds stretch) {
     Course course{fleet.config().start, stretch, {}};
     course.stretches.resize(
         static_cast<std::size_t>(std::max(std::ceil((end - course.start) / stretch), 0.0)));
-    add_latencies(course, fleet);
+    return course;
+}
+
+void complete(Course& course, const sim::Fleet& fleet) {
+    add_unanswered(course, fleet);
     add_replicas(course, fleet);
+}
+
+Course course_of(const sim::Fleet& fleet, TimePoint end, Seconds stretch) {
+    Course course = empty_course(fleet, end, stretch);
+    add_finished(course, fleet, fleet.book().done());
+    complete(course, fleet);
     return course;
 }
 

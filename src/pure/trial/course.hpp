@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <vector>
 
 #include "core/role.hpp"
@@ -37,7 +38,14 @@ struct Course {
     }
 };
 
-// Of the fleet's run so far, from its start until `end`.
+// From the fleet's start until `end`, still empty.
+Course empty_course(const sim::Fleet&, TimePoint end, Seconds stretch);
+// `done` must have all finished requests of the stretches that it touches.
+void add_finished(Course&, const sim::Fleet&, const std::deque<sim::Scorebook::Done>& done);
+// Adds the unanswered requests and the replicas, once the run is over.
+void complete(Course&, const sim::Fleet&);
+
+// All three, for a fleet that has retired no requests.
 Course course_of(const sim::Fleet&, TimePoint end, Seconds stretch);
 
 }  // namespace dynaplan::trial

@@ -7,6 +7,22 @@
 
 namespace dynaplan::trial {
 
+namespace {
+
+constexpr Seconds run_slice{120.0};  // between two calls of the watcher
+
+Outcome outcome_of(const sim::Fleet& fleet, Course course, TimePoint end, std::vector<TickNote> notes) {
+    Outcome o;
+    o.course = std::move(course);
+    o.card = score(fleet, o.course, notes, end);
+    o.notes = std::move(notes);
+    o.targets = fleet.book().targets();
+    o.pools = fleet.pool_uses();
+    return o;
+}
+
+}  // namespace
+
 void match(Setup& s) {
     s.fleet.mode = s.planner.mode;
     s.fleet.ttft = s.planner.ttft;
@@ -38,15 +54,10 @@ sim::FleetConfig unobserved(sim::FleetConfig fleet) {
 Outcome conclude(sim::Fleet& fleet, TimePoint end, std::vector<TickNote> notes) {
     std::vector<Event> ignored;
     fleet.run_until(end, ignored);
-    Outcome o;
-    o.course = course_of(fleet, end, course_stretch);
-    o.card = score(fleet, o.course, notes, end);
-    o.notes = std::move(notes);
-    o.targets = fleet.book().targets();
-    return o;
+    return outcome_of(fleet, course_of(fleet, end, course_stretch), end, std::move(notes));
 }
 
-Outcome run(const Setup& setup, std::uint64_t seed) {
+Outcome run(const Setup& setup, std::uint64_t seed, const Watcher& watcher) {
     plan::Planner planner{setup.planner};
     planner.warm(setup.knowledge.windows);
     const auto used = planner.use_profile(setup.knowledge.prefill, setup.knowledge.decode);
@@ -58,12 +69,27 @@ Outcome run(const Setup& setup, std::uint64_t seed) {
     if (setup.planner.max_gpu_budget >= 0) limits.budget = Gpus{setup.planner.max_gpu_budget};
     // The reference's rules give one reason for the whole decision.
     limits.explained = setup.planner.preset != Preset::dynamo;
+    limits.pools = setup.planner.pools;
     ClosedLoop loop{planner, fleet, limits};
     if (!setup.schedule.ranges.empty()) loop.feed({setup.fleet.start, setup.schedule});
     const TimePoint end = setup.fleet.start + setup.length;
+    Course course = empty_course(fleet, end, course_stretch);
+    // Retiring the stretches whose requests are all finished saves most of a long run's memory.
+    std::size_t settled = 0;
+    for (TimePoint now = setup.fleet.start + run_slice; now < end; now += run_slice) {
+        loop.run_until(now);
+        const std::size_t open = course.index(fleet.settled_until());
+        if (std::exchange(settled, open) < open)
+            add_finished(course, fleet, fleet.retire([&](TimePoint at) { return course.index(at) < open; }));
+        if (watcher && !watcher((now - setup.fleet.start) / setup.length)) return {};
+    }
     loop.run_until(end);
+    std::vector<Event> ignored;
+    fleet.run_until(end, ignored);
+    add_finished(course, fleet, fleet.retire([&](TimePoint at) { return at < end; }));
+    complete(course, fleet);
 
-    Outcome o = conclude(fleet, end, loop.notes());
+    Outcome o = outcome_of(fleet, std::move(course), end, loop.notes());
     o.card.breaches = loop.breaches();
     o.decisions = loop.decisions();
     o.violations = loop.violations();

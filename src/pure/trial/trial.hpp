@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,6 +44,7 @@ struct Outcome {
     std::vector<std::string> violations;     // of rules that hold in every run, the first ones
     std::int64_t refusals = 0;
     std::int64_t timeouts = 0;
+    std::vector<sim::PoolUse> pools;  // in the order of the configuration
 };
 
 // The fleet's mode, targets and GPUs as the planner's configuration has them; where that says nothing of an
@@ -61,8 +63,11 @@ sim::FleetConfig unobserved(sim::FleetConfig);
 // Runs the fleet until `end` and scores it.
 Outcome conclude(sim::Fleet&, TimePoint end, std::vector<TickNote> notes = {});
 
+// Is told the share of a run that is done. If it returns false, the run ends with an empty outcome.
+using Watcher = std::function<bool(double)>;
+
 // `setup` must be matched, its fleet free of problems, and its sweeps ones that a planner can use.
-Outcome run(const Setup& setup, std::uint64_t seed);
+Outcome run(const Setup& setup, std::uint64_t seed, const Watcher& watcher = {});
 
 inline constexpr Seconds course_stretch{10.0};
 
