@@ -34,10 +34,14 @@ test('liveness, even arrivals', liveness_test, env: {'LIVENESS_FIRST': '169', 'L
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
-    'unattended/fleet.cpp', 'unattended/model_test.cpp', 'unattended/rules.cpp', 'unattended/run.cpp',
-    'unattended/unattended_test.cpp'))
+    'unattended/fleet.cpp', 'unattended/model_test.cpp', 'unattended/pools.cpp', 'unattended/role_engines.cpp',
+    'unattended/rules.cpp', 'unattended/run.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [trial_dep, test_dep])
-test('unattended', unattended_test, args: sanitized ? ['-tce=rare*'] : [], env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
+test('unattended', unattended_test, args: sanitized ? ['-tce=rare*,pools*'] : ['-tce=pools*'], env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
   suite: 'sim', timeout: 600)
-test('unattended, many seeds', unattended_test, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'}, suite: ['sim', 'long'],
-  timeout: 7200)
+test('unattended, many seeds', unattended_test, args: '-tce=pools*', env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
+  suite: ['sim', 'long'], timeout: 7200)
+test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '2' : '60'},
+  suite: 'sim', timeout: 600)
+test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
+  suite: ['sim', 'long'], timeout: 7200)

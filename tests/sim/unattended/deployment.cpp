@@ -83,6 +83,14 @@ double Deployment::rate(double at_s) const {
     return peak_rate * (lowest_share + (1.0 - lowest_share) * height);
 }
 
+Deployment Deployment::in_pool(const Pool& pool) const {
+    Deployment d = *this;
+    Speed& s = d.speed[pool.config.role];
+    s = {s.fixed_s * pool.slowness, s.request_s * pool.slowness, s.prompt_s * pool.slowness};
+    d.startup_s = pool.startup_s;
+    return d;
+}
+
 PlannerConfig Deployment::config() const {
     PlannerConfig c = config_of(Preset::dynaplan);
     c.mode = mode;
@@ -90,7 +98,8 @@ PlannerConfig Deployment::config() const {
     c.itl = Seconds{itl_s};
     c.enable_throughput_scaling = false;
     if (!fits_predictors) c.load_predictor = LoadPredictor::constant;
-    c.max_gpu_budget = -1;
+    c.max_gpu_budget = gpu_budget;
+    for (const Pool& pool : pools) c.pools.push_back(pool.config);
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
     return c;
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/config.hpp"
 #include "sim/random.hpp"
@@ -37,6 +38,21 @@ struct Speed {
     double prompt_s = 0.0;  // for one whole prompt; 0 on a decode engine
 };
 
+// For a time, a pool can have only so many replicas, and loses the others.
+struct StockOut {
+    double begin_s = 0.0;
+    double end_s = 0.0;
+    std::int64_t replicas = 0;
+};
+
+struct Pool {
+    PoolConfig config;      // without a name, it is the whole role
+    double slowness = 1.0;  // factor on the deployment's pass times
+    double startup_s = 0.0;
+    bool dependable = true;  // the fleet begins in it
+    std::vector<StockOut> stock_outs{};
+};
+
 struct Deployment {
     explicit Deployment(std::uint64_t number);
 
@@ -48,6 +64,8 @@ struct Deployment {
     // The mean requests/s of the whole fleet.
     [[nodiscard]] double rate(double at_s) const;
     [[nodiscard]] double load(Role role, double at_s) const { return rate(at_s) / capacity(role); }
+    // With the speed and the start-up time of the pool.
+    [[nodiscard]] Deployment in_pool(const Pool&) const;
     [[nodiscard]] PlannerConfig config() const;
     [[nodiscard]] std::string describe() const;
 
@@ -72,6 +90,10 @@ struct Deployment {
     double quick_starts = 0.0;    // share of replicas that find their image on the node
     bool acknowledges_when_ready = false;
     bool fits_predictors = false;  // as by default; that triples the time of a run
+
+    std::vector<Pool> pools;
+    std::int64_t gpu_budget = -1;
+    bool reports_unschedulable = false;
 };
 
 }  // namespace dynaplan::unattended

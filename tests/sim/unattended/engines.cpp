@@ -24,20 +24,26 @@ std::int64_t whole(double count) { return count > 0.0 ? std::llround(std::max(co
 // A router that follows the load halves the deviation of a Poisson process.
 double deviation(double count, double u) { return u * std::min(0.5, 0.85 / std::sqrt(count)); }
 
+sim::Random noise_of(const Deployment& deployment, const PoolConfig& pool) {
+    const sim::Random random = sim::Random{deployment.seed}.fork(pool.role == Role::prefill ? 2 : 3);
+    return pool.name.empty() ? random : random.fork(static_cast<unsigned char>(pool.name.back()));
+}
+
 }  // namespace
 
-Engines::Engines(const Deployment& deployment, Role role, std::vector<EventBody>& out)
-    : p_{deployment},
-      role_{role},
-      speed_{deployment.speed[role]},
+Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<EventBody>& out)
+    : pool_{pool},
+      p_{deployment.in_pool(pool)},
+      role_{pool.config.role},
+      speed_{p_.speed[role_]},
       out_{out},
-      noise_{sim::Random{deployment.seed}.fork(role == Role::prefill ? 2 : 3)},
+      noise_{noise_of(deployment, pool.config)},
       startups_{noise_.fork(1)} {
-    if (!has_role(p_.mode, role)) return;
-    target_ = std::llround(std::ceil(1.2 * p_.load(role, 0.0)));
+    if (!has_role(p_.mode, role_) || !pool.dependable) return;
+    target_ = std::llround(std::ceil(1.2 * p_.load(role_, 0.0)));
     while (ready() < target_) join();
     count_working();
-    if (role == Role::decode) batch_ = p_.batch_at_rate(p_.rate(0.0) / working_);
+    if (role_ == Role::decode) batch_ = p_.batch_at_rate(p_.rate(0.0) / working_);
 }
 
 // The requests that one engine finishes in a step. Below a batch of 1, it idles in between.
@@ -185,7 +191,10 @@ void Engines::send(Engine& engine, const PassTotals& t, double queued) {
 }
 
 EngineJoined Engines::joined(const Engine& engine) const {
-    return {role_, {engine.id, 0}, {{}, std::llround(pass_tokens), std::llround(p_.slots), {}, {}}};
+    return {role_,
+            {engine.id, 0},
+            {{}, std::llround(pass_tokens), std::llround(p_.slots), {}, {}},
+            pool_.config.name};
 }
 
 void Engines::announce() const {
@@ -193,7 +202,7 @@ void Engines::announce() const {
 }
 
 void Engines::join() {
-    ready_.push_back({(role_ == Role::prefill ? "p" : "d") + std::to_string(created_++)});
+    ready_.push_back({pool_.config.name + (role_ == Role::prefill ? "p" : "d") + std::to_string(created_++)});
     out_.emplace_back(joined(ready_.back()));
 }
 
@@ -205,12 +214,22 @@ void Engines::leave(std::size_t index) {
 // An engine that leaves takes its running requests along. One that joins shares those of the others.
 void Engines::count_working() {
     const auto now = static_cast<double>(std::ranges::count(ready_, false, &Engine::frozen));
+    if (now == 0.0 && !pool_.config.name.empty()) batch_ = 0.0;
     if (now > working_) batch_ *= working_ / now;
     working_ = now;
 }
 
+std::int64_t Engines::in_stock(double now_s) const {
+    std::int64_t count = target_;
+    for (const StockOut& out : pool_.stock_outs) {
+        if (now_s >= out.begin_s && now_s < out.end_s) count = std::min(count, out.replicas);
+    }
+    return count;
+}
+
 void Engines::start_replicas(double now_s) {
-    while (ready() + std::ssize(starting_) < target_) {
+    while (!starting_.empty() && held() > in_stock(now_s)) starting_.pop_back();
+    while (held() < in_stock(now_s)) {
         const double share = startups_.chance(p_.quick_starts) ? quick_start_share : 1.0;
         starting_.push_back(now_s + share * p_.startup_s * startups_.lognormal(p_.startup_spread));
     }
@@ -218,23 +237,27 @@ void Engines::start_replicas(double now_s) {
 
 void Engines::set_target(std::int64_t target, double now_s) {
     target_ = target;
-    while (!starting_.empty() && ready() + std::ssize(starting_) > target_) starting_.pop_back();
     start_replicas(now_s);
 }
 
 void Engines::reconcile(double now_s) {
-    while (ready() > target_) leave(ready_.size() - 1);
+    while (!starting_.empty() && held() > in_stock(now_s)) starting_.pop_back();
+    while (ready() > in_stock(now_s)) leave(ready_.size() - 1);
     for (auto due = std::erase_if(starting_, [&](double at_s) { return at_s <= now_s; }); due > 0; --due)
         join();
     if (rolling()) {
         const auto unavailable =
             std::max<std::int64_t>(1, std::llround(rolling_share_ * static_cast<double>(target_)));
-        while (!ready_.empty() && ready_.front().outdated && ready() > target_ - unavailable) leave(0);
-        if (ready() == target_ && std::ranges::none_of(ready_, &Engine::outdated)) rolling_share_ = 0.0;
+        while (!ready_.empty() && ready_.front().outdated && ready() > in_stock(now_s) - unavailable)
+            leave(0);
+        if (ready() == in_stock(now_s) && std::ranges::none_of(ready_, &Engine::outdated))
+            rolling_share_ = 0.0;
     }
     start_replicas(now_s);
     count_working();
-    out_.emplace_back(InventoryRead{role_, Replicas{ready()}, Replicas{target_}, rolling()});
+    const Replicas unschedulable{p_.reports_unschedulable ? target_ - held() : 0};
+    out_.emplace_back(InventoryRead{
+        role_, Replicas{ready()}, Replicas{target_}, rolling(), {}, {}, pool_.config.name, unschedulable});
 }
 
 std::int64_t Engines::part(double share) const {

@@ -1,4 +1,4 @@
-// The replicas of one role. Requests are a fluid that a router spreads evenly over the engines that work.
+// The replicas of one pool. Requests are a fluid that a router spreads evenly over the engines that work.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct Served {
 class Engines {
 public:
     // Events are appended to `out`, without a time.
-    Engines(const Deployment&, Role, std::vector<EventBody>& out);
+    Engines(const Deployment&, const Pool&, std::vector<EventBody>& out);
 
     // The requests that can start in the next step if a decode engine runs at most `batch`.
     [[nodiscard]] double room(double batch) const;
@@ -31,6 +31,7 @@ public:
     // Sends each engine's totals of that step, and adds its tokens to `itl`.
     void scrape(Served&, LatencyHistogram& itl, bool health_check);
 
+    void set_queue(double requests) { queue_ = requests; }
     void set_target(std::int64_t target, double now_s);
     // Starts and stops replicas, and reports the inventory. The newest replicas go first.
     void reconcile(double now_s);
@@ -45,6 +46,9 @@ public:
     [[nodiscard]] bool rolling() const { return rolling_share_ > 0.0; }
     [[nodiscard]] std::int64_t ready() const { return std::ssize(ready_); }
     [[nodiscard]] std::int64_t target() const { return target_; }
+    [[nodiscard]] std::int64_t held() const { return ready() + std::ssize(starting_); }
+    [[nodiscard]] const Pool& pool() const { return pool_; }
+    [[nodiscard]] double speed() const { return working_ / pool_.slowness; }
     [[nodiscard]] double working() const { return working_; }
     [[nodiscard]] double queue() const { return queue_; }
     [[nodiscard]] double running() const { return batch_ * working_; }
@@ -61,6 +65,7 @@ private:
     void join();
     void leave(std::size_t index);
     void count_working();
+    [[nodiscard]] std::int64_t in_stock(double now_s) const;  // of the target
     void start_replicas(double now_s);
     [[nodiscard]] std::int64_t part(double share) const;
     [[nodiscard]] double finishing(double batch, double started) const;
@@ -69,7 +74,8 @@ private:
     [[nodiscard]] PassTotals health_check_totals() const;
     void send(Engine&, const PassTotals&, double queued);
 
-    const Deployment& p_;
+    Pool pool_;
+    Deployment p_;  // as in this pool
     Role role_;
     Speed speed_;
     std::vector<EventBody>& out_;

@@ -60,9 +60,21 @@ void Fleet::run_until(TimePoint until, std::vector<Event>& out) {
 }
 
 void Fleet::apply(const ScaleTo& decision, TimePoint now, DecisionId id) {
-    if (decision.prefill) engines_.prefill.set_target(decision.prefill->count(), seconds_of(now));
-    if (decision.decode) engines_.decode.set_target(decision.decode->count(), seconds_of(now));
+    engines_.prefill.apply(decision.prefill, decision.pools, seconds_of(now));
+    engines_.decode.apply(decision.decode, decision.pools, seconds_of(now));
     open_ = id;
+}
+
+const Engines& Fleet::engines(const PoolConfig& pool) const {
+    return *std::ranges::find_if(engines_[pool.role].pools(),
+                                 [&](const Engines& e) { return e.pool().config.name == pool.name; });
+}
+
+PoolCounts Fleet::pool_targets() const {
+    PoolCounts counts;
+    for (const Pool& pool : p_.pools)
+        counts.push_back({pool.config.name, Replicas{engines(pool.config).target()}});
+    return counts;
 }
 
 const Disturbance* Fleet::active(Kind kind) const {
@@ -85,7 +97,7 @@ void Fleet::step() {
 }
 
 void Fleet::begin_or_end(Disturbance& d) {
-    Engines& engines = engines_[d.role];
+    RoleEngines& engines = engines_[d.role];
     const bool begins = now_s_ == d.begin_s;
     if (d.kind == Kind::lost_replicas && begins) {
         const std::int64_t lost = engines.lose(d.size);
@@ -172,8 +184,7 @@ void Fleet::serve() {
     Served served{.started = admitted};
     double ttft_s = 0.0;
     for (const Role role : roles_in(p_.mode)) {
-        served = engines_[role].serve(served.started, batch_limit());
-        engines_[role].scrape(served, itl, health_check);
+        served = engines_[role].serve(served.started, batch_limit(), itl, health_check);
         ttft_s += served.ttft_s;
         requests_.gave_up += served.gave_up;
     }

@@ -7,7 +7,7 @@
 
 #include "core/effect.hpp"
 #include "disturbance.hpp"
-#include "engines.hpp"
+#include "role_engines.hpp"
 
 namespace dynaplan::unattended {
 
@@ -33,8 +33,10 @@ public:
     [[nodiscard]] Mode mode() const { return p_.mode; }
     [[nodiscard]] static Gpus gpus_of(Role /*role*/) { return Gpus{1}; }
     [[nodiscard]] Replicas target(Role role) const { return Replicas{engines_[role].target()}; }
+    [[nodiscard]] PoolCounts pool_targets() const;
+    [[nodiscard]] const Engines& engines(const PoolConfig&) const;
 
-    [[nodiscard]] const Engines& engines(Role role) const { return engines_[role]; }
+    [[nodiscard]] const RoleEngines& engines(Role role) const { return engines_[role]; }
     [[nodiscard]] const Requests& last_step() const { return requests_; }
     // Requests that wait at the gateway or in an engine's queue.
     [[nodiscard]] double waiting() const {
@@ -58,7 +60,7 @@ private:
     const Deployment& p_;
     std::vector<Disturbance>& disturbances_;
     std::vector<EventBody> events_;
-    PerRole<Engines> engines_;
+    PerRole<RoleEngines> engines_;
     sim::Random arrivals_;
     sim::Random chance_;
     double now_s_ = 0.0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
+#include <map>
 #include <sstream>
 #include <utility>
 
@@ -58,6 +59,7 @@ public:
     }
 
     PerRole<RoleStep> said;
+    std::map<std::string, PoolResult> said_of_pool;
     PerRole<double> most_ready;
 
 private:
@@ -67,6 +69,7 @@ private:
             const std::optional<RoleWhy>& why = report.why.role[role];
             if (!why || !why->stages) continue;
             said[role].reason = why->held.value_or(why->load_reason.value_or(Reason::no_change));
+            for (const PoolResult& pool : why->stages->pools) said_of_pool[pool.name] = pool;
             said[role].demand = why->stages->demand;
             said[role].capacity = why->stages->capacity;
             said[role].trial = why->stages->trial;
@@ -125,7 +128,10 @@ Run run(const Deployment& deployment, std::vector<Disturbance> disturbances,
     Run r{std::move(disturbances), {}, {}};
     Fleet fleet{deployment, r.disturbances};
     Process process{deployment, r};
-    trial::ClosedLoop loop{process, fleet, {}};
+    trial::LoopLimits limits;
+    limits.pools = deployment.config().pools;
+    if (deployment.gpu_budget >= 0) limits.budget = Gpus{deployment.gpu_budget};
+    trial::ClosedLoop loop{process, fleet, limits};
     const auto steps = static_cast<std::size_t>(run_s / step_s);
     r.steps.reserve(steps);
     while (r.steps.size() < steps && !(hopeless && !r.steps.empty() && hopeless(r))) {
@@ -140,6 +146,12 @@ Run run(const Deployment& deployment, std::vector<Disturbance> disturbances,
             step.role[role].ready = static_cast<double>(fleet.engines(role).ready());
             step.role[role].target = static_cast<double>(fleet.engines(role).target());
             process.most_ready[role] = std::max(process.most_ready[role], step.role[role].ready);
+        }
+        for (const Pool& pool : deployment.pools) {
+            const Engines& engines = fleet.engines(pool.config);
+            const PoolResult& said = process.said_of_pool[pool.config.name];
+            step.pools.push_back({engines.ready(), engines.held(), engines.target(), said.reason,
+                                  said.replica_rps.value_or(0.0)});
         }
         if (step.has_trial() && now_s >= warm_up_s) restart_during_trial(r.disturbances, now_s);
         if (std::fmod(now_s, checkpoint_interval_s) == 0.0) process.save_and_load(at_seconds(now_s));

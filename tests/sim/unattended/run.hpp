@@ -27,10 +27,19 @@ struct RoleStep {
     CapacityResult capacity;
 };
 
+struct PoolStep {
+    std::int64_t ready = 0;
+    std::int64_t held = 0;  // ready or starting
+    std::int64_t target = 0;
+    PoolReason reason{};
+    double replica_rps = 0.0;
+};
+
 // The fleet and the planner's last report after one step. Step i is at i * step_s.
 struct Step {
     Requests requests;
     PerRole<RoleStep> role;
+    std::vector<PoolStep> pools{};
     [[nodiscard]] bool has_trial() const { return role.prefill.trial || role.decode.trial; }
     [[nodiscard]] bool has_baseline() const {
         return !role.prefill.baselines.empty() || !role.decode.baselines.empty();

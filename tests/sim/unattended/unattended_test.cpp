@@ -1,5 +1,5 @@
 // UNATTENDED_FIRST is the first seed, and UNATTENDED_SEEDS their number. UNATTENDED_TIMELINE=SECONDS prints
-// each run at that interval.
+// each run at that interval. UNATTENDED_POOL_SEEDS is the number of seeds with pools.
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
@@ -11,6 +11,7 @@
 
 #include <doctest/doctest.h>
 
+#include "pools.hpp"
 #include "rules.hpp"
 
 namespace dynaplan::unattended {
@@ -56,7 +57,60 @@ void check(const std::vector<std::uint64_t>& seeds) {
     CHECK_MESSAGE(failed == 0, failed, " of ", seeds.size(), " seeds failed");
 }
 
+// Returns whether the seed keeps all rules.
+bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
+    const auto timeline_s = static_cast<double>(setting("UNATTENDED_TIMELINE", 0));
+    const Deployment deployment = with_stock_outs(calm, seed);
+    const Run disturbed = run(deployment, pool_disturbances(deployment, seed));
+    const std::vector<std::string> of_twin = broken_pool_rules_of_twin(calm, twin);
+    std::vector<std::string> broken = broken_pool_rules(deployment, disturbed);
+    broken.insert(broken.end(), of_twin.begin(), of_twin.end());
+    if (timeline_s > 0.0 && !of_twin.empty())
+        print_pool_timeline(std::cout << "undisturbed: ", calm, twin, timeline_s);
+    if (timeline_s > 0.0) print_pool_timeline(std::cout, deployment, disturbed, timeline_s);
+    if (timeline_s > 0.0 || !broken.empty())
+        std::cout << summary(seed, deployment, disturbed, broken) << "\n    " << describe_pools(deployment)
+                  << std::endl;
+    if (!broken.empty())
+        std::cout << "    UNATTENDED_FIRST=" << seed
+                  << " UNATTENDED_POOL_SEEDS=1 UNATTENDED_TIMELINE=300 build/tests/sim/unattended_test "
+                     "-tc='pools stay*'\n";
+    return broken.empty();
+}
+
 }  // namespace
+
+TEST_CASE("pools stay within their limits, fall back, recover, and move rarely") {
+    const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
+    const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 60);
+    constexpr std::uint64_t pool_seeds_per_twin = 2;
+    std::uint64_t failed = 0;
+    Run twin;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
+        if (seed == first || seed % pool_seeds_per_twin == 0) twin = run(calm, {});
+        failed += check_pools(seed, calm, twin) ? 0U : 1U;
+    }
+    CHECK_MESSAGE(failed == 0, failed, " of ", seeds, " seeds failed");
+}
+
+TEST_CASE("a move is a rise of one pool and a fall of another") {
+    Deployment deployment{0};
+    deployment.pools = {{{"a"}}, {{"b"}}};
+    // Each pair of counts lasts 5 minutes, after the warm-up.
+    const auto moves = [&](const std::vector<std::pair<std::int64_t, std::int64_t>>& counts) {
+        Run r;
+        for (const auto& [a, b] : counts) {
+            const double length_s = r.steps.empty() ? warm_up_s : 5.0 * minute_s;
+            r.steps.insert(r.steps.end(), static_cast<std::size_t>(length_s / step_s),
+                           {{}, {}, {{.target = a}, {.target = b}}});
+        }
+        return most_moves_in_an_hour(deployment, r);
+    };
+    CHECK(moves({{4, 1}, {5, 1}, {4, 1}, {5, 1}, {5, 2}}) == 0);
+    CHECK(moves({{4, 0}, {4, 2}, {4, 4}, {0, 4}}) == 1);
+    CHECK(moves({{4, 0}, {4, 1}, {3, 1}, {4, 1}, {4, 0}, {3, 1}}) == 3);
+}
 
 TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns to its twin") {
     std::vector<std::uint64_t> seeds(setting("UNATTENDED_SEEDS", 100));
