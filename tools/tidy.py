@@ -62,7 +62,7 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     },
     "wire": {
         "base": set(),
-        **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics")},
+        **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics", "stock")},
         "discovery": {"base", "plane"},
         "kube": {"base", "plane", "discovery"},
         "step": {"base", "fpm"},

@@ -231,6 +231,19 @@ class OtherCommands(unittest.TestCase):
             browser.picture(PICTURES / "forecast.png", whole_page=True)
             self.assertEqual(browser.complaints, [])
 
+    def test_a_simulation_with_pools_is_drawn(self) -> None:
+        page = self.folder / "pools.html"
+        config = '{"mode": "agg", "pools": [{"name": "<i>spot", "price": 2}, {"name": "on-demand", "price": 7}]}'
+        subprocess.run([DYNAPLAN, "simulate", "spike", "--minutes", "5", "--seeds", "1", "--config", config, "--html", page],
+                       check=True, capture_output=True)
+        with Browser() as browser:
+            browser.open(page)
+            browser.until("document.querySelector('#pools .chart').dataset.drawn === 'yes'")
+            self.assertEqual(browser.ask("document.querySelectorAll('#pools .scatterlayer .js-line').length"), 2)
+            self.assertIn("<i>spot", browser.text("#pools"))
+            self.assertRegex(browser.text("#panels"), r"(?s)The mix costs.*<i>spot alone")
+            self.assertEqual(browser.complaints, [])
+
     def test_a_comparison_of_policies_is_drawn(self) -> None:
         page = self.folder / "compared.html"
         subprocess.run([DYNAPLAN, "simulate", "spike", "--minutes", "5", "--seeds", "1", "--html", page], check=True, capture_output=True)

@@ -13,6 +13,7 @@ fuzz_targets = {
   'config_update': files('config_update_target.cpp'),
   'engine_page': files('engine_page_target.cpp'),
   'target_file': files('target_file_target.cpp'),
+  'stock_file': files('stock_file_target.cpp'),
   'schedule': files('schedule_target.cpp'),
   'envelope': files('envelope_target.cpp', 'envelope_twin.cpp'),
   'event_frames': files('event_frames_target.cpp'),

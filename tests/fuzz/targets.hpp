@@ -31,6 +31,8 @@ std::string try_config(std::string_view text);
 std::string try_config_update(std::string_view body);
 // A file of scrape targets.
 std::string try_target_file(std::string_view bytes);
+// A pool's stock for `simulate`: rows in order of time, or an error with its line.
+std::string try_stock_file(std::string_view bytes);
 // One line each for cron, begin, end, duration_s and time_zone. A valid schedule has a range.
 std::string try_schedule(std::string_view text);
 // decode_envelope, both paths, against msgpack-c; the JSON form; what was read survives writing.
@@ -69,7 +71,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 25> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 26> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -80,6 +82,7 @@ inline constexpr std::array<Target, 25> targets{{{"fpm", try_fpm},
                                                  {"config_update", try_config_update},
                                                  {"engine_page", try_engine_page},
                                                  {"target_file", try_target_file},
+                                                 {"stock_file", try_stock_file},
                                                  {"schedule", try_schedule},
                                                  {"envelope", try_envelope},
                                                  {"event_frames", try_event_frames},

@@ -45,6 +45,7 @@ bool fault_may_apply(const sim::Fault& fault, const trial::Setup& setup, const t
     for (const sim::TargetChange& c : outcome.targets) {
         if (c.role == fault.role && c.at <= last && c.to > c.from) created += (c.to - c.from).count();
     }
+    for (const sim::PoolUse& pool : outcome.pools) created += pool.lost;
     return fault.from < setup.length && fault.replica < created;
 }
 
@@ -84,6 +85,8 @@ int run(Arguments& a, const CLI::App& command) {
     if (!simulation) return tell_failure("simulate", simulation.error().message, exit_code::usage);
     tell_lines("", simulation->assumptions);
     tell_lines("warning: ", simulation->remarks.warnings);
+    // With pools, the baselines are the pools alone, which are among the contestants.
+    if (!simulation->contestants.front().setup.fleet.pools.empty()) a.run.baselines = false;
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
     if (requests > 1e6 && a.run.baselines) {
         std::fprintf(stderr,
@@ -130,8 +133,9 @@ void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
         3.0)
         ->group(advanced);
     simulate
-        .add_option("--start-time", w.start_time,
-                    "Date and time at which the run begins, for schedules (default: that of the trace)")
+        .add_option(
+            "--start-time", w.start_time,
+            "Date and time at which the run begins, for schedules and stock (default: that of the trace)")
         ->type_name("TIME")
         ->group(advanced);
 }
@@ -157,8 +161,9 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     simulate->add_option("--threads", a->run.threads, "Parallel runs (default: number of CPUs)")
         ->group("Advanced options")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1024}));
-    simulate->add_flag("--no-baselines", a->no_baselines,
-                       "Skip the Dynamo, HPA, static, oracle and overprovisioned baselines");
+    simulate->add_flag(
+        "--no-baselines", a->no_baselines,
+        "Skip the Dynamo, HPA, static, oracle and overprovisioned baselines, or each pool alone");
     simulate->add_flag("--json", a->json, "Print JSON");
     simulate->add_option("--html", a->html, "Write an HTML report of load, replicas, latency and decisions")
         ->type_name("FILE");
@@ -167,6 +172,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
         "  dynaplan simulate requests.csv --policy quick=load_adjustment_interval=2 --html compared.html\n"
         "  dynaplan simulate spike --rate 20 --peak 80 --startup 300 --set max_gpu_budget=32\n"
         "  dynaplan simulate --from journal --policy tight=ttft=300,itl=25\n"
+        "  dynaplan simulate requests.csv --config pools.yaml --pool spot=losses=6 --pool l40s=speed=0.6\n"
         "Exit codes: 0 success, 1 failed to write the report, 2 invalid usage or input, 130 interrupted.\n"
         "See docs/guides/simulation.md and docs/reference/traces.md.");
     simulate->callback([a, simulate, &exit_code] { exit_code = run(*a, *simulate); });

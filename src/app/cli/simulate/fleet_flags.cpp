@@ -109,6 +109,13 @@ void FleetFlags::add_to(CLI::App& simulate) {
         ->type_name("JOURNAL")
         ->excludes("--noise");
     simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
+    simulate
+        .add_option(
+            "--pool", said_.pools,
+            "Describe a pool of the configuration: speed, engine-trace, engine, kv-tokens, startup, stock, "
+            "losses (a day), lost-share, outage, replicas (repeatable)")
+        ->type_name("NAME=KEY=VALUE,...")
+        ->allow_extra_args(false);
     add_engines(simulate);
     add_faults(simulate);
     add_gateway(simulate);
@@ -149,6 +156,9 @@ void FleetFlags::add_engines(CLI::App& simulate) {
     add_between(simulate, "--dp-ranks", said_.role.engine.dp_ranks,
                 "Data-parallel ranks per replica (default: as measured, or 1)", std::int64_t{1},
                 std::int64_t{64});
+    add_between(simulate, "--scrape-interval", scrape_interval_s_,
+                "Engines report totals every so many seconds instead of each pass, which speeds up long runs",
+                0.1, 60.0);
     simulate.add_flag("--fpm-only", said_.fpm_only, "Run all planners without a traffic source")
         ->group(group);
 }
@@ -190,6 +200,7 @@ void FleetFlags::add_faults(CLI::App& simulate) {
 Result<FleetOptions> FleetFlags::options() const {
     constexpr double micro = 1e-6;
     FleetOptions o = said_;
+    o.fleet.scrape_interval = Seconds{scrape_interval_s_};
     if (!pass_time_.empty()) {
         o.pass_time = sim::AffineTime{Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
                                       Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};

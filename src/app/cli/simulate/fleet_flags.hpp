@@ -29,6 +29,7 @@ private:
     FleetOptions said_;
     std::vector<double> pass_time_;
     std::vector<double> first_passes_;
+    double scrape_interval_s_ = 0.0;
     std::string router_skew_;
     std::vector<std::string> faults_;
 };

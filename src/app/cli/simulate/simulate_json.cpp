@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "app/cli/simulate/simulate_costs.hpp"
 #include "app/cli/simulate/simulate_verdict.hpp"
 #include "app/config/config_value.hpp"
 #include "core/plural.hpp"
@@ -181,8 +182,8 @@ ordered_json inputs_of(const std::vector<Input>& inputs) {
 bool reached_budget(const trial::Setup& setup, const Outcomes& outcomes) {
     return setup.planner.max_gpu_budget >= 0 && std::ranges::any_of(outcomes, [&](const trial::Outcome& o) {
                const std::int64_t room = setup.planner.max_gpu_budget - o.card.requests.gpus_most.count();
-               return std::ranges::any_of(all_roles, [&](Role role) {
-                   return has_role(setup.fleet.mode, role) && setup.fleet.role[role].engine.num_gpu > room;
+               return std::ranges::any_of(sim::pools_of(setup.fleet), [&](const sim::Pool& pool) {
+                   return pool.config.engine.num_gpu > room;
                });
            });
 }
@@ -193,6 +194,8 @@ ordered_json decisions_of(const trial::Outcome& outcome, TimePoint start) {
         ordered_json line{{"t_s", (d.at - start).count()}, {"reason", to_string(d.scale_to.reason)}};
         if (d.scale_to.prefill) line["prefill"] = d.scale_to.prefill->count();
         if (d.scale_to.decode) line["decode"] = d.scale_to.decode->count();
+        for (const PoolCount& pool : d.scale_to.pools)
+            line["pools"].push_back({pool.name, pool.replicas.count()});
         all.push_back(std::move(line));
     }
     return all;
@@ -248,6 +251,7 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
         out["rows"].push_back(row_of(p.name, p.outcomes));
         out["rows"].back()["policy"] = true;
     }
+    if (!setup.fleet.pools.empty()) add_pool_costs(out, s, comparison);
     const bool at_budget = reached_budget(setup, comparison.policies.front().outcomes);
     if (at_budget)
         out["notes"].push_back(

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cmath>
 #include <cstddef>
+#include <functional>
+#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -11,35 +14,60 @@
 
 namespace dynaplan::app {
 
-// Each job writes to a place of its own, so that threads share nothing but the number of the next one. The
-// calling thread works too, and shows how far they are.
-bool run_all(const std::vector<Job>& jobs, std::int64_t threads) {
+namespace {
+
+using RunJob = std::function<void(const trial::Watcher&)>;
+
+// A bar over the shares of all jobs, which any thread may advance.
+class JobsBar {
+public:
+    explicit JobsBar(std::size_t jobs) : shares_(jobs) {}
+
+    void advance(std::size_t job, double share) {
+        constexpr std::size_t width = 30;
+        constexpr std::uint64_t steps = 1000;
+        const std::lock_guard lock{mutex_};
+        done_ += (share - std::exchange(shares_[job], share)) / static_cast<double>(shares_.size());
+        std::string bar(static_cast<std::size_t>(std::lround(done_ * width)), '#');
+        bar.resize(width, ' ');
+        progress_.show("simulating [" + bar + "]", static_cast<std::uint64_t>(done_ * steps), steps);
+    }
+
+private:
+    std::mutex mutex_;
+    std::vector<double> shares_;
+    double done_ = 0.0;
+    Progress progress_;
+};
+
+// Runs jobs on `threads` threads, or on all processors for 0. Each job writes to a place of its own. Returns
+// false if interrupted.
+bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads) {
     std::atomic<std::size_t> next{0};
-    std::atomic<std::size_t> done{0};
-    const auto work = [&](Progress* progress) {
+    JobsBar bar{jobs.size()};
+    const auto work = [&] {
         for (std::size_t i = next++; i < jobs.size() && !interrupted(); i = next++) {
-            jobs[i]();
-            ++done;
-            if (progress != nullptr) progress->show("simulating", done, jobs.size());
+            jobs[i]([&](double share) {
+                bar.advance(i, share);
+                return !interrupted();
+            });
+            bar.advance(i, 1.0);
         }
     };
     const std::int64_t processors = std::max<std::int64_t>(std::thread::hardware_concurrency(), 1);
     const std::int64_t wanted = threads > 0 ? threads : processors;
     std::vector<std::jthread> others;
     for (std::int64_t i = 1; i < std::min(wanted, static_cast<std::int64_t>(jobs.size())); ++i)
-        others.emplace_back(work, nullptr);
-    Progress progress;
-    work(&progress);
+        others.emplace_back(work);
+    work();
     others.clear();  // waits for them
     return !interrupted();
 }
 
-namespace {
-
 // Each baseline is tuned on the first seed, and the other seeds reuse what was found.
 void add_baselines(const trial::Setup& setup, std::uint64_t seed, Comparison::Baselines& b,
-                   std::vector<Job>& jobs) {
-    jobs.emplace_back([&setup, seed, &b] {
+                   std::vector<RunJob>& jobs) {
+    jobs.emplace_back([&setup, seed, &b](const trial::Watcher&) {
         std::optional<trial::Use> like;
         for (std::size_t i = 0; i < b.never_short.size() && !interrupted(); ++i) {
             const double least = b.never_short[i].card.requests.attainment - trial::attainment_given_away;
@@ -48,12 +76,12 @@ void add_baselines(const trial::Setup& setup, std::uint64_t seed, Comparison::Ba
             b.clairvoyant.push_back(std::move(found.outcome));
         }
     });
-    jobs.emplace_back([&setup, seed, &b] {
+    jobs.emplace_back([&setup, seed, &b](const trial::Watcher&) {
         b.hpa.push_back(trial::tune_hpa(setup, seed, b.never_short.front()));
         for (std::size_t i = 1; i < b.never_short.size() && !interrupted(); ++i)
             b.hpa.push_back(trial::run_hpa(setup, b.hpa.front().settings, seed + i));
     });
-    jobs.emplace_back([&setup, seed, &b] {
+    jobs.emplace_back([&setup, seed, &b](const trial::Watcher&) {
         b.best_static.push_back(trial::best_static(setup, seed));
         for (std::size_t i = 1; i < b.never_short.size() && !interrupted(); ++i)
             b.best_static.push_back(trial::static_fleet(setup, seed + i, b.best_static.front().replicas));
@@ -76,10 +104,11 @@ bool add_comparable_static(const trial::Setup& setup, const trial::Outcome& poli
         fleets = b.best_static;
         return !interrupted();
     }
-    std::vector<Job> jobs;
+    std::vector<RunJob> jobs;
     for (std::size_t i = 1; i < fleets.size(); ++i)
-        jobs.emplace_back(
-            [&, i] { fleets[i] = trial::static_fleet(setup, options.seed + i, fleets.front().replicas); });
+        jobs.emplace_back([&, i](const trial::Watcher&) {
+            fleets[i] = trial::static_fleet(setup, options.seed + i, fleets.front().replicas);
+        });
     return run_all(jobs, options.threads);
 }
 
@@ -88,16 +117,15 @@ bool add_comparable_static(const trial::Setup& setup, const trial::Outcome& poli
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
     const auto seeds = static_cast<std::size_t>(options.seeds);
     Comparison all;
-    std::vector<Job> first;
-    std::vector<Job> jobs;
+    std::vector<RunJob> first;
+    std::vector<RunJob> jobs;
     if (options.baselines) {
         const trial::Setup& setup = contestants.front().setup;
         Comparison::Baselines& b = all.baselines.emplace();
         b.never_short.resize(seeds);
         for (std::size_t i = 0; i < seeds; ++i) {
-            first.emplace_back([&setup, &to = b.never_short[i], seed = options.seed + i] {
-                to = trial::never_short(setup, seed);
-            });
+            first.emplace_back([&setup, &to = b.never_short[i], seed = options.seed + i](
+                                   const trial::Watcher&) { to = trial::never_short(setup, seed); });
         }
         add_baselines(setup, options.seed, b, jobs);  // the longest jobs start first
     }
@@ -105,7 +133,9 @@ Comparison compare(const std::vector<Contestant>& contestants, const RunOptions&
     for (std::size_t c = 0; c < contestants.size(); ++c) {
         for (std::size_t i = 0; i < seeds; ++i) {
             jobs.emplace_back([&setup = contestants[c].setup, &to = all.policies[c].outcomes[i],
-                               seed = options.seed + i] { to = trial::run(setup, seed); });
+                               seed = options.seed + i](const trial::Watcher& watcher) {
+                to = trial::run(setup, seed, watcher);
+            });
         }
     }
     all.interrupted = !run_all(first, options.threads) || !run_all(jobs, options.threads);

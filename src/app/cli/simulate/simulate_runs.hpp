@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,7 +15,8 @@ namespace dynaplan::app {
 
 struct Contestant {
     std::string name;
-    trial::Setup setup;  // matched
+    trial::Setup setup;                  // matched
+    std::optional<std::string> alone{};  // the pool that has its role to itself
 };
 
 struct RunOptions {
@@ -46,11 +46,7 @@ struct Comparison {
     bool interrupted = false;  // nothing of the rest is to be used then
 };
 
-// All contestants have the same fleet. Shows progress on a terminal.
+// All contestants have the same traffic. Shows progress on a terminal.
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options);
-
-// Runs independent jobs on `threads` threads, or on all processors for 0. Returns false if interrupted.
-using Job = std::function<void()>;
-bool run_all(const std::vector<Job>& jobs, std::int64_t threads);
 
 }  // namespace dynaplan::app

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "app/cli/simulate/simulated_pools.hpp"
 #include "app/input/warm_up.hpp"
 #include "core/algorithm_choice.hpp"
 #include "schedule/calendar.hpp"
@@ -39,8 +40,9 @@ void add_once(std::vector<std::string>& lines, const std::string& line) {
 
 // The settings that equip_fleet reads, apart from targets and limits on the number of replicas.
 bool describes_fleet(std::string_view field) {
-    return field.ends_with("_engine_num_gpu") || field.starts_with("capabilities.") ||
-           field == "startup_time_s" || field == "profile_results_dir" || field == "speculative_nextn";
+    return field.ends_with("_engine_num_gpu") || field.ends_with(".gpus") ||
+           field.starts_with("capabilities.") || field == "startup_time_s" ||
+           field == "profile_results_dir" || field == "speculative_nextn";
 }
 
 class Maker {
@@ -61,6 +63,7 @@ public:
         auto own = own_contestant();
         if (!own) return tl::unexpected{own.error()};
         const bool is_reference = own->setup.planner.preset == Preset::dynamo;
+        const bool pooled = !own->setup.planner.pools.empty();
         own->name = is_reference ? "dynamo" : "dynaplan";
         made_.contestants.push_back(std::move(*own));
         for (const PolicyArgument& policy : request_.policies) {
@@ -72,13 +75,18 @@ public:
                                                {"--set", "optimization_target", "sla"},
                                                {"--set", "enable_load_scaling", "true"},
                                                {"--set", "enable_throughput_scaling", "true"}}};
-        if (request_.with_reference && !is_reference) {
+        if (request_.with_reference && !is_reference && !pooled) {
             if (auto added = add(reference); !added) return tl::unexpected{added.error()};
         }
         for (Contestant& c : made_.contestants) {
             if (c.setup.planner.preset == Preset::dynamo) trial::deploy_as_dynamo(c.setup.fleet);
         }
         if (auto expanded = expand_schedules(); !expanded) return tl::unexpected{expanded.error()};
+        if (request_.with_reference) {
+            for (Contestant& c :
+                 pools_alone(made_.contestants.front().setup, request_.fleet, request_.seed, remarks_))
+                made_.contestants.push_back(std::move(c));
+        }
         return std::move(made_);
     }
 
@@ -154,6 +162,15 @@ private:
         const trial::Setup& own = made_.contestants.front().setup;
         if (setup.planner.mode != own.fleet.mode)
             return failure("--policy " + policy.name + ": cannot change the mode of the configuration");
+        const auto same = [](const PoolConfig& a, const PoolConfig& b) {
+            return a.name == b.name && a.role == b.role;
+        };
+        if (!std::ranges::equal(setup.planner.pools, own.planner.pools, same))
+            return failure(
+                "--policy " + policy.name +
+                ": cannot change the list of pools; set pools.NAME.max_replicas=0 to leave one out");
+        for (std::size_t i = 0; i < own.planner.pools.size(); ++i)
+            setup.planner.pools[i].gpus = own.planner.pools[i].gpus;
         // Another policy may aim lower than what is scored: the fleet keeps the targets of the configuration.
         setup.fleet = own.fleet;
         // The planner must count the GPUs that are paid for.
@@ -186,6 +203,9 @@ private:
         sources_.measurements.emplace_back("Prometheus", workload->measured);
         const bool mode_changed = choose_mode(loaded->config.planner.mode);
         describe(*workload);
+        if (w.start_time) start_ = schedule::parse_time(*w.start_time, std::nullopt);
+        if (w.start_time && !start_)
+            return failure(std::string{"--start-time: must be "} + schedule::time_format_help);
         auto own = contestant({});
         if (!own && mode_changed)
             return failure(own.error().message + "\nthe mode was measured; --set mode changes it");
@@ -195,6 +215,10 @@ private:
         own->setup.length = workload->length;
         if (auto done = equip_fleet(own->setup, request_.fleet, sources_, request_.seed, remarks_); !done)
             return tl::unexpected{done.error()};
+        const auto dated =
+            equip_pools(own->setup, request_.fleet, {start_, w.speed}, request_.seed, remarks_);
+        if (!dated) return tl::unexpected{dated.error()};
+        stock_has_dates_ = *dated;
         return own;
     }
 
@@ -236,6 +260,8 @@ private:
         if (traffic.trace.empty() || std::ranges::any_of(traffic.trace.entries, has_means))
             note_flag("spread", traffic.isl.sigma);
         std::vector<std::string>& notes = remarks_.notes;
+        if (const double every_s = request_.fleet.fleet.scrape_interval.count(); every_s > 0.0)
+            notes.push_back(fmt::format("engines report totals every {:g} s instead of FPMs", every_s));
         if (request_.fleet.fpm_only) notes.emplace_back("planners see FPMs only, without a traffic source");
         if (recording_ && !request_.workload.source && !recording_->learnt.read_traffic())
             notes.emplace_back("no traffic metrics were recorded: requests are counted from FPMs");
@@ -250,11 +276,9 @@ private:
     // Converts the ranges to the simulation's time, which starts at 0 and may run faster.
     Result<void> expand_schedules() {
         const WorkloadOptions& w = request_.workload;
-        if (w.start_time) start_ = schedule::parse_time(*w.start_time, std::nullopt);
-        if (w.start_time && !start_)
-            return failure(std::string{"--start-time: must be "} + schedule::time_format_help);
         if (std::ranges::all_of(schedules_, [](const auto& entries) { return entries.empty(); })) {
-            if (w.start_time) remarks_.warnings.emplace_back("--start-time has no effect without schedules");
+            if (w.start_time && !stock_has_dates_)
+                remarks_.warnings.emplace_back("--start-time has no effect without schedules");
             return {};
         }
         if (!start_) return failure("schedules: the workload has no dates; set --start-time");
@@ -281,6 +305,7 @@ private:
     std::optional<ReadRecording> recording_;
     std::vector<std::vector<schedule::Entry>> schedules_;  // of each contestant
     std::optional<TimePoint> start_;                       // of the workload, in Unix time
+    bool stock_has_dates_ = false;                         // of the workload
     // Policies with the same warm-up get the same history, although the present moves on.
     std::vector<std::pair<HistoryRequest, TraceResult<RequestFiles>>> histories_;
     Simulation made_;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/cli/simulate/simulate_costs.hpp"
 #include "app/input/trace_totals.hpp"
 #include "core/plural.hpp"
 
@@ -42,7 +43,8 @@ std::string inputs_text(const ordered_json& inputs) {
     std::vector<std::array<std::string, 4>> lines{{"input", "value", "origin", "change with"}};
     for (const auto& item : inputs.items()) {
         const ordered_json& input = item.value();
-        const std::string name = item.key().substr(item.key().find('.') + 1);
+        const std::string name =
+            item.key().starts_with("pools.") ? item.key() : item.key().substr(item.key().find('.') + 1);
         const ordered_json prefill = inputs.value("prefill." + name, input);
         const ordered_json decode = inputs.value("decode." + name, input);
         const bool same = prefill["value"] == decode["value"] && prefill["origin"] == decode["origin"];
@@ -147,7 +149,8 @@ std::string verdict_text(const ordered_json& verdict) {
 std::string summary_text(const std::string& summary) {
     const ordered_json s = ordered_json::parse(summary);
     return introduction(s) + inputs_text(s["inputs"]) + table_text(s["rows"]) + late_text(s["rows"]) +
-           legend + (s.contains("verdict") ? verdict_text(s["verdict"]) : "");
+           legend + (s.contains("verdict") ? verdict_text(s["verdict"]) : "") +
+           (s.contains("pools") ? pool_costs_text(s) : "");
 }
 
 }  // namespace dynaplan::app

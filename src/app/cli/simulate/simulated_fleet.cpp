@@ -16,12 +16,6 @@ namespace {
 
 using trial::Measurements;
 
-struct EngineSpeed {
-    std::string name{};
-    sim::PassTime time{};
-    std::optional<std::int64_t> max_kv_tokens{};  // of a profile
-};
-
 Result<std::optional<EngineSpeed>> profiled(const std::string& name,
                                             const std::optional<profile::PrefillSweep>& prefill,
                                             const std::optional<profile::DecodeSweep>& decode) {
@@ -32,23 +26,6 @@ Result<std::optional<EngineSpeed>> profiled(const std::string& name,
     EngineSpeed speed{"engines from the profile " + name, *time};
     if (decode) speed.max_kv_tokens = static_cast<std::int64_t>(decode->max_kv_tokens);
     return speed;
-}
-
-Result<std::optional<EngineSpeed>> speed_of_flags(const FleetOptions& o, Mode mode, Remarks& remarks) {
-    if (o.pass_time) return EngineSpeed{"engines with the given pass time", {*o.pass_time, {}, {}}};
-    if (o.profile) {
-        const LoadedProfile loaded = load_profile(*o.profile);
-        if (!loaded.problems.empty())
-            return failure(fmt::format("--engine: {}", fmt::join(loaded.problems, "\n")));
-        for (const std::string& note : loaded.notes) remarks.warnings.push_back("--engine: " + note);
-        return profiled(*o.profile, loaded.prefill.sweep, loaded.decode.sweep);
-    }
-    if (o.engine_traces.empty()) return std::nullopt;
-    const auto engine = read_recorded_engine(o.engine_traces, mode);
-    if (!engine) return failure("--engine-trace " + engine.error().message);
-    remarks.notes.insert(remarks.notes.end(), engine->notes.begin(), engine->notes.end());
-    remarks.warnings.insert(remarks.warnings.end(), engine->warnings.begin(), engine->warnings.end());
-    return EngineSpeed{"engines learned from " + engine->name, {{}, {}, {}, engine->passes}};
 }
 
 class FleetMaker {
@@ -76,7 +53,8 @@ public:
         if (const auto wrong = sim::problems(fleet_); !wrong.empty())
             return failure(fmt::format("{}", fmt::join(wrong, "\n")));
         fleet_.traffic.trace.freeze();
-        if (sim::arrivals_of(fleet_, seed, fleet_.start + setup_.length).empty())
+        if (const auto first = sim::first_arrival(fleet_, seed);
+            !first || first->at >= fleet_.start + setup_.length)
             return failure(
                 fmt::format("no requests arrive within {:g} s; increase --scale, --rate or --minutes",
                             setup_.length.count()));
@@ -118,6 +96,8 @@ private:
         const auto dialect = sim::dialect_named(note_flag("dialect", o_.dialect));
         if (!dialect)
             return failure(fmt::format("--dialect {}: must be one of {}", o_.dialect, sim::dialect_names));
+        if (fleet_.scrape_interval.count() > 0.0 && o_.dialect != "exact")
+            return failure("--dialect applies only to FPMs; remove it or --scrape-interval");
         fleet_.dialect = *dialect;
         fleet_.dialect.unreported_queues = o_.fleet.dialect.unreported_queues;
         fleet_.traffic_source = !o_.fpm_only;
@@ -235,6 +215,23 @@ private:
 };
 
 }  // namespace
+
+Result<std::optional<EngineSpeed>> speed_of_flags(const FleetOptions& o, Mode mode, Remarks& remarks) {
+    if (o.pass_time) return EngineSpeed{"engines with the given pass time", {*o.pass_time, {}, {}}};
+    if (o.profile) {
+        const LoadedProfile loaded = load_profile(*o.profile);
+        if (!loaded.problems.empty())
+            return failure(fmt::format("--engine: {}", fmt::join(loaded.problems, "\n")));
+        for (const std::string& note : loaded.notes) remarks.warnings.push_back("--engine: " + note);
+        return profiled(*o.profile, loaded.prefill.sweep, loaded.decode.sweep);
+    }
+    if (o.engine_traces.empty()) return std::nullopt;
+    const auto engine = read_recorded_engine(o.engine_traces, mode);
+    if (!engine) return failure("--engine-trace " + engine.error().message);
+    remarks.notes.insert(remarks.notes.end(), engine->notes.begin(), engine->notes.end());
+    remarks.warnings.insert(remarks.warnings.end(), engine->warnings.begin(), engine->warnings.end());
+    return EngineSpeed{"engines learned from " + engine->name, {{}, {}, {}, engine->passes}};
+}
 
 Result<void> equip_fleet(trial::Setup& setup, const FleetOptions& options, const InputSources& sources,
                          std::uint64_t seed, Remarks& remarks) {

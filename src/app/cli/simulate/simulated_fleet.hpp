@@ -24,6 +24,7 @@ struct FleetOptions {
     std::optional<std::string> profile;             // whose pass times the engines have
     std::optional<sim::AffineTime> pass_time;       // without a profile
     std::vector<std::string> engine_traces;         // FPM traces whose pass times the engines have
+    std::vector<std::string> pools;                 // the values of --pool
     PerRole<std::optional<std::int64_t>> replicas;  // at the start
     std::optional<std::string> recording;           // of `serve`: a journal's folder or segments
     std::string dialect = "exact";
@@ -68,6 +69,15 @@ struct Remarks {
     std::vector<std::string> notes;
     std::vector<std::string> warnings;
 };
+
+struct EngineSpeed {
+    std::string name{};
+    sim::PassTime time{};
+    std::optional<std::int64_t> max_kv_tokens{};  // of a profile
+};
+
+// Empty if the options name no pass time, profile or trace.
+Result<std::optional<EngineSpeed>> speed_of_flags(const FleetOptions&, Mode, Remarks&);
 
 // Completes `setup.fleet`, which has its traffic, for `setup.planner`. The error has one line per problem.
 Result<void> equip_fleet(trial::Setup& setup, const FleetOptions&, const InputSources&, std::uint64_t seed,

@@ -2,6 +2,7 @@
 
 const SIMULATED = [
   {id: 'load', title: 'Request rate', about: 'The same for every policy.', unit: 'requests/s', value: (course, data) => course.requests.map((n) => n / data.stretch_s), once: true},
+  {id: 'pools', title: 'Replicas by pool', about: 'Ready replicas of the mix. Equal counts are drawn side by side.', unit: 'replicas', steps: true},
   {id: 'prefill', title: 'Prefill replicas', about: 'Ready replicas. Equal counts are drawn side by side.', unit: 'replicas', value: (course) => course.prefill, steps: true, roles: ['disagg', 'prefill']},
   {id: 'decode', title: 'Decode replicas', about: 'Ready replicas. Equal counts are drawn side by side.', unit: 'replicas', value: (course) => course.decode, steps: true, roles: ['disagg', 'decode', 'agg']},
   {id: 'ttft', title: 'TTFT p95', about: 'Time to first token of simulated requests, by arrival time.', unit: 'ms', value: (course) => course.ttft_p95_ms, target: 'target_ttft_ms', roles: ['disagg', 'prefill', 'agg']},
@@ -17,12 +18,25 @@ class Simulated {
   constructor(data) {
     this.data = data;
     this.time = new TimeAxis({from: 0, to: data.length_s, unix_offset: null});
-    this.panels = SIMULATED.filter((panel) => !panel.roles || panel.roles.includes(data.mode));
+    this.panels = SIMULATED.filter((panel) => (!panel.roles || panel.roles.includes(data.mode)) && (panel.id !== 'pools' || data.pools));
   }
 
   x(values) { return values.map((_, index) => this.time.x(1000 * this.data.stretch_s * index)); }
 
+  poolTraces() {
+    const pools = this.data.pools.mix;
+    return sideBySide(pools.map(({name, ready}, index) => {
+      const points = [...ready, [this.data.length_s, ready.at(-1)[1]]];
+      return {
+        type: 'scatter', mode: 'lines', name: plain(name), x: points.map(([s]) => this.time.x(1000 * s)), y: points.map(([, count]) => count),
+        hovertemplate: '%{y:,.4~g} replicas', lane: (pools.length - 1) / 2 - index,
+        line: {color: look.color(POLICY_COLORS[index % POLICY_COLORS.length]), width: 2, shape: 'hv', dash: POLICY_DASHES[index % POLICY_DASHES.length]},
+      };
+    }));
+  }
+
   traces(panel) {
+    if (panel.id === 'pools') return this.poolTraces();
     const courses = panel.once ? this.data.courses.slice(0, 1) : this.data.courses;
     const lines = courses.map((course, index) => {
       const y = panel.value(course, this.data);
@@ -85,6 +99,17 @@ function comparisonCard(data) {
   return card;
 }
 
+function poolCards({pools, rows}) {
+  if (!pools) return [];
+  const numbers = (...names) => names.map((name) => ({name, kind: 'number'}));
+  return [
+    tableCard('Cost', pools.text, ['Fleet', ...numbers('Cost/h', 'SLO attainment', 'The mix saves')],
+      rows.map((row) => [row.name, fixed(row.cost_per_hour, 2), `${fixed(100 * row.attainment, 1)}%`, row.saving ? `${fixed(100 * row.saving, 0)}%` : ''])),
+    tableCard('Pools of the mix', 'Starting and draining replicas count, and those that wait for stock do not.', ['Pool', ...numbers('Price', 'Mean replicas', 'Cost/h', 'Lost replicas')],
+      pools.mix.map((pool) => [pool.name, String(pool.price), fixed(pool.mean_replicas, 2), fixed(pool.cost_per_hour, 2), String(pool.lost_replicas)])),
+  ];
+}
+
 function inputsCard({inputs}) {
   return tableCard('Inputs', 'What the simulation was told, measured or assumed.', ['Input', {name: 'Value', kind: 'prose'}, 'Origin', {name: 'Change with', kind: 'prose'}],
     Object.entries(inputs).map(([name, input]) => [name, String(input.value), [input.origin, element('small', input.from)], input.change]));
@@ -92,13 +117,15 @@ function inputsCard({inputs}) {
 
 function decisionCards({data, time, panels: shown}) {
   const roles = ROLES.filter((role) => shown.some((panel) => panel.id === role));
-  const columns = ['Time', ...roles.map((role) => ({name: roles.length > 1 ? capitalized(role) : 'Replicas', kind: 'number'})), {name: 'Reason', kind: 'prose'}];
+  const columns = ['Time', ...roles.map((role) => ({name: roles.length > 1 ? capitalized(role) : 'Replicas', kind: 'number'})),
+    ...data.pools ? [{name: 'Pools', kind: 'prose'}] : [], {name: 'Reason', kind: 'prose'}];
   return data.courses.filter((course) => course.decisions.length).map((course) => {
     const desired = {prefill: course.prefill[0], decode: course.decode[0]};
     const rows = course.decisions.map((decision) => {
       const changes = roles.map((role) => change({[role]: {expected: desired[role], target: decision[role] ?? null}}, role));
       for (const role of roles) desired[role] = decision[role] ?? desired[role];
-      return [time.text(1000 * decision.t_s), ...changes, reasonLabel(decision)];
+      const pools = decision.pools ? [decision.pools.map(([name, count]) => `${name} ${count}`).join(', ')] : [];
+      return [time.text(1000 * decision.t_s), ...changes, ...pools, reasonLabel(decision)];
     });
     return tableCard(`Decisions: ${course.name}`, `${counted(rows.length, 'decision')} in the first run.`, columns, rows);
   });
@@ -120,7 +147,8 @@ function drawSimulation(data) {
   const notes = document.getElementById('notes');
   notes.replaceChildren(...verdictParagraphs(data), ...data.notes.map((note) => element('p', note)));
   notes.hidden = !notes.children.length;
-  document.getElementById('panels').replaceChildren(comparisonCard(data), ...simulated.panels.map(chartCard), inputsCard(data), ...decisionCards(simulated));
+  document.getElementById('panels').replaceChildren(...poolCards(data), comparisonCard(data), ...simulated.panels.map(chartCard), inputsCard(data),
+    ...decisionCards(simulated));
   connectReset(simulated.time);
   return () => simulated.panels.forEach((panel) => simulated.draw(panel));
 }
