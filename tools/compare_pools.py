@@ -91,7 +91,7 @@ def picture(summary: dict[str, Any]) -> str:
     pools, length = summary["pools"]["mix"], summary["length_s"]
     times = sorted({t for pool in pools for t, _ in pool["ready"]})
     counts = [[[n for at, n in pool["ready"] if at <= t][-1] for t in times] for pool in pools]
-    stacks = list(itertools.accumulate(counts, lambda below, own: [a + b for a, b in zip(below, own)]))
+    stacks: list[list[int]] = [[sum(column) for column in zip(*counts[:i + 1])] for i in range(len(pools))]
     step = math.ceil(max(stacks[-1]) / 5)
     most = step * math.ceil(max(stacks[-1]) / step)
 
