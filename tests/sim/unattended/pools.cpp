@@ -280,7 +280,7 @@ std::int64_t most_moves_in_an_hour(const Deployment& d, const Run& run) {
 std::vector<std::string> broken_pool_rules(const Deployment& d, const Run& run) {
     PoolJudge judge{d, run};
     judge.check_peak();
-    // Out of stock, and nothing else has changed lately.
+    // Out of stock, and nothing else has changed lately. The end of a quota is a jump of the load.
     judge.check_attainment("fallback", least_percent, [&](double at_s) {
         bool out_of_stock = false;
         for (const Pool& pool : d.pools) {
@@ -290,7 +290,7 @@ std::vector<std::string> broken_pool_rules(const Deployment& d, const Run& run) 
             }
         }
         return out_of_stock && std::ranges::none_of(run.disturbances, [&](const Disturbance& x) {
-                   return !x.incurable() && at_s >= x.begin_s && at_s < x.end_s + hour_s;
+                   return at_s >= (x.incurable() ? x.end_s : x.begin_s) && at_s < x.end_s + hour_s;
                });
     });
     judge.check_attainment("recovers", least_percent, [](double at_s) { return at_s >= run_s - hour_s; });
