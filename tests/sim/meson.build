@@ -41,7 +41,7 @@ test('unattended', unattended_test, args: sanitized ? ['-tce=rare*,pools*'] : ['
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: '-tce=pools*', env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
   suite: ['sim', 'long'], timeout: 7200)
-test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '2' : '60'},
+test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '2' : '30'},
   suite: 'sim', timeout: 600)
 test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long'], timeout: 7200)

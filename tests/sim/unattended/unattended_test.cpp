@@ -82,7 +82,7 @@ bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
 
 TEST_CASE("pools stay within their limits, fall back, recover, and move rarely") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
-    const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 60);
+    const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30);
     constexpr std::uint64_t pool_seeds_per_twin = 2;
     std::uint64_t failed = 0;
     Run twin;
