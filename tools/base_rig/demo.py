@@ -108,7 +108,7 @@ def summarize(outcome: Outcome) -> None:
    The second line leaves out requests that were sent between a rise of the load, or a scale-up, and the new replicas being ready.""")
 
 
-def main(product: str, create: Callable[[Path, Installation, Path, int], Deployment], run: Callable[[Deployment], Outcome]) -> int:
+def main(product: str, create: Callable[[Path, Installation, Path, int], Deployment], run: Callable[[Deployment], None]) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path, help="the dynaplan program")
     parser.add_argument("folder", type=Path, help="for logs and the journal; it is replaced")
@@ -120,7 +120,7 @@ def main(product: str, create: Callable[[Path, Installation, Path, int], Deploym
         enter_network_namespace()
         print(f"{product} {installation.version} runs in a network namespace of its own, without a GPU.")
         with create(options.program, installation, options.folder, options.seed) as deployment:
-            summarize(run(deployment))
+            run(deployment)
             deployment.planner.stop()
     except Unavailable as error:
         sys.exit(f"tools/demo: {error}")

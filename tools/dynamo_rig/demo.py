@@ -2,7 +2,7 @@
 
 import sys
 
-from base_rig.demo import Demo, Outcome, main
+from base_rig.demo import Demo, Outcome, main, summarize
 from base_rig.load import ITL_MS, TTFT_MS, Shape
 from base_rig.probe import require
 
@@ -25,4 +25,4 @@ def run(deployment: Deployment) -> Outcome:
 
 
 if __name__ == "__main__":
-    sys.exit(main("Dynamo", Deployment, run))
+    sys.exit(main("Dynamo", Deployment, lambda deployment: summarize(run(deployment))))

@@ -2,7 +2,7 @@
 
 import sys
 
-from base_rig.demo import Demo, Outcome, main
+from base_rig.demo import Demo, Outcome, main, summarize
 from base_rig.load import Shape
 from base_rig.probe import require
 
@@ -28,4 +28,4 @@ def run(deployment: Deployment) -> Outcome:
 
 
 if __name__ == "__main__":
-    sys.exit(main("vLLM", Deployment, run))
+    sys.exit(main("vLLM", Deployment, lambda deployment: summarize(run(deployment))))

@@ -13,7 +13,7 @@ from base_rig.probe import get, require
 
 from .engine import Engine
 from .fleet import BALANCED, ENVIRONMENT, FIRST_PORT, ROUTER_METRICS_PORT, Fleet, url
-from .scheduler import Scheduler
+from .scheduler import Pool, Scheduler
 
 TTFT_MS = 2500
 ITL_MS = 240
@@ -35,6 +35,7 @@ class Deployment(BaseDeployment):
     def __init__(self, program: Path, vllm: Installation, folder: Path, seed: int) -> None:
         super().__init__(program, folder, ENVIRONMENT, Load(seed, TTFT_MS, ITL_MS))
         self.vllm = vllm
+        self.pools: Sequence[Pool] = ()  # for the scheduler
         self._cleanup = ExitStack()
         self._cleanup.callback(self.processes.close)
 
@@ -56,7 +57,7 @@ class Deployment(BaseDeployment):
     def start_dynaplan(self, **config: object) -> None:
         targets = {"ttft": self.load.ttft_target_ms, "itl": self.load.itl_target_ms}
         self.planner = Dynaplan(self.processes, self.program, {**CONFIG, **targets, **config})
-        self.scheduler = Scheduler(self.fleet, STARTUP_S, self.note)
+        self.scheduler = Scheduler(self.fleet, STARTUP_S, self.note, self.pools)
         self._cleanup.callback(self.scheduler.stop)
 
     def wanted(self) -> int:

@@ -43,15 +43,17 @@ class Fleet:
         self._nursery = processes.start("nursery", [vllm.python, "-m", "vllm_rig.nursery", MODEL], {
             "PYTHONPATH": os.pathsep.join([str(HERE.parent), str(HERE / "plugin")]), "TMPDIR": self._sockets.name,
             "VLLM_USE_V2_MODEL_RUNNER": "0" if vllm.is_before(0, 33) else "1",  # The scheduler then works as it does for a GPU.
-            "VLLM_CACHE_ROOT": str(vllm.prefix / "cache"), "TIMED_GPU": json.dumps(dataclasses.asdict(engine.device))}, piped=True)
+            "VLLM_CACHE_ROOT": str(vllm.prefix / "cache")}, piped=True)
         processes.start("router", [vllm.python, "-m", "vllm_router.launch_router", "--host", "127.0.0.1", "--port", ENTRY_PORT,
                                    "--prometheus-host", "127.0.0.1", "--prometheus-port", ROUTER_METRICS_PORT,
                                    *routing])
         require("vllm-router", lambda: get(ENTRY_PORT, "/liveness"))
         self._read_answer()
 
-    def launch(self, port: int) -> None:
-        print(json.dumps([self._engine.arguments(port), f"vllm-{port}.log"]), file=self._nursery.stdin, flush=True)
+    def launch(self, port: int, engine: Engine | None = None) -> None:
+        engine = engine or self._engine
+        device = {"TIMED_GPU": json.dumps(dataclasses.asdict(engine.device))}
+        print(json.dumps([engine.arguments(port), f"vllm-{port}.log", device]), file=self._nursery.stdin, flush=True)
         self._groups[port] = int(self._read_answer())
 
     def is_healthy(self, port: int) -> bool:

@@ -1,6 +1,6 @@
 """Runs in vLLM's interpreter. Imports vLLM once, and forks `vllm serve` for each order on stdin, so that replicas skip the import.
 
-It prints `ready` after the import. An order is a line of JSON, [arguments, log], and the answer is the ID of a new process group.
+It prints `ready` after the import. An order is a line of JSON, [arguments, log, variables], and the answer is a new process group's ID.
 The end of stdin kills all groups."""
 
 import contextlib
@@ -36,9 +36,10 @@ def import_vllm(model: str) -> None:
     gc.freeze()
 
 
-def become_vllm(arguments: list[str], log: str) -> NoReturn:
+def become_vllm(arguments: list[str], log: str, variables: dict[str, str]) -> NoReturn:
     try:
         os.setpgid(0, 0)
+        os.environ.update(variables)
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
         for stream in (1, 2):
             os.dup2(os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND), stream)

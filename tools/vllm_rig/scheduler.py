@@ -5,23 +5,46 @@ import json
 import threading
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
 
 from base_rig.deployment import Decision
 from base_rig.planner import API_PORT
 from base_rig.probe import call, get
 
-from .fleet import FIRST_PORT, Fleet
+from .engine import Engine
+from .fleet import FIRST_PORT, Fleet, url
 
 POLL_S = 0.5
 TRANSIT_S = 2  # Requests that the router has just sent need this long to show on a replica's page.
 DRAIN_LIMIT_S = 60
 
 
+@dataclass
+class Pool:
+    """Like replicas. A deployment without `pools` has one, which has no name."""
+
+    name: str = ""
+    engine: Engine | None = None  # None: that of the fleet
+    file: Path | None = None  # gets the URL of each replica
+    wanted: int = 0
+    in_stock: bool = True  # If it is cleared, the replicas are killed, and no others start.
+    ports: set[int] = field(default_factory=set)  # starting, routed and draining
+
+    def write_file(self) -> None:
+        if self.file:
+            draft = self.file.with_suffix(".new")
+            draft.write_text("".join(f"{url(port)}\n" for port in sorted(self.ports)))
+            draft.replace(self.file)
+
+
 class Scheduler:
-    def __init__(self, fleet: Fleet, startup_s: float, note: Callable[[str], None]) -> None:
+    def __init__(self, fleet: Fleet, startup_s: float, note: Callable[[str], None], pools: Sequence[Pool] = ()) -> None:
         """A new replica takes at least startup_s, like a pod that loads its model."""
         self.decisions: list[Decision] = []
-        self.wanted = len(fleet.routed)
+        self.startups: list[float] = []  # seconds
+        self._pools = pools or [Pool(wanted=len(fleet.routed), ports=set(fleet.routed))]
         self._fleet = fleet
         self._startup_s = startup_s
         self._note = note
@@ -32,6 +55,10 @@ class Scheduler:
         self._failure: Exception | None = None
         self._thread = threading.Thread(target=self._follow, daemon=True)
         self._thread.start()
+
+    @property
+    def wanted(self) -> int:
+        return sum(pool.wanted for pool in self._pools)
 
     def is_settled(self) -> bool:
         """Whether no replica starts or drains. Raises the error that stopped the scheduler, if any."""
@@ -46,45 +73,68 @@ class Scheduler:
     def _follow(self) -> None:
         try:
             while not self._stopped.wait(POLL_S):
-                if text := get(API_PORT, "/v1/decisions/open"):
-                    record = json.loads(text)
-                    decision = Decision(record["decision_id"], -1, record["decode"], time.monotonic())
-                    self._note(f"decision {decision}: {record['reason']}")
-                    self.decisions.append(decision)
-                    self.wanted = decision.decode
-                    self._resize([port_of(worker) for worker in record["remove_workers"]["decode"]])
-                    call("POST", API_PORT, f"/v1/decisions/{decision.id}/complete")
+                record = json.loads(get(API_PORT, "/v1/decisions/open") or "{}")
+                named = self._take(record) if record else []
+                for pool in self._pools:
+                    self._resize(pool, named)
+                if record:
+                    call("POST", API_PORT, f"/v1/decisions/{record['decision_id']}/complete")
                 self._admit_started()
                 self._remove_drained()
         except OSError as error:
             self._failure = error
 
-    def _resize(self, named: Sequence[int]) -> None:
-        fleet = self._fleet
-        while len(fleet.routed) + len(self._starting) < self.wanted:
+    def _take(self, record: dict[str, Any]) -> list[int]:
+        """Returns the ports of the replicas that the decision names for removal."""
+        decision = Decision(record["decision_id"], -1, record["decode"], time.monotonic())
+        self._note(f"decision {decision}: {record['reason']} {record.get('pools', '')}".rstrip())
+        self.decisions.append(decision)
+        for pool in self._pools:
+            pool.wanted = record["pools"][pool.name] if pool.name else decision.decode
+        return [port_of(worker) for worker in record["remove_workers"]["decode"]]
+
+    def _resize(self, pool: Pool, named: Sequence[int]) -> None:
+        if not pool.in_stock:
+            for port in sorted(pool.ports):
+                self._kill(port)
+            return
+        while len(pool.ports - self._draining.keys()) < pool.wanted:
             port = next(self._ports)
             self._starting[port] = time.monotonic()
-            fleet.launch(port)
-        while self._starting and len(fleet.routed) + len(self._starting) > self.wanted:
-            fleet.kill(self._starting.popitem()[0])
-        while len(fleet.routed) > self.wanted:
-            port = max(fleet.routed, key=lambda port: (port in named, port))
-            self._draining[port] = time.monotonic()
-            fleet.cordon(port)
+            pool.ports.add(port)
+            pool.write_file()
+            self._fleet.launch(port, pool.engine)
+        while len(ports := pool.ports - self._draining.keys()) > pool.wanted:
+            port = max(ports, key=lambda port: (port in self._starting, port in named, port))
+            if port in self._starting:
+                self._kill(port)
+            else:
+                self._draining[port] = time.monotonic()
+                self._fleet.cordon(port)
+
+    def _kill(self, port: int) -> None:
+        self._fleet.kill(port)
+        if port in self._fleet.routed:
+            self._fleet.cordon(port)
+        self._starting.pop(port, None)
+        self._draining.pop(port, None)
+        for pool in self._pools:
+            pool.ports.discard(port)
+            pool.write_file()
 
     def _admit_started(self) -> None:
         for port, since in list(self._starting.items()):
             if time.monotonic() >= since + self._startup_s and self._fleet.is_healthy(port):
                 self._fleet.admit(port)
                 del self._starting[port]
-                self._note(f"replica {port} is ready after {time.monotonic() - since:.0f} s")
+                self.startups.append(time.monotonic() - since)
+                self._note(f"replica {port} is ready after {self.startups[-1]:.0f} s")
 
     def _remove_drained(self) -> None:
         for port, since in list(self._draining.items()):
             seconds = time.monotonic() - since
             if seconds >= DRAIN_LIMIT_S or seconds >= TRANSIT_S and is_drained(port):
-                self._fleet.kill(port)
-                del self._draining[port]
+                self._kill(port)
                 self._note(f"replica {port} stops after a drain of {seconds:.0f} s")
 
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from base_rig.load import Shape
 from rig import Rig
-from vllm_rig import demo, figures
+from vllm_rig import demo, figures, pools
 from vllm_rig.engine import Engine
 
 # The rate before and after a step, the most replicas at the end, the requests, and the engine.
@@ -37,4 +37,14 @@ def run_demo(rig: Rig) -> None:
     rig.expect("the measured attainment is within 5 points of the client's", agreement and agreement.mean_gap <= 0.05, agreement)
 
 
-CHECKS = {"demo": run_demo, **{name: functools.partial(step_up, *step) for name, step in STEPS.items()}}
+def run_pools(rig: Rig) -> None:
+    outcome = pools.run(rig)
+    for name, pair in outcome.capacities.items():
+        rig.expect(f"the capacity of {name} is within 20% of the truth", abs(pair.stated / pair.measured - 1) <= 0.2, pair)
+    before, without, after = outcome.prices
+    rig.expect("the cheaper mix wins, before and after the loss", max(before, after) < without, outcome.prices)
+    rig.expect("the loss is covered within one start-up time and 30 s", outcome.cover_s <= outcome.startup_s + 30, outcome.cover_s)
+    rig.expect("90% of requests are in time, the loss aside", outcome.covered.attainment >= 0.9, outcome.covered)
+
+
+CHECKS = {"demo": run_demo, "pools": run_pools, **{name: functools.partial(step_up, *step) for name, step in STEPS.items()}}
