@@ -196,6 +196,10 @@ private:
             if (loaded.list[i].config.scrape.targets != deployments_[i]->config().scrape.targets)
                 spdlog::warn(
                     "configuration: changing scrape.targets requires a restart; a target file does not");
+            else if (loaded.list[i].config.pools != deployments_[i]->config().pools)
+                spdlog::warn(
+                    "configuration: of pools, only price, min_replicas and max_replicas change without a "
+                    "restart");
             PlannerConfig& wanted = loaded.list[i].config.planner;
             // Where a budget is shared, this is what the deployment has of it now.
             if (budget_) wanted.max_gpu_budget = deployments_[i]->service().planner().config().max_gpu_budget;

@@ -14,7 +14,7 @@
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
 #include "app/version.hpp"
-#include "core/fields/config_field.hpp"
+#include "core/fields/pool_fields.hpp"
 #include "observe/journal/newest_checkpoint.hpp"
 #include "observe/journal/segment_names.hpp"
 #include "plan/planner_state.hpp"
@@ -77,6 +77,10 @@ std::vector<std::string> restart_settings(const PlannerConfig& stored, const Pla
     std::vector<std::string> names;
     for (const Field& field : planner_fields()) {
         if (!field.while_running && field.get(stored) != field.get(wanted)) names.push_back(field.path());
+    }
+    for (const auto& [name, value] : changes_between(stored, wanted)) {
+        const auto setting = pool_setting(name);
+        if (name == "pools" || (setting && !setting->field->while_running)) names.push_back(name);
     }
     return names;
 }

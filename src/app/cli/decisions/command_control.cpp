@@ -95,7 +95,7 @@ void warn_about_unit(const std::string& name, const std::string& value) {
 int run(const Options& options) {
     ordered_json changes = ordered_json::object();
     for (const std::string& change : options.changes) {
-        const std::size_t equals = change.find('=');
+        const std::size_t equals = change.starts_with("pools.") ? change.rfind('=') : change.find('=');
         if (equals == 0 || equals == std::string::npos)
             return refuse(exit_code::usage, "'" + change + "': expected FIELD=VALUE, for example ttft=400");
         changes[change.substr(0, equals)] = value_of(change.substr(equals + 1));
@@ -174,6 +174,7 @@ void add_control_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  dynaplan control                          current settings\n"
         "  dynaplan control ttft=400 min_endpoint=2  set a target and a minimum\n"
+        "  dynaplan control pools.spot.price=1.5     set a pool's price\n"
         "  dynaplan control pause_decode=true        pause decode scaling\n"
         "  dynaplan control advisory=true            dry run\n"
         "  dynaplan control --add-schedule demo duration_s=3600 min_endpoint=4\n"

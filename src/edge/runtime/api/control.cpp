@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/fields/config_field.hpp"
+#include "core/fields/pool_fields.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/step/json_event.hpp"
 
@@ -16,7 +16,9 @@ namespace {
 
 using nlohmann::ordered_json;
 
-net::HttpResponse json(const ordered_json& body) { return {.body = body.dump()}; }
+net::HttpResponse json(const ordered_json& body) {
+    return {.body = body.dump(-1, ' ', false, ordered_json::error_handler_t::replace)};
+}
 
 ordered_json json_of(const FieldValue& value) {
     return std::visit(
@@ -34,6 +36,9 @@ ordered_json changeable(const PlannerConfig& config) {
     ordered_json out = ordered_json::object();
     for (const Field& field : planner_fields()) {
         if (field.while_running) out[field.path()] = json_of(field.get(config));
+    }
+    for (const auto& [name, value] : pool_values(config)) {
+        if (pool_setting(name)->field->while_running) out[name] = json_of(value);
     }
     return out;
 }
@@ -230,6 +235,12 @@ std::vector<std::string> describe_changes(const PlannerConfig& before, const Pla
             return field.secret ? "<secret>" : json_of(field.get(config)).dump();
         };
         lines.push_back(field.path() + ": " + shown(before) + " -> " + shown(after));
+    }
+    const std::vector<NamedValue> old = pool_values(before);
+    for (const auto& [name, value] : pool_values(after)) {
+        const auto was = std::ranges::find(old, name, &NamedValue::first);
+        if (was != old.end() && was->second != value)
+            lines.push_back(name + ": " + json_of(was->second).dump() + " -> " + json_of(value).dump());
     }
     return lines;
 }
