@@ -21,7 +21,7 @@ app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',
   'input/files.cpp', 'input/journal_files.cpp', 'input/profile_files.cpp', 'input/request_files.cpp', 'input/runtime_trace.cpp',
   'input/trace_files.cpp', 'input/trace_totals.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp', 'input/prometheus_history.cpp',
-  'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
+  'adapters/engine_pools.cpp', 'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
   'adapters/live_global_store.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
   'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',

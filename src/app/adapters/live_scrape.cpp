@@ -8,6 +8,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "app/adapters/engine_pools.hpp"
 #include "app/adapters/kube_service.hpp"
 #include "app/adapters/router_workers.hpp"
 #include "app/adapters/scrape_parts.hpp"
@@ -59,8 +60,13 @@ class ScrapedEngines final : public LiveSources {
 public:
     ScrapedEngines(boost::asio::io_context& io, const AppConfig& config, port::EventSink& sink,
                    port::BusCounts& counts)
-        : io_{io}, config_{config}, fleet_{scrape_fleet_options(config), sink, counts} {
-        for (const ScrapeEntry& entry : config.scrape.targets) lists_.push_back({entry});
+        : io_{io}, config_{config}, sink_{config, sink}, fleet_{scrape_fleet_options(config), sink_, counts} {
+        const auto is_shared_router = [](const ScrapeEntry& entry) {
+            return entry.workers && entry.pool.empty();
+        };
+        const bool routed = std::ranges::any_of(config.scrape.targets, is_shared_router);
+        for (const ScrapeEntry& entry : config.scrape.targets)
+            lists_.push_back({entry, routed && !entry.pool.empty()});
     }
 
     Result<void> open() {
@@ -102,6 +108,7 @@ private:
     using Targets = std::vector<port::ScrapeTarget>;
     struct List {
         ScrapeEntry entry;
+        bool only_names_pool = false;  // a router's list says which of its engines serve
         Targets targets{};
         bool read = false;
         std::string error{};
@@ -146,6 +153,7 @@ private:
                                      : list.entry.file.value_or(list.entry.workers.value_or(""));
         std::size_t total = 0;
         for (const List& other : lists_) {
+            if (other.only_names_pool != list.only_names_pool) continue;
             for (const port::ScrapeTarget& target : &other == &list ? *targets : other.targets)
                 total += 1 + target.more_urls.size();
         }
@@ -184,13 +192,35 @@ private:
         skip(target, reason + "; scale-down is blocked until then");
     }
 
+    struct Claim {
+        std::optional<Role> role;        // of the first pool
+        std::vector<std::string> pools;  // in the order of the configuration
+    };
+    using Claims = std::map<std::string, Claim>;  // by URL
+
+    [[nodiscard]] Claims pool_claims() const {
+        Claims claims;
+        for (const List& list : lists_) {
+            if (list.entry.pool.empty()) continue;
+            for (const port::ScrapeTarget& target : list.targets) {
+                Claim& claim = claims.try_emplace(target.url, Claim{list.entry.role, {}}).first->second;
+                if (std::ranges::count(claim.pools, list.entry.pool) == 0)
+                    claim.pools.push_back(list.entry.pool);
+            }
+        }
+        return claims;
+    }
+
     // By worker ID. Of conflicting targets, the first one wins.
-    std::map<std::string, Scraped> merge_lists() {
+    std::map<std::string, Scraped> merge_lists(const Claims& claims) {
         const Mode mode = config_.planner.mode;
         std::map<std::string, Scraped> merged;
         std::set<std::string> urls;
         for (const List& list : lists_) {
+            if (list.only_names_pool) continue;
             for (port::ScrapeTarget target : list.targets) {
+                const auto claim = claims.find(target.url);
+                if (claim != claims.end()) target.role = claim->second.role;
                 target.role = role_of(target.role ? target.role : list.entry.role, mode);
                 if (target.role && !has_role(mode, *target.role)) {
                     skip(target, "mode " + std::string{to_string(mode)} + " has no role " +
@@ -212,7 +242,8 @@ private:
     void reconcile() {
         const std::set<std::string> logged = std::exchange(skipped_, {});
         engine_skipped_ = false;
-        std::map<std::string, Scraped> wanted = merge_lists();
+        const Claims claims = pool_claims();
+        std::map<std::string, Scraped> wanted = merge_lists(claims);
         std::erase_if(scraped_, [&](const auto& entry) {
             const auto found = wanted.find(entry.first);
             if (found != wanted.end() && found->second.target.url == entry.second.target.url &&
@@ -229,6 +260,10 @@ private:
             } else {
                 start(std::move(engine));
             }
+        }
+        for (const auto& [id, engine] : scraped_) {
+            if (const auto claim = claims.find(engine.target.url); claim != claims.end())
+                fleet_.set_pools(id, claim->second.pools);
         }
         publish_lists();
         for (const std::string& remark : skipped_) {
@@ -256,6 +291,7 @@ private:
     const AppConfig& config_;
     traffic::ScrapeLoopOptions options_;
     traffic::ScrapeLoopOptions options_without_token_;
+    PoolLimits sink_;
     traffic::ScrapeFleet fleet_;
     std::vector<List> lists_;  // never resized: the watches refer to its elements
     std::map<std::string, Scraped> scraped_;

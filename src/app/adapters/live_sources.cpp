@@ -11,6 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <zmq.hpp>
 
+#include "app/adapters/engine_pools.hpp"
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_access.hpp"
@@ -44,7 +45,7 @@ public:
             port::EventSink& sink, port::BusCounts& counts, SourceOptions options)
         : io_{io},
           config_{config},
-          sink_{sink},
+          sink_{config, sink},
           counts_{counts},
           options_{std::move(options)},
           kind_{bus_kind(config)},
@@ -174,6 +175,7 @@ private:
         options.scope = std::move(*scope);
         options.scope.other_generations = options_.other_generations;
         options.on_remark = [](const std::string& remark) { spdlog::warn("{}", remark); };
+        if (pools_register_apart(config_)) options.pools = component_pools(config_);
         options.on_brokers = [this](const std::vector<std::string>& urls) { brokers_changed(urls); };
         if (options_.follow_transport) options.on_channels = [this] { review_bus_after({}); };
         roster_ = std::make_unique<discovery::Roster>(std::move(options), sink_, nullptr);
@@ -206,6 +208,8 @@ private:
         options.name_space = kube_namespace(config_, *access);
         options.mode = config_.kubernetes.discovery_mode == WorkerUnit::pod ? discovery::KubeMode::pod
                                                                             : discovery::KubeMode::container;
+        options.component_pools = component_pools(config_);
+        options.workload_pools = workload_pools(config_);
         options.random = random_part;
         options.on_state = on_state;
         options.on_remark = [](const std::string& remark) { spdlog::warn("{}", remark); };
@@ -286,7 +290,7 @@ private:
 
     boost::asio::io_context& io_;
     const AppConfig& config_;
-    port::EventSink& sink_;
+    PoolLimits sink_;
     port::BusCounts& counts_;
     SourceOptions options_;
     BusKind kind_;

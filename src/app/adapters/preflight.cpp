@@ -4,6 +4,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/adapters/engine_pools.hpp"
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/live_global_store.hpp"
 #include "app/adapters/live_scale_requests.hpp"
@@ -123,7 +124,7 @@ std::vector<std::string> source_problems(const AppConfig& c) {
     if (const auto scope = discovery_scope(c); !scope) problems.push_back(scope.error().message);
     const std::vector<std::string> of_traffic = traffic_problems(c);
     problems.insert(problems.end(), of_traffic.begin(), of_traffic.end());
-    for (const auto& more : {global_planner_problems(c), scale_request_problems(c)})
+    for (const auto& more : {engine_pool_problems(c), global_planner_problems(c), scale_request_problems(c)})
         problems.insert(problems.end(), more.begin(), more.end());
     return problems;
 }

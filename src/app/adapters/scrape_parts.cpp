@@ -76,7 +76,8 @@ std::vector<std::string> scrape_problems(const AppConfig& config) {
     std::set<std::string> urls;
     for (std::size_t i = 0; i < config.scrape.targets.size(); ++i) {
         const ScrapeEntry& entry = config.scrape.targets[i];
-        const std::string place = "scrape.targets[" + std::to_string(i) + "]: ";
+        const std::string place = entry.pool.empty() ? "scrape.targets[" + std::to_string(i) + "]: "
+                                                     : "pools." + entry.pool + ".scrape.targets: ";
         if (entry.role && !has_role(planner.mode, *entry.role))
             problems.push_back(place + "mode " + std::string{to_string(planner.mode)} + " has no role " +
                                std::string{to_string(*entry.role)});

@@ -1,8 +1,10 @@
 #include "app/adapters/source_parts.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include "app/adapters/engine_pools.hpp"
 #include "wire/plane/broker_url.hpp"
 
 namespace dynaplan::app {
@@ -99,6 +101,13 @@ Result<discovery::Scope> discovery_scope(const AppConfig& c) {
         }
         if (has_role(c.planner.mode, role)) scope->endpoints[role] = {std::move(*place)};
     }
+    for (std::size_t i = 0; pools_register_apart(c) && i < c.pools.size(); ++i) {
+        if (!c.pools[i].component) continue;
+        auto place = discovery::parse_worker_endpoint(*c.pools[i].component);
+        if (!place) return failure("pools." + c.pools[i].name + ".component: " + place.error().message);
+        auto& endpoints = scope->endpoints[c.planner.pools[i].role];
+        if (std::ranges::count(endpoints, *place) == 0) endpoints.push_back(std::move(*place));
+    }
     return scope;
 }
 
@@ -118,6 +127,7 @@ std::vector<discovery::StaticWorker> static_workers(const AppConfig& c) {
         worker.rank_first = listed.rank_first;
         worker.rank_count = listed.ranks;
         worker.capabilities = listed.capabilities;
+        worker.pool = listed.pool.value_or("");
         workers.push_back(std::move(worker));
     }
     if (!workers.empty()) return workers;
@@ -126,6 +136,7 @@ std::vector<discovery::StaticWorker> static_workers(const AppConfig& c) {
         worker.role = role_of(endpoint.role, c.planner.mode).value_or(Role::decode);
         worker.worker_id = endpoint.worker_id;
         worker.url = endpoint.url;
+        worker.pool = endpoint.pool.value_or("");
         workers.push_back(std::move(worker));
     }
     return workers;

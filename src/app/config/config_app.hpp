@@ -162,7 +162,7 @@ struct ScrapeEntry {
     std::optional<std::string> workers{};            // the URL of a router's list
     std::optional<std::string> token_file{};         // for that URL
     std::optional<bool> trust_workers{};             // the listed addresses get scrape.token_file
-    std::string pool{};  // not a field: the pool that lists this target, if any
+    std::string pool{};                              // not a field: the pool that lists this target, if any
     bool operator==(const ScrapeEntry&) const = default;
 };
 struct ScrapeConfig {

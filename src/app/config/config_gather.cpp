@@ -200,7 +200,8 @@ void gather_overrides(const std::vector<Override>& overrides, Gathered& out) {
             take(row, node_of_text(row, o.value), at, out);
         } else if (o.field.starts_with("pools.")) {  // take_pools() checks it
             const Row form = o.field.ends_with(".scrape.targets") ? find_row("scrape.targets") : Row{};
-            out.settings[o.field] = {{}, {at.kind, at.place, 0, printable(o.field)}, {}, node_of_text(form, o.value)};
+            out.settings[o.field] = {
+                {}, {at.kind, at.place, 0, printable(o.field)}, {}, node_of_text(form, o.value)};
         } else if (is_section(o.field)) {
             report(out, at, "is a section; specify one of its fields");
         } else {

@@ -20,10 +20,12 @@ const std::vector<FieldOf<PoolPlace>>& place_rows() {
     static const std::vector<FieldOf<P>> rows{
         row_of<P, &P::name>("", "name", {}, "Any text of 1 to 63 bytes."),
         row_of<P, &P::workload>("", "workload", {}, "Kubernetes workload, as KIND/NAME."),
-        row_of<P, &P::component>("", "component", {}, "Component of the Dynamo graph."),
+        row_of<P, &P::component>("", "component", {},
+                                 "Component of the Dynamo graph. With discovery through etcd or files, where "
+                                 "the workers register."),
         row_of<P, &P::capabilities, &C::max_num_seqs>("capabilities", "max_num_seqs",
                                                       {.unit = "requests", .minimum = 1},
-                                                      "Overrides the role's limit."),
+                                                      "Batch limit, unless the engine states it."),
         row_of<P, &P::capabilities, &C::max_num_batched_tokens>(
             "capabilities", "max_num_batched_tokens", {.unit = "tokens", .minimum = 1}, "Likewise."),
     };
@@ -141,7 +143,10 @@ private:
 // What a target points at. Two targets with the same text reach the same engines.
 std::string target_text(const ScrapeEntry& target) {
     if (target.service) return "service " + *target.service + (target.port ? ":" + *target.port : "");
-    return target.url.value_or(target.file.value_or(target.workers.value_or("")));
+    if (!target.url) return target.file.value_or(target.workers.value_or(""));
+    constexpr std::string_view default_path = "/metrics";
+    return target.url->substr(
+        0, target.url->size() - (target.url->ends_with(default_path) ? default_path.size() : 0));
 }
 
 void check_distinct(const AppConfig& config, std::vector<Problem>& out) {

@@ -106,7 +106,8 @@ std::string entry_table(std::string_view list) {
     const ListField& field = *find_row(list).list;
     std::string out = "| Field | Values | Description |\n|---|---|---|\n";
     for (const FieldInfo& f : entry_shape(field).fields) {
-        out += "| " + code(f.path()) + (field.is_pools && f.while_running ? " (runtime)" : "") + " | " + values_text(f) + " | " + std::string{f.help} + " |\n";
+        out += "| " + code(f.path()) + (field.is_pools && f.while_running ? " (runtime)" : "") + " | " +
+               values_text(f) + " | " + std::string{f.help} + " |\n";
     }
     return out;
 }
@@ -167,8 +168,11 @@ std::string config_reference() {
             take_table(rows, {"decisions.", "kubernetes.", "etcd.", "global_planner.", "scale_requests."}));
     chapter("Listeners, journal and log", take_table(rows, {"http.", "journal.", "log."}));
     chapter("Prometheus, profiles and reports", take_table(rows, {""}));
-    chapter("pools:", entry_table("pools") + "| `scrape.targets` | list | The pool's engines. |\n");
-    chapter("schedules:", "The fields of each [schedule](../guides/schedules.md).\n\n" + entry_table("schedules"));
+    chapter("pools:", entry_table("pools") +
+                          "| `scrape.targets` | list | The pool's engines. If the top-level list has a "
+                          "router, only those that it lists count. |\n");
+    chapter("schedules:",
+            "The fields of each [schedule](../guides/schedules.md).\n\n" + entry_table("schedules"));
     chapter("deployments:",
             "A list of deployments that [share `max_gpu_budget` and "
             "`min_gpu_budget`](../guides/shared-gpus.md) in one process.\n"

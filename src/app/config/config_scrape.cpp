@@ -15,7 +15,8 @@ bool changes_default(const Setting& setting) {
 // The first list of scrape targets that has entries, at the top level or in a pool.
 const Setting* first_targets(const Gathered& gathered) {
     for (const auto& [path, setting] : gathered.settings) {
-        if (path.ends_with("scrape.targets") && setting.node.kind != Node::Kind::map && gathered.has_items(path))
+        if (path.ends_with("scrape.targets") && setting.node.kind != Node::Kind::map &&
+            gathered.has_items(path))
             return &setting;
     }
     return nullptr;

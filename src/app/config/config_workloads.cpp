@@ -48,7 +48,8 @@ void check_role_workload(const AppConfig& config, Role role, std::vector<Problem
     const std::string mode{to_string(config.planner.mode)};
     const auto& workload = config.kubernetes.workloads[role];
     if (!config.pools.empty()) {
-        if (workload) problems.push_back({field, "conflicts with pools; remove it, and give each pool a workload"});
+        if (workload)
+            problems.push_back({field, "conflicts with pools; remove it, and give each pool a workload"});
     } else if (!has_role(config.planner.mode, role)) {
         if (workload)
             problems.push_back({field, "is not used in mode " + mode + "; remove it or change mode"});
@@ -68,17 +69,19 @@ void check_pool_workloads(const AppConfig& config, std::vector<Problem>& problem
     for (const PoolPlace& pool : config.pools) {
         const std::string field = pool_setting_name(pool.name, "workload");
         if (workloads && pool.component)
-            problems.push_back({pool_setting_name(pool.name, "component"),
-                                "cannot be mixed with workloads; give every pool a workload, or every pool a component"});
+            problems.push_back(
+                {pool_setting_name(pool.name, "component"),
+                 "cannot be mixed with workloads; give every pool a workload, or every pool a component"});
         if (pool.workload) {
             check_workload(config, field, *pool.workload, problems);
             const auto [owner, is_new] = owners.emplace(canonical_workload(*pool.workload), pool.name);
             if (!is_new)
-                problems.push_back({field, printable(*pool.workload) + " already belongs to pool " + owner->second +
-                                               "; give each pool its own workload"});
+                problems.push_back({field, printable(*pool.workload) + " already belongs to pool " +
+                                               owner->second + "; give each pool its own workload"});
         } else if (!pool.component && config.deployment.environment == DeployedBy::kubernetes) {
-            problems.push_back({field, "is missing; with environment kubernetes, each pool needs a workload, "
-                                       "such as deployment/vllm, or the component of a graph"});
+            problems.push_back({field,
+                                "is missing; with environment kubernetes, each pool needs a workload, "
+                                "such as deployment/vllm, or the component of a graph"});
         }
     }
 }

@@ -11,7 +11,7 @@ namespace dynaplan::app {
 
 inline bool scales_workloads(const AppConfig& config) {
     return config.kubernetes.workloads.prefill || config.kubernetes.workloads.decode ||
- std::ranges::any_of(config.pools, [](const PoolPlace& pool) { return pool.workload.has_value(); });
+           std::ranges::any_of(config.pools, [](const PoolPlace& pool) { return pool.workload.has_value(); });
 }
 
 // The problems that can be found without an API server.

@@ -4,11 +4,14 @@
 #include <set>
 #include <utility>
 
+#include "wire/base/json_at_path.hpp"
 #include "wire/kube/kube_api.hpp"
 
 namespace dynaplan::discovery {
 
 namespace {
+
+constexpr const char* component_label = "nvidia.com/dynamo-component";
 
 net::KubeWatchOptions options_of(const KubeBackendOptions& from, const std::string& group,
                                  const std::string& resource) {
@@ -56,12 +59,47 @@ KubeBackend::KubeBackend(boost::asio::io_context& io, net::KubeClient& client, K
     state_.reason = "discovery: " + metadata_.trouble;
     metadata_.watch->start();
     readiness_.watch->start();
+    if (options_.component_pools.empty()) return;
+
+    net::KubeWatchOptions labelled = options_of(options_, "/api/v1", "pods");
+    labelled.label_selector = component_label;
+    pods_.listed = false;
+    watch(io, client, pods_, std::move(labelled),
+          mirror(
+              pod_pools_, [this](const net::KubeObject& pod) { put_pod(pod); },
+              [this](const std::string& name) { pod_pools_.erase(name); }));
+    pods_.watch->start();
+}
+
+void KubeBackend::put_pod(const net::KubeObject& pod) {
+    const auto component = wire::text_at(wire::json_of(pod.json), {"metadata", "labels", component_label});
+    const auto pool = options_.component_pools.find(component.value_or(""));
+    if (pool == options_.component_pools.end() || !pod_pools_.emplace(pod.name, pool->second).second) return;
+    for (auto at = workers_.lower_bound(pod.name); at != workers_.end() && at->first.starts_with(pod.name);
+         ++at) {
+        if (at->second.shown) show(at->first, at->second);
+    }
+}
+
+// A worker is named POD or POD-CONTAINER, and a pod WORKLOAD-SUFFIX. The longest match wins.
+std::string KubeBackend::pool_of(std::string worker) const {
+    if (const auto pod = pod_pools_.find(worker); pod != pod_pools_.end()) return pod->second;
+    const auto& pools = options_.component_pools.empty() ? options_.workload_pools : pod_pools_;
+    for (auto dash = worker.rfind('-'); dash != std::string::npos; dash = worker.rfind('-')) {
+        worker.resize(dash);
+        if (const auto found = pools.find(worker); found != pools.end()) return found->second;
+    }
+    return {};
+}
+
+void KubeBackend::show(const std::string& name, const Worker& worker) {
+    const std::string pool = pool_of(name);
+    for (const wire::KubeEntry& entry : worker.entries) roster_.put(entry.key, entry.value, pool);
 }
 
 void KubeBackend::scope_changed() {
     for (const auto& [name, worker] : workers_) {
-        if (!worker.shown) continue;
-        for (const wire::KubeEntry& entry : worker.entries) roster_.put(entry.key, entry.value);
+        if (worker.shown) show(name, worker);
     }
 }
 
@@ -72,6 +110,9 @@ void KubeBackend::watch(boost::asio::io_context& io, net::KubeClient& client, Wa
         [this, &entry, take = std::move(callbacks.on_listing)](const std::vector<net::KubeObject>& listing) {
             take(listing);
             entry.listed = true;
+            if (&entry == &pods_) {
+                for (const auto& [name, worker] : workers_) settle(name);
+            }
             entry.trouble.clear();
             tell_state();
         };
@@ -98,7 +139,7 @@ void KubeBackend::put_worker(const net::KubeObject& object) {
         for (const wire::KubeEntry& entry : read->entries) {
             const bool known =
                 std::find(worker.entries.begin(), worker.entries.end(), entry) != worker.entries.end();
-            if (!known) roster_.put(entry.key, entry.value);
+            if (!known) roster_.put(entry.key, entry.value, pool_of(object.name));
         }
         for (const wire::KubeEntry& before : worker.entries) {
             const bool stays =
@@ -141,22 +182,20 @@ void KubeBackend::settle(const std::string& name) {
     const auto found = workers_.find(name);
     if (found == workers_.end()) return;
     Worker& worker = found->second;
-    const bool ready = ready_.contains(name);
+    const bool ready = ready_.contains(name) && pods_.listed;
     if (ready == worker.shown) return;
     worker.shown = ready;
-    for (const wire::KubeEntry& entry : worker.entries) {
-        if (ready) {
-            roster_.put(entry.key, entry.value);
-        } else {
-            roster_.remove(entry.key);
-        }
-    }
+    if (ready) return show(name, worker);
+    for (const wire::KubeEntry& entry : worker.entries) roster_.remove(entry.key);
 }
 
 void KubeBackend::tell_state() {
     SourceState now;
-    now.complete = metadata_.listed && readiness_.listed;
-    const std::string& trouble = metadata_.trouble.empty() ? readiness_.trouble : metadata_.trouble;
+    now.complete = metadata_.listed && readiness_.listed && pods_.listed;
+    std::string trouble;
+    for (const Watched* watched : {&metadata_, &readiness_, &pods_}) {
+        if (trouble.empty()) trouble = watched->trouble;
+    }
     now.stale = !trouble.empty();
     if (now.stale) now.reason = "discovery: " + trouble;
     if (now == state_) return;

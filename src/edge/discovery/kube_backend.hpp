@@ -37,6 +37,10 @@ struct KubeBackendOptions {
     std::function<double()> random;  // a number in [0, 1), for the spread of the delays
     OnSourceState on_state;
     std::function<void(const std::string&)> on_remark;  // one line for the log: an object that cannot be read
+    // A worker's records do not name its pool, but its pod does: by the label of its graph's component, or
+    // by a name that begins with that of its workload.
+    std::map<std::string, std::string> component_pools{};
+    std::map<std::string, std::string> workload_pools{};
 };
 
 class KubeBackend {
@@ -68,6 +72,9 @@ private:
     void remove_worker(const std::string& name);
     // `source`: the slice or pod that says who is ready.
     void put_ready(const std::string& source, std::vector<std::string> names);
+    void put_pod(const net::KubeObject&);
+    [[nodiscard]] std::string pool_of(std::string worker) const;
+    void show(const std::string& name, const Worker&);
     void settle(const std::string& name);
     void tell_state();
 
@@ -76,6 +83,8 @@ private:
     std::map<std::string, Worker> workers_;
     std::map<std::string, std::vector<std::string>> ready_by_;  // source -> names
     std::map<std::string, int> ready_;                          // name -> how many sources say so
+    std::map<std::string, std::string> pod_pools_;
+    Watched pods_{true, {}, {}};  // only with component_pools
     Watched metadata_;
     Watched readiness_;
     SourceState state_;

@@ -63,20 +63,21 @@ std::string place_of(const wire::EventScope& scope) {
 Roster::Roster(RosterOptions options, port::EventSink& events, port::ChannelSink* channels)
     : options_{std::move(options)}, workers_{events}, channels_{channels, options_.on_brokers} {}
 
-void Roster::put(std::string_view key, std::string_view value) {
+void Roster::put(std::string_view key, std::string_view value, std::string_view pool) {
     const bool card = wire::is_under(key, to_string(Bucket::model_cards));
     if (!card && !wire::is_under(key, to_string(Bucket::event_channels))) return;
     ++counts_.read;
     const auto parsed = wire::parse_discovery_key(key);
     if (!parsed) return refuse("bad_key", key);
     if (card) {
-        put_card(key, value, *parsed);
+        put_card(key, value, *parsed, pool);
     } else {
         put_channel(key, value, *parsed);
     }
 }
 
-void Roster::put_card(std::string_view key, std::string_view value, const wire::DiscoveryKey& parsed) {
+void Roster::put_card(std::string_view key, std::string_view value, const wire::DiscoveryKey& parsed,
+                      std::string_view pool) {
     const RolesHere here = options_.scope.roles_of_card(parsed.scope);
     if (!here.any()) {
         if (elsewhere_ < elsewhere_most) know(key, Kind::elsewhere);
@@ -98,7 +99,12 @@ void Roster::put_card(std::string_view key, std::string_view value, const wire::
     if (cards_.card_count() >= cards_most && !known_.contains(key)) return refuse("too_many_cards", key);
     know(key, Kind::card);
     if (card.card.model_name && models_.size() < models_most) models_.insert(*card.card.model_name);
-    apply(cards_.put(key, std::move(card)));
+    const auto named = options_.pools.find(parsed.scope.component.value_or(""));
+    if (pool.empty() && named != options_.pools.end()) pool = named->second;
+    wire::WorkerChanges changes = cards_.put(key, std::move(card));
+    if (!pool.empty() && std::exchange(pools_[parsed.id], pool) != pool && changes.empty())
+        changes.push_back({wire::WorkerChange::Kind::changed, parsed.id});
+    apply(changes);
 }
 
 void Roster::put_channel(std::string_view key, std::string_view value, const wire::DiscoveryKey& parsed) {
@@ -195,6 +201,7 @@ void Roster::apply(const wire::WorkerChanges& changes) {
     for (const wire::WorkerChange& change : changes) {
         if (change.kind == wire::WorkerChange::Kind::removed) {
             left_out_.erase(change.worker_id);
+            pools_.erase(change.worker_id);
             workers_.erase(wire::worker_id_of(change.worker_id));
         } else if (!settle(change.worker_id)) {
             // A worker that has grown beyond the bound stays as it was.
@@ -209,7 +216,8 @@ void Roster::apply(const wire::WorkerChanges& changes) {
 bool Roster::settle(std::uint64_t worker_id) {
     const wire::ModelCard* card = cards_.card_of(worker_id);
     if (card == nullptr) return true;
-    const auto worker = worker_of(*card);
+    auto worker = worker_of(*card);
+    if (const auto pool = pools_.find(worker_id); worker && pool != pools_.end()) worker->pool = pool->second;
     return !worker || workers_.set(wire::worker_id_of(worker_id), *worker);
 }
 

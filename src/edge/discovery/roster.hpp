@@ -44,7 +44,8 @@ struct RosterOptions {
     // One line for the log: the first, second, fourth, eighth ... time that a cause is met, so that a broken
     // fleet does not flood it.
     std::function<void(const std::string&)> on_remark;
-    std::function<void()> on_channels{};  // a channel was added, changed or removed
+    std::function<void()> on_channels{};         // a channel was added, changed or removed
+    std::map<std::string, std::string> pools{};  // by the component in a card's key
 };
 
 struct RosterState {
@@ -64,7 +65,8 @@ public:
     // No channel sink: channels are counted only.
     Roster(RosterOptions options, port::EventSink& events, port::ChannelSink* channels);
 
-    void put(std::string_view key, std::string_view value);
+    // `pool`: of the worker that wrote the record, if the backend knows it.
+    void put(std::string_view key, std::string_view value, std::string_view pool = {});
     void remove(std::string_view key);
     // Everything that is below `prefix` now (a path: `v1/mdc` or deeper). What was known there and is not
     // listed is gone; what replaces it joins before it leaves.
@@ -89,7 +91,8 @@ public:
 private:
     enum class Kind : std::uint8_t { card, channel, host, elsewhere };
 
-    void put_card(std::string_view key, std::string_view value, const wire::DiscoveryKey&);
+    void put_card(std::string_view key, std::string_view value, const wire::DiscoveryKey&,
+                  std::string_view pool);
     void put_channel(std::string_view key, std::string_view value, const wire::DiscoveryKey&);
     void put_host(std::string_view key, std::string_view value);
     void forget(std::string_view key);
@@ -109,6 +112,7 @@ private:
     std::size_t elsewhere_ = 0;                                    // of the latter
     std::set<std::uint64_t> left_out_;                             // workers that were one too many
     std::map<std::string, std::string, std::less<>> last_remark_;  // by cause
+    std::map<std::uint64_t, std::string> pools_;                   // by worker
     std::set<std::string> models_;
     std::map<std::string, std::string, std::less<>> hosts_;  // by key
 };

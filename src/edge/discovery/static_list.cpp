@@ -62,7 +62,8 @@ Result<void> StaticList::check(const std::vector<StaticWorker>& workers) {
 StaticList::StaticList(const std::vector<StaticWorker>& workers, port::EventSink& events) : table_{events} {
     for (const StaticWorker& w : workers) {
         complete_ = complete_ && w.worker_id.has_value();
-        if (w.worker_id && !table_.set(*w.worker_id, {w.role, w.rank_first, w.rank_count, w.capabilities})) {
+        if (w.worker_id &&
+            !table_.set(*w.worker_id, {w.role, w.rank_first, w.rank_count, w.capabilities, w.pool})) {
             complete_ = false;  // beyond the bound, which the check refuses: better heard than refused
         }
     }

@@ -27,6 +27,7 @@ struct StaticWorker {
     std::int64_t rank_first = 0;           // data-parallel ranks
     std::int64_t rank_count = 1;
     Capabilities capabilities;
+    std::string pool{};
 };
 
 class StaticList {

@@ -28,7 +28,8 @@ bool WorkerTable::set(std::string_view worker_id, const Worker& now) {
     }
     count(now, 1);
     table_.insert_or_assign(std::string{worker_id}, now);
-    const bool same_engines = same_role && before->capabilities == now.capabilities;
+    const bool same_engines =
+        same_role && before->capabilities == now.capabilities && before->pool == now.pool;
     for (std::int64_t i = 0; i < now.rank_count; ++i) {
         const std::int64_t rank = now.rank_first + i;
         if (!same_engines || !has_rank(*before, rank)) join(worker_id, now, rank);
@@ -56,7 +57,8 @@ void WorkerTable::count(const Worker& worker, std::int64_t sign) {
 }
 
 void WorkerTable::join(std::string_view worker_id, const Worker& worker, std::int64_t rank) {
-    Event event{TimePoint{}, EngineJoined{worker.role, {std::string{worker_id}, rank}, worker.capabilities}};
+    Event event{TimePoint{},
+                EngineJoined{worker.role, {std::string{worker_id}, rank}, worker.capabilities, worker.pool}};
     sink_.take(event);
 }
 

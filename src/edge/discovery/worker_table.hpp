@@ -27,6 +27,7 @@ struct Worker {
     std::int64_t rank_first = 0;
     std::int64_t rank_count = 1;
     Capabilities capabilities;
+    std::string pool{};
     bool operator==(const Worker&) const = default;
 };
 

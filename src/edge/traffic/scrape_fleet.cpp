@@ -47,6 +47,11 @@ void ScrapeFleet::set_state(const std::string& worker_id, PodState state) {
     }
 }
 
+void ScrapeFleet::set_pools(const std::string& worker_id, std::vector<std::string> pools) {
+    // A pool's list may drop an engine before the router does.
+    if (!pools.empty()) engines_.at(worker_id).pools = std::move(pools);
+}
+
 void ScrapeFleet::remove(const std::string& worker_id) {
     leave(engines_.at(worker_id));
     counts_.live_targets.erase(worker_id);
@@ -234,6 +239,7 @@ void ScrapeFleet::sleep(Engine& engine, Seconds now) {
 }
 
 void ScrapeFleet::join(Engine& engine, Member member) {
+    member.pools = engine.pools;
     if (engine.member == member) return;
     if (engine.member) {
         for (const std::int64_t rank : engine.member->ranks) {
@@ -241,8 +247,10 @@ void ScrapeFleet::join(Engine& engine, Member member) {
                 emit(EngineLeft{engine.member->role, {engine.target.worker_id, rank}});
         }
     }
-    for (const std::int64_t rank : member.ranks)
-        emit(EngineJoined{member.role, {engine.target.worker_id, rank}, member.capabilities});
+    for (const std::string& pool : member.pools) {
+        for (const std::int64_t rank : member.ranks)
+            emit(EngineJoined{member.role, {engine.target.worker_id, rank}, member.capabilities, pool});
+    }
     engine.member = std::move(member);
 }
 

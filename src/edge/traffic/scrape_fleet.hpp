@@ -44,6 +44,8 @@ public:
     void add(const port::ScrapeTarget&, TargetOrigin);
     // An engine that is not ready is no replica. Its reports continue, and show when it has drained.
     void set_state(const std::string& worker_id, port::PodState);
+    // The pools that claim the engine. It joins each of them with its next page; the planner keeps the first.
+    void set_pools(const std::string& worker_id, std::vector<std::string> pools);
     void remove(const std::string& worker_id);
     // Call after changing the targets. `complete`: every list of targets has been read at least once.
     // `stale`: a list or a target cannot be used now, so engines that are not scraped may be taking load.
@@ -67,6 +69,7 @@ private:
         Role role{};
         std::vector<std::int64_t> ranks{};
         Capabilities capabilities{};
+        std::vector<std::string> pools{};
         bool operator==(const Member&) const = default;
     };
     struct Engine {
@@ -88,6 +91,7 @@ private:
         std::string error{};
         std::map<ScrapeResult, Seconds> logged_at{};
         bool log_success = true;
+        std::vector<std::string> pools{""};  // never empty; "" is no pool
     };
 
     bool settle(Engine&, ScrapeResult, const std::string& error, std::span<const TimedPage>, Seconds now);

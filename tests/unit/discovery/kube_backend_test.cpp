@@ -34,10 +34,9 @@ std::string event(const std::string& type, const std::string& object) {
 }
 
 struct Rig {
-    Rig()
+    explicit Rig(KubeBackendOptions options = {})
         : host{loop, [this](const KubeHost::Request& r) { return answer(r); }},
           client{*net::KubeClient::create(loop, {.server = host.url()}, quick())} {
-        KubeBackendOptions options;
         options.name_space = "ns";
         options.backoff = {.first = 1ms, .max = 5ms};
         options.random = [] { return 0.0; };
@@ -46,12 +45,13 @@ struct Rig {
     }
     KubeHost::Answer answer(const KubeHost::Request& request) {
         const bool slices = request.target.find("/endpointslices") != std::string::npos;
+        const bool pods = request.target.find("/pods") != std::string::npos;
         if (slices && !may_see_slices) return {403, R"({"message":"no"})"};
         if (request.target.find("watch=1") != std::string::npos) {
-            watch_of[slices ? "slices" : "workers"] = host.watches.size();
+            watch_of[slices ? "slices" : pods ? "pods" : "workers"] = host.watches.size();
             return {.watch = true};
         }
-        const auto& objects = slices ? slice_objects : worker_objects;
+        const auto& objects = slices ? slice_objects : pods ? pod_objects : worker_objects;
         std::string items;
         for (const std::string& object : objects) items += (items.empty() ? "" : ",") + object;
         return {200, R"({"metadata":{"resourceVersion":"1"},"items":[)" + items + "]}"};
@@ -65,6 +65,7 @@ struct Rig {
     asio::io_context loop;
     std::vector<std::string> worker_objects;
     std::vector<std::string> slice_objects;
+    std::vector<std::string> pod_objects;
     std::map<std::string, std::size_t> watch_of;
     bool may_see_slices = true;
     KubeHost host;
@@ -119,4 +120,35 @@ TEST_CASE("Kubernetes discovery: a role that may not see endpoint slices is told
     REQUIRE(rig.comes([&] { return rig.state.reason.find("'endpointslices'") != std::string::npos; }));
     CHECK(rig.state.stale);
     CHECK(rig.workers() == 0);
+}
+
+TEST_CASE("Kubernetes discovery: the component label of a worker's pod gives its pool") {
+    const auto pod = [](const std::string& name, const std::string& component) {
+        return R"({"metadata":{"name":")" + name +
+               R"(","resourceVersion":"4","labels":{"nvidia.com/dynamo-component":")" + component + "\"}}}";
+    };
+    KubeBackendOptions options;
+    options.component_pools = {{"SpotWorker", "spot"}, {"Worker", "on-demand"}};
+    Rig rig{options};
+    rig.worker_objects = {worker("p1", 1), worker("p2", 2), worker("p3", 3)};
+    rig.slice_objects = {slice("s1", "p1", true), slice("s2", "p2", true), slice("s3", "p3", true)};
+    rig.pod_objects = {pod("p1", "SpotWorker"), pod("p2", "Worker")};
+    REQUIRE(rig.comes([&] { return rig.host.watches.size() == 3 && rig.state.complete; }));
+    auto& pools = rig.roster.events.pools;
+    CHECK(pools == std::map<std::string, std::string>{{"1", "spot"}, {"2", "on-demand"}, {"3", ""}});
+    CHECK(rig.roster.events.taken().size() == 3);
+    rig.tell("pods", event("ADDED", pod("p3", "SpotWorker")));
+    CHECK(rig.comes([&] { return pools["3"] == "spot"; }));
+}
+
+TEST_CASE("Kubernetes discovery: the longest workload name in a pod's name gives its pool") {
+    KubeBackendOptions options;
+    options.workload_pools = {{"llm", "on-demand"}, {"llm-spot", "spot"}};
+    Rig rig{options};
+    rig.worker_objects = {worker("llm-5d8f-x2", 1), worker("llm-spot-0", 2), worker("llmx-0", 3)};
+    rig.slice_objects = {slice("s1", "llm-5d8f-x2", true), slice("s2", "llm-spot-0", true),
+                         slice("s3", "llmx-0", true)};
+    REQUIRE(rig.comes([&] { return rig.workers() == 3; }));
+    CHECK(rig.roster.events.pools ==
+          std::map<std::string, std::string>{{"1", "on-demand"}, {"2", "spot"}, {"3", ""}});
 }

@@ -23,6 +23,7 @@ public:
         if (const auto* joined = std::get_if<EngineJoined>(&event.body)) {
             note("+", joined->role, joined->engine);
             capabilities[joined->engine.worker_id] = joined->capabilities;
+            pools[joined->engine.worker_id] = joined->pool;
         } else if (const auto* left = std::get_if<EngineLeft>(&event.body)) {
             note("-", left->role, left->engine, left->all_ranks);
         } else {
@@ -34,6 +35,7 @@ public:
 
     std::vector<std::string> lines;  // "+decode 7.0": rank 0 of worker 7 joined; "-decode 7": all of it left
     std::map<std::string, Capabilities> capabilities;
+    std::map<std::string, std::string> pools;
 
 private:
     void note(std::string_view sign, Role role, const EngineKey& engine, bool all_ranks = false) {

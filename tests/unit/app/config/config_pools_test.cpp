@@ -83,7 +83,7 @@ TEST_CASE("pools: each mistake is one problem with its line and remedy") {
     check_pool_problem("- {name: a, component: w}\n- {name: b, component: w}\n",
                        "4: pools.b.component: w already belongs to pool a; give each pool its own component");
     check_pool_problem(
-        "- {name: a, scrape.targets: [http://e:1]}\n- {name: b, scrape.targets: [http://e:1]}\n",
+        "- {name: a, scrape.targets: [http://e:1]}\n- {name: b, scrape.targets: [e:1/metrics]}\n",
         "4: pools.b.scrape.targets: http://e:1 already belongs to pool a; give each");
     check_pool_problem("- {name: a, scrape.targets: [{url: http://e:1, role: prefill}]}\n",
                        "3: pools.a.scrape.targets: has a target whose role differs");
