@@ -623,6 +623,10 @@ components:
         state: {$ref: '#/components/schemas/DecisionState'}
         prefill: {type: integer, minimum: 0, nullable: true, description: Desired replicas; null if never set.}
         decode: {type: integer, minimum: 0, nullable: true, description: Desired replicas; null if never set.}
+        pools:
+          type: object
+          description: Desired replicas of every pool; `prefill` and `decode` are their sums. Absent without pools.
+          additionalProperties: {type: integer, minimum: 0}
         reason: {type: string, nullable: true, description: Null where another coordinator wrote the decision.}
         published_at: {type: string, format: date-time, nullable: true, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
         timeout_s: {type: number, minimum: 0, description: Acknowledgement timeout.}
@@ -630,7 +634,7 @@ components:
           type: object
           description: |
             The IDs of the workers to remove: those that already drain, then those that are stuck, then the least loaded.
-            Fixed for a decision.
+            Fixed for a decision. With pools, they belong to the pools that shrink.
             Replicas that have not started are not named, so a list can be shorter than the reduction.
           additionalProperties: false
           required: [prefill, decode]
@@ -713,6 +717,26 @@ components:
               symptom: {$ref: '#/components/schemas/Symptom'}
               level: {type: number}
               retry_at: {type: number, description: "The next trial, in Unix seconds. A clearly higher level starts one sooner."}
+        pools:
+          type: array
+          items:
+            type: object
+            required: [name, replicas, ready, reason]
+            properties:
+              name: {type: string}
+              replicas: {type: integer, minimum: 0, description: Desired.}
+              ready: {type: integer, minimum: 0}
+              unavailable: {type: integer, minimum: 0}
+              reason: {type: string}
+              price: {type: number, description: Of one replica for an hour.}
+              replica_rps: {type: number, description: Measured capacity of one replica.}
+              price_per_million_tokens: {type: number}
+              startup_s: {type: number}
+              losses_per_day: {type: number}
+              unavailable_since: {type: number, description: In Unix seconds.}
+        reference_pool: {type: string, description: The stages up to `hold` count replicas of this pool.}
+        without_pool: {type: integer, minimum: 0, description: Workers in no pool.}
+        in_two_pools: {type: integer, minimum: 0, description: Workers in two pools.}
     Symptom:
       type: string
       enum: [rejections, queue, late_requests, saturation, traffic_count]
@@ -799,20 +823,27 @@ components:
         ready: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         expected: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         rolling: {type: boolean, default: false}
+        pool: {type: string, description: Required if the role has several pools.}
+        unschedulable: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: A pool's replicas that no node has room for.}
         gpus_per_replica:
           description: What one replica takes from the budget. If null or left out, the last value stays.
           type: integer
           minimum: 1
           maximum: 1000000
           nullable: true
+    PoolsTold:
+      description: One object, or with pools a list that has each pool at most once.
+      oneOf:
+        - {$ref: '#/components/schemas/RoleTold'}
+        - {type: array, minItems: 1, items: {$ref: '#/components/schemas/RoleTold'}}
     InventoryTold:
       type: object
       description: Roles of the planner's mode only; in mode agg the role is decode.
       additionalProperties: false
       minProperties: 1
       properties:
-        prefill: {$ref: '#/components/schemas/RoleTold'}
-        decode: {$ref: '#/components/schemas/RoleTold'}
+        prefill: {$ref: '#/components/schemas/PoolsTold'}
+        decode: {$ref: '#/components/schemas/PoolsTold'}
     RoleReplicas:
       type: object
       additionalProperties: false
@@ -950,6 +981,7 @@ components:
               scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
               desired: {$ref: '#/components/schemas/Count'}
               gpus_per_replica: {type: integer, minimum: 0, nullable: true}
+              pool_gpus: {type: integer, minimum: 0, description: Of the ready replicas of all pools. Absent without pools.}
               reason: {type: string, nullable: true, description: The reason that the last tick gave for this role.}
         estimated_ttft_ms: {type: number, nullable: true, description: The highest estimate of any engine.}
         estimated_itl_ms: {type: number, nullable: true, description: The highest estimate of any engine.}

@@ -150,6 +150,11 @@ private:
                    "gives the power caps; elsewhere use max_gpu_budget");
         }
         if (connector != DeployedBy::global_planner) return;
+        if (!config_.planner.pools.empty()) {
+            refuse(Scope::everywhere,
+                   "pools: environment global-planner sends one count for each role, and cannot carry pools; "
+                   "use environment kubernetes or virtual, or remove pools");
+        }
         if (!config_.global_planner.url) {
             warn(
                 "environment global-planner: the global planner must be Dynaplan with "

@@ -1,12 +1,14 @@
 #include "app/watch/decision_lines.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "app/config/config_node.hpp"
 #include "runtime/decision_json.hpp"
 #include "runtime/removals.hpp"
+#include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -29,7 +31,7 @@ std::optional<std::int64_t> replicas_before(const Node& why, Role role) {
     return std::nullopt;
 }
 
-DecisionLine published_line(const decision::DecisionRecord& record) {
+DecisionLine published_line(const decision::DecisionRecord& record, const PoolCounts& pools_before) {
     const Node why = parse_json(record.why_json).value_or(Node{});
     std::string text = fmt::format("decision {}:", record.decision_id);
     for (const Role role : all_roles) {
@@ -41,6 +43,7 @@ DecisionLine published_line(const decision::DecisionRecord& record) {
         text += std::to_string(target->count());
     }
     if (record.reason) text += fmt::format(" ({})", to_string(*record.reason));
+    if (!record.pools.empty()) text += "; " + wire::pools_text(record.pools, pools_before);
     text += runtime::removals_suffix(runtime::removals_of(record));
     return {false, std::move(text), runtime::decision_json(record)};
 }
@@ -62,10 +65,15 @@ std::vector<DecisionLine> DecisionLines::update(std::span<const decision::Decisi
     const DecisionId first =
         std::min(logged_id_.value_or(latest), latest);  // ids restart if the store is reset
     std::vector<DecisionLine> lines;
+    const PoolCounts none;
+    const PoolCounts* applied = &none;
     for (const decision::DecisionRecord& record : records) {
+        // After a decision that was not acknowledged, nobody knows which pools change.
+        const PoolCounts* before =
+            std::exchange(applied, record.state == DecisionState::acknowledged ? &record.pools : &none);
         if (record.decision_id < first) continue;
         if (record.decision_id != logged_id_) {
-            lines.push_back(published_line(record));
+            lines.push_back(published_line(record, *before));
             logged_state_ = DecisionState::published;
         }
         if (record.state != logged_state_) lines.push_back(outcome_line(record));

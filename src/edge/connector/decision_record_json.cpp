@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "wire/base/pool_counts.hpp"
+
 namespace dynaplan::connector {
 
 using nlohmann::json;
@@ -18,11 +20,35 @@ std::optional<DecisionState> state_from(std::string_view name) {
     return std::nullopt;
 }
 
+PoolCounts read_pools(Members& record) {
+    const json* object = record.find("pools");
+    if (object == nullptr) return {};
+    PoolCounts pools;
+    bool valid = object->is_object() && object->size() <= PoolConfig::max_pools;
+    for (const auto& [name, count] : object->items()) {
+        valid = valid && count.is_number_unsigned() && count.get<std::uint64_t>() <= std::uint64_t{INT32_MAX};
+        if (valid) pools.push_back({name, Replicas{count.get<std::int64_t>()}});
+    }
+    if (!valid) record.wrong("pools");
+    return pools;
+}
+
 }  // namespace
+
+std::string shortened_why(const std::string& why_json) {
+    constexpr const char* kept = "remove_workers";
+    const auto keep = [](int depth, json::parse_event_t event, const json& parsed) {
+        constexpr int depth_of_ids = 3;
+        return event == json::parse_event_t::key && depth == 1 ? parsed == kept : depth <= depth_of_ids;
+    };
+    const json why = json::parse(why_json, keep, false);
+    return why.contains(kept) ? why.dump() : "";
+}
 
 void write_record(wire::JsonWriter& w, const DecisionRecord& r) {
     w.begin_object().member("decision_id", r.decision_id).member("proposal", r.proposal);
     w.member_if("prefill", count_of(r.prefill)).member_if("decode", count_of(r.decode));
+    wire::write_pools(w, r.pools);
     if (r.reason) w.member("reason", to_string(*r.reason));
     w.member("state", to_string(r.state)).member_if("published_wall_ms", r.published_wall_ms);
     w.member("timeout_s", r.timeout.count()).member("forced", r.forced);
@@ -36,6 +62,7 @@ std::string read_record(const json& object, DecisionRecord& r) {
     r.proposal = m.number("proposal").value_or(0);
     r.prefill = m.replicas("prefill");
     r.decode = m.replicas("decode");
+    r.pools = read_pools(m);
     r.reason = reason_from(m.text("reason"));  // one that this version does not know is left absent
     if (const auto state = state_from(m.text("state"))) {
         r.state = *state;

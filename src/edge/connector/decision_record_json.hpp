@@ -72,6 +72,9 @@ private:
 
 using wire::count_of;
 
+// What a store keeps of a `why` that is too long, as with many pools: the workers to remove, or nothing.
+[[nodiscard]] std::string shortened_why(const std::string& why_json);
+
 void write_record(wire::JsonWriter& w, const port::DecisionRecord& record);
 // What is wrong with the object ("has no usable 'state'"), or nothing.
 [[nodiscard]] std::string read_record(const nlohmann::json& object, port::DecisionRecord& record);

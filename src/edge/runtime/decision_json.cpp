@@ -19,6 +19,7 @@ std::string decision_json(const decision::DecisionRecord& record) {
     out["state"] = to_string(record.state);
     out["prefill"] = count(record.prefill);
     out["decode"] = count(record.decode);
+    for (const PoolCount& pool : record.pools) out["pools"][pool.name] = pool.replicas.count();
     out["reason"] = record.reason ? ordered_json(to_string(*record.reason)) : ordered_json(nullptr);
     out["published_at"] = record.published_wall_ms
                               ? ordered_json(wire::utc_text_ms(*record.published_wall_ms))

@@ -31,10 +31,41 @@ bool scales_down(const ScaleTo& scale, Role role) {
     return target && (target < scale.observed[role] || (why && *target < why->expected.value_or(why->ready)));
 }
 
+// What a proposal asks of one pool. Without pools, a role is one pool that has no name.
+struct PoolTarget {
+    std::string pool;
+    Replicas replicas{};
+    bool down = false;
+    std::optional<Replicas> ready{};
+};
+
+std::vector<PoolTarget> pool_targets(const ScaleTo& scale, Role role, const PlannerConfig& config) {
+    std::vector<PoolTarget> targets;
+    for (const PoolConfig& pool : config.pools) {
+        const std::optional<Replicas> replicas = count_of(scale.pools, pool.name);
+        if (pool.role != role || !replicas) continue;
+        // If its count is not known, a pool shrinks when it has more workers than it should.
+        const std::optional<Replicas> observed = count_of(scale.observed_pools, pool.name);
+        targets.push_back({pool.name, *replicas, !config.paused[role] && (!observed || replicas < observed)});
+        if (const auto& why = scale.why.role[role]; why && why->stages) {
+            const auto result = std::ranges::find(why->stages->pools, pool.name, &PoolResult::name);
+            if (result != why->stages->pools.end()) targets.back().ready = result->ready;
+        }
+    }
+    return targets;
+}
+
+// The pool of a worker that names none. Empty unless the role has exactly one.
+std::string only_pool(const PlannerConfig& config, Role role) {
+    if (std::ranges::count(config.pools, role, &PoolConfig::role) != 1) return {};
+    return std::ranges::find(config.pools, role, &PoolConfig::role)->name;
+}
+
 }  // namespace
 
 struct DrainTracker::Candidate {
     std::string id;
+    std::string pool;
     bool draining = false;
     bool acknowledged = false;
     bool unknown = false;
@@ -82,6 +113,7 @@ std::vector<DrainTracker::Candidate> DrainTracker::candidates(Role role, TimePoi
             scraped.value_or(requests_in(report.pass.scheduled)) + requests_in(report.pass.queued);
         worker.tokens += tokens_in(report.pass.scheduled) + tokens_in(report.pass.queued);
     }
+    const std::string default_pool = only_pool(planner_.config(), role);
     std::vector<Candidate> found;
     for (auto& [id, worker] : workers) {
         const auto listed = state.listed.find(id);
@@ -93,6 +125,8 @@ std::vector<DrainTracker::Candidate> DrainTracker::candidates(Role role, TimePoi
             worker.acknowledged = worker.draining && entry->second.acknowledged;
         }
         worker.id = id;
+        const auto pool = state.pool_of.find(id);
+        worker.pool = pool != state.pool_of.end() ? pool->second : default_pool;
         found.push_back(std::move(worker));
     }
     return found;
@@ -102,23 +136,31 @@ Removals DrainTracker::choose(const ScaleTo& scale, TimePoint now) const {
     Removals removals;
     for (const Role role : all_roles) {
         const RoleState& state = roles_[role];
-        const bool down = scales_down(scale, role);
-        // A role that the proposal leaves alone gets the same count as in the coordinator.
-        std::optional<Replicas> target = role == Role::prefill ? scale.prefill : scale.decode;
-        if (!target) target = scale.observed[role] ? scale.observed[role] : state.target;
-        if (!target || (!down && state.entries.empty())) continue;
+        std::vector<PoolTarget> targets = pool_targets(scale, role, planner_.config());
+        if (scale.pools.empty()) {
+            // A role that the proposal leaves alone gets the same count as in the coordinator.
+            std::optional<Replicas> target = role == Role::prefill ? scale.prefill : scale.decode;
+            if (!target) target = scale.observed[role] ? scale.observed[role] : state.target;
+            if (target)
+                targets.push_back({"", *target, scales_down(scale, role), planner_.ready_at(role, now)});
+        }
+        if (state.entries.empty() && std::ranges::none_of(targets, &PoolTarget::down)) continue;
 
         std::vector<Candidate> workers = candidates(role, now);
         // A silent worker may be busy or dead. It is not named, and no healthy worker goes in its place.
         std::erase_if(workers, [](const Candidate& c) { return c.ranks_heard == 0 && !c.draining; });
         std::ranges::sort(workers, &Candidate::goes_before);
-        // An inventory may already omit the workers that an acknowledged decision removes.
-        const std::int64_t ready =
-            planner_.ready_at(role, now).count() + std::ranges::count_if(workers, &Candidate::acknowledged);
-        const std::int64_t surplus = std::min<std::int64_t>(ready, std::ssize(workers)) - target->count();
-        for (Candidate& worker : workers) {
-            if (std::ssize(removals[role]) >= surplus || !(down || worker.draining)) break;
-            removals[role].push_back(std::move(worker.id));
+        for (const PoolTarget& target : targets) {
+            std::int64_t present = std::ranges::count(workers, target.pool, &Candidate::pool);
+            // An inventory may already omit the workers that an acknowledged decision removes.
+            const auto omitted = [&](const Candidate& c) { return c.acknowledged && c.pool == target.pool; };
+            if (target.ready)
+                present = std::min(present, target.ready->count() + std::ranges::count_if(workers, omitted));
+            for (const Candidate& worker : workers) {
+                if (worker.pool != target.pool) continue;
+                if (present-- <= target.replicas.count() || !(target.down || worker.draining)) break;
+                removals[role].push_back(worker.id);
+            }
         }
     }
     return removals;
@@ -141,6 +183,8 @@ void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
     if (const auto* joined = std::get_if<EngineJoined>(&event)) {
         RoleState& state = roles_[joined->role];
         state.listed[joined->engine.worker_id].try_emplace(joined->engine.dp_rank);
+        if (!joined->pool.empty() && !planner_.config().pools.empty())
+            state.pool_of.try_emplace(joined->engine.worker_id, joined->pool);
         if (const auto entry = state.entries.find(joined->engine.worker_id); entry != state.entries.end()) {
             entry->second.left = false;
             entry->second.ranks.try_emplace(joined->engine.dp_rank);
@@ -152,7 +196,10 @@ void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
             ranks.erase(left->engine.dp_rank);
             return false;
         };
-        if (was_last(state.listed[left->engine.worker_id])) state.listed.erase(left->engine.worker_id);
+        if (was_last(state.listed[left->engine.worker_id])) {
+            state.listed.erase(left->engine.worker_id);
+            state.pool_of.erase(left->engine.worker_id);
+        }
         const auto entry = state.entries.find(left->engine.worker_id);
         if (entry != state.entries.end() && was_last(entry->second.ranks)) leave(entry->second);
     } else if (const auto* listing = std::get_if<DiscoveryChanged>(&event)) {
@@ -160,6 +207,9 @@ void DrainTracker::observe_discovery(const EventBody& event, TimePoint now) {
         for (const Role role : all_roles) {
             RoleState& state = roles_[role];
             if (!listing_complete_) state.listed.clear();
+            if (listing_complete_)
+                std::erase_if(state.pool_of,
+                              [&state](const auto& w) { return !state.listed.contains(w.first); });
             for (auto& [id, entry] : state.entries) {
                 if (listing_complete_ && !state.listed.contains(id)) leave(entry);
             }
@@ -221,6 +271,7 @@ DrainTracker::Entry DrainTracker::new_entry(Role role, const std::string& worker
 
 void DrainTracker::adopt(const decision::DecisionRecord& record, TimePoint now) {
     const Removals named = removals_of(record);
+    pools_ = record.pools;
     for (const Role role : all_roles) {
         RoleState& state = roles_[role];
         auto previous = std::exchange(state.entries, {});
@@ -253,7 +304,11 @@ void DrainTracker::close(const decision::DecisionRecord& record, TimePoint at) {
 }
 
 bool DrainTracker::has_reached_target(Role role, TimePoint now) const {
-    return Replicas{std::ssize(candidates(role, now))} <= roles_[role].target;
+    const std::vector<Candidate> workers = candidates(role, now);
+    if (pools_.empty()) return Replicas{std::ssize(workers)} <= roles_[role].target;
+    return std::ranges::all_of(pools_, [&workers](const PoolCount& pool) {
+        return std::ranges::count(workers, pool.name, &Candidate::pool) <= pool.replicas.count();
+    });
 }
 
 void DrainTracker::expire(Role role, TimePoint now) {

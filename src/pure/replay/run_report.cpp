@@ -66,6 +66,12 @@ void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t 
         row.advised = true;
         row.scale.prefill = report.recommended.prefill;
         row.scale.decode = report.recommended.decode;
+        for (const Role role : all_roles) {
+            const std::optional<RoleWhy>& why = report.why.role[role];
+            if (!why || !why->stages) continue;
+            for (const PoolResult& pool : why->stages->pools)
+                row.scale.pools.push_back({pool.name, pool.replicas});
+        }
         row.scale.reason =
             d.load_decision_reason.value_or(d.throughput_decision_reason.value_or(Reason::scale));
         row.ready = report.ready;

@@ -11,6 +11,12 @@ namespace {
 
 using Ids = std::vector<std::string>;
 
+PlannerConfig config_with(std::vector<PoolConfig> pools) {
+    PlannerConfig config = decode_config();
+    config.pools = std::move(pools);
+    return config;
+}
+
 struct DrainRig {
     struct Load {
         std::int64_t running = 0;
@@ -18,7 +24,8 @@ struct DrainRig {
     };
 
     // Workers a, b and c run 1, 2 and 3 requests.
-    explicit DrainRig(bool scrapes = false) : scraped{scrapes} {
+    explicit DrainRig(bool scrapes = false, std::vector<PoolConfig> pools = {})
+        : scraped{scrapes}, planner{config_with(std::move(pools))} {
         for (const auto& [key, load] : engines) join(key.first, key.second);
         take(DiscoveryChanged{true});
         run(1);
@@ -55,8 +62,10 @@ struct DrainRig {
             follow();
         }
     }
-    Ids decide(std::int64_t from, std::int64_t to) {
+    Ids decide(std::int64_t from, std::int64_t to, const PoolCounts& observed_pools = {}) {
         ScaleTo scale;
+        scale.pools = record.pools;
+        scale.observed_pools = observed_pools;
         scale.decode = record.decode = Replicas{to};
         scale.observed.decode = Replicas{from};
         ++record.decision_id;
@@ -82,7 +91,7 @@ struct DrainRig {
     std::int64_t counter = 0;
     std::int64_t counter_step = 1;
     HandClock clock;
-    plan::Planner planner{decode_config()};
+    plan::Planner planner;
     port::BusCounts source;
     DrainTracker tracker{planner, source};
     decision::DecisionRecord record;
@@ -278,6 +287,53 @@ TEST_CASE("removals: stored ids are exact and bounded, and are not shown in why"
         record.why_json = damaged;
         CHECK(removals_of(record) == Removals{});
     }
+}
+
+// Worker a is in the pool x, and b and c are in y. Worker d is the least loaded, and in no pool.
+struct PoolDrainRig : DrainRig {
+    PoolDrainRig() : DrainRig{false, {{.name = "x"}, {.name = "y"}}} {
+        for (const auto& [id, pool] : {std::pair{"a", "x"}, {"b", "y"}, {"c", "y"}, {"d", "gone"}})
+            take(EngineJoined{Role::decode, {id, 0}, {}, pool});
+        engines[{"d", 0}] = {1};
+        run(1);
+    }
+    Ids move(int x, int y, const PoolCounts& observed = {{"x", Replicas{1}}, {"y", Replicas{2}}}) {
+        record.pools = {{"x", Replicas{x}}, {"y", Replicas{y}}};
+        return decide(3, x + y, observed);
+    }
+};
+
+TEST_CASE_FIXTURE(PoolDrainRig, "drain: workers are named in the pool that shrinks, also if the sum stays") {
+    SUBCASE("move") { CHECK(move(2, 1) == Ids{"b"}); }
+    SUBCASE("the sum grows") { CHECK(move(0, 5) == Ids{"a"}); }
+    SUBCASE("both shrink") { CHECK(move(0, 1) == Ids{"a", "b"}); }
+    SUBCASE("none shrinks") { CHECK(move(2, 2).empty()); }
+    SUBCASE("unknown counts") { CHECK(move(2, 1, {}) == Ids{"b"}); }
+    SUBCASE("a second pool claims a worker") {
+        take(EngineJoined{Role::decode, {"a", 0}, {}, "y"});
+        CHECK(move(2, 1) == Ids{"b"});
+    }
+    SUBCASE("a worker returns in another pool") {
+        leave("a");
+        engines[{"a", 0}] = {1};
+        take(EngineJoined{Role::decode, {"a", 0}, {}, "y"});
+        run(1);
+        CHECK(move(1, 1) == Ids{"a", "b"});
+    }
+}
+
+TEST_CASE_FIXTURE(PoolDrainRig, "drain: a worker drains until its own pool has its count") {
+    CHECK(move(3, 1) == Ids{"b"});
+    settle(DecisionState::acknowledged);
+    engines[{"b", 0}] = {9};
+    run(5);
+    CHECK(move(4, 1, {{"x", Replicas{3}}, {"y", Replicas{1}}}) == Ids{"b"});
+}
+
+TEST_CASE("drain: a role's only pool has the workers that name none") {
+    DrainRig rig{false, {{.name = "x"}}};
+    rig.record.pools = {{"x", Replicas{2}}};
+    CHECK(rig.decide(3, 2, {{"x", Replicas{3}}}) == Ids{"a"});
 }
 
 TEST_CASE("removals: each id is one shell word") {

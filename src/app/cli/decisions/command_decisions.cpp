@@ -171,6 +171,7 @@ void add_watch(CLI::App& parent, int& exit_code) {
     add_timeout(*command, *options, "Exit with code 4 after this time");
     command->footer(
         "The command receives DYNAPLAN_DECISION_ID, DYNAPLAN_PREFILL, DYNAPLAN_DECODE (empty if not set),\n"
+        "DYNAPLAN_POOLS (a JSON object with the count of each pool; empty without pools),\n"
         "DYNAPLAN_REMOVE_PREFILL_WORKERS, DYNAPLAN_REMOVE_DECODE_WORKERS (worker IDs; empty with --etcd),\n"
         "DYNAPLAN_REASON and DYNAPLAN_DECISION (JSON) in its environment, and no standard input. It must be\n"
         "idempotent: a decision can repeat after a restart. Only the latest open decision is applied.\n"

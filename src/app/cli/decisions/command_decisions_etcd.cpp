@@ -5,7 +5,10 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "connector/etcd/etcd_keys.hpp"
+#include "connector/etcd/etcd_picture.hpp"
 #include "core/text.hpp"
+#include "wire/base/json_units.hpp"
+#include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
 
@@ -15,15 +18,25 @@ using std::chrono::milliseconds;
 
 // Attempts to raise the acknowledged number while others write it too.
 constexpr int raise_attempts = 5;
+// gRPC's code for a key that this user may not read.
+constexpr int permission_denied = 7;
 
 // What stands under the root at one revision.
 struct Picture {
     std::int64_t revision = 0;
     std::optional<std::int64_t> prefill;
     std::optional<std::int64_t> decode;
+    PoolCounts pools;
     DecisionId id = -1;
     DecisionId acknowledged = -1;
     std::int64_t acknowledged_revision = 0;  // of the key, 0 when it is not there
+
+    // Dynamo's planner counts from 0 again, so a record with this id may be of an earlier decision.
+    void take_pools(const std::string& record_json) {
+        const auto record = connector::parse_etcd_record(record_json);
+        if (record && wire::count_of(record->prefill) == prefill && wire::count_of(record->decode) == decode)
+            pools = record->pools;
+    }
 
     [[nodiscard]] std::optional<SeenDecision> newest() const {
         if (id < 0) return std::nullopt;
@@ -32,11 +45,13 @@ struct Picture {
         seen.state = acknowledged >= id ? "acknowledged" : "published";
         seen.prefill = prefill;
         seen.decode = decode;
+        seen.pools = pools;
         const auto text = [](const std::optional<std::int64_t>& n) {
             return n ? std::to_string(*n) : std::string{"null"};
         };
         seen.json = "{\"decision_id\":" + std::to_string(id) + ",\"state\":\"" + seen.state +
-                    "\",\"prefill\":" + text(prefill) + ",\"decode\":" + text(decode) + "}";
+                    "\",\"prefill\":" + text(prefill) + ",\"decode\":" + text(decode) +
+                    (pools.empty() ? "" : ",\"pools\":" + wire::pools_json(pools)) + "}";
         return seen;
     }
 };
@@ -96,7 +111,24 @@ private:
                          if (!listing) return done(tl::unexpected{trouble(listing.error())});
                          const Answer<Picture> picture = picture_of(*listing);
                          if (!picture) return done(tl::unexpected{picture.error()});
-                         use(*picture);
+                         if (picture->id < 0) return use(*picture);
+                         add_pools(*picture, done, use);
+                     });
+    }
+
+    // Only Dynaplan's record of the decision has the pools. A user who may read only Dynamo's keys gets the
+    // sums.
+    template <class T>
+    void add_pools(const Picture& sums, const Done<T>& done, const std::function<void(const Picture&)>& use) {
+        client_.list(net::etcd_prefix(keys_.record(sums.id)),
+                     [this, turn = turn_, sums, done, use](const net::EtcdResult<net::EtcdListing>& listing) {
+                         if (turn != turn_) return;
+                         if (!listing && listing.error().code != permission_denied)
+                             return done(tl::unexpected{trouble(listing.error())});
+                         Picture picture = sums;
+                         if (listing && !listing->pairs.empty())
+                             picture.take_pools(listing->pairs.front().value);
+                         use(picture);
                      });
     }
 
@@ -133,7 +165,6 @@ private:
         }
         // gRPC's codes of what will not change: invalid argument, permission denied, not authenticated.
         constexpr int invalid_argument = 3;
-        constexpr int permission_denied = 7;
         constexpr int unauthenticated = 16;
         const bool stays = failure.code == invalid_argument || failure.code == permission_denied ||
                            failure.code == unauthenticated;

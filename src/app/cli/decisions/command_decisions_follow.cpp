@@ -7,6 +7,7 @@
 #include "app/adapters/jitter.hpp"
 #include "app/cli/commands.hpp"
 #include "app/cli/decisions/command_decisions_text.hpp"
+#include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
 
@@ -39,6 +40,7 @@ ShellCommand::Variables variables_of(const SeenDecision& decision) {
     return {{"DYNAPLAN_DECISION_ID", std::to_string(decision.id)},
             {"DYNAPLAN_PREFILL", text(decision.prefill)},
             {"DYNAPLAN_DECODE", text(decision.decode)},
+            {"DYNAPLAN_POOLS", decision.pools.empty() ? "" : wire::pools_json(decision.pools)},
             {"DYNAPLAN_REMOVE_PREFILL_WORKERS", runtime::shell_words(decision.remove_workers.prefill)},
             {"DYNAPLAN_REMOVE_DECODE_WORKERS", runtime::shell_words(decision.remove_workers.decode)},
             {"DYNAPLAN_REASON", decision.reason},

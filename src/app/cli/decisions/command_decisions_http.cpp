@@ -51,6 +51,13 @@ std::optional<SeenDecision> decision_of(const ordered_json& object) {
     seen.reason = text_of(object, "reason");
     seen.published_at = text_of(object, "published_at");
     for (const Role role : all_roles) seen.remove_workers[role] = removed_workers(object, role);
+    if (const auto pools = object.find("pools"); pools != object.end()) {
+        if (!pools->is_object()) return std::nullopt;
+        for (const auto& [name, count] : pools->items()) {
+            if (!count.is_number_unsigned()) return std::nullopt;
+            seen.pools.push_back({name, Replicas{count.get<std::int64_t>()}});
+        }
+    }
     seen.json = object.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
     return seen;
 }

@@ -27,6 +27,7 @@ struct SeenDecision {
     std::string published_at;  // ISO 8601; empty: not known
     std::string json;          // all of it, one line
     runtime::Removals remove_workers{};
+    PoolCounts pools{};
 
     [[nodiscard]] bool open() const { return state == "published"; }
 };

@@ -4,6 +4,8 @@
 
 #include <unistd.h>
 
+#include "wire/base/pool_counts.hpp"
+
 namespace dynaplan::app {
 
 namespace {
@@ -31,6 +33,7 @@ std::string readable(const SeenDecision& decision) {
                        (decision.state.empty() ? "closed" : harmless(decision.state)) + counts;
     if (!decision.reason.empty()) line += " (" + harmless(decision.reason) + ')';
     if (!decision.published_at.empty()) line += ", " + harmless(decision.published_at);
+    if (!decision.pools.empty()) line += "; " + wire::pools_text(decision.pools);
     return line + runtime::removals_suffix(decision.remove_workers);
 }
 

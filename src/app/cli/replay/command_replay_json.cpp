@@ -4,6 +4,7 @@
 #include "app/version.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
+#include "wire/base/pool_counts.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 
@@ -41,6 +42,7 @@ void write_decisions(JsonWriter& w, const RunReport& report) {
         w.member_or_null("expected_decode", count_of(row.expected.decode));
         w.member_or_null("prefill", count_of(row.scale.prefill));
         w.member_or_null("decode", count_of(row.scale.decode));
+        wire::write_pools(w, row.scale.pools);
         w.member("reason", to_string(row.scale.reason));
         std::string why;
         wire::append_why_json(why, row.scale.why);

@@ -10,6 +10,7 @@
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "core/plural.hpp"
 #include "wire/base/date_time.hpp"
+#include "wire/base/pool_counts.hpp"
 #include "wire/step/explanation.hpp"
 
 namespace dynaplan::app {
@@ -78,7 +79,8 @@ std::string fate_text(const DecisionRow& row) {
 // Proposals that repeat and are refused alike are one line of the table.
 bool repeats(const DecisionRow& a, const DecisionRow& b) {
     return a.fate.refused && a.fate.refused == b.fate.refused && a.scale.prefill == b.scale.prefill &&
-           a.scale.decode == b.scale.decode && a.scale.reason == b.scale.reason;
+           a.scale.decode == b.scale.decode && a.scale.pools == b.scale.pools &&
+           a.scale.reason == b.scale.reason;
 }
 
 void append_decisions(std::string& out, const RunReport& report) {
@@ -89,15 +91,21 @@ void append_decisions(std::string& out, const RunReport& report) {
     }
     out += fmt::format("{:>11}  {:>9}  {:>9}  {:<22} {:<24} {}\n", "time", "prefill", "decode", "reason",
                        "decision", "details");
+    PoolCounts published;  // a journal does not record the observed counts
     for (std::size_t i = 0; i < rows.size();) {
         std::size_t end = i + 1;
         while (end < rows.size() && repeats(rows[i], rows[end])) ++end;
         const DecisionRow& row = rows[i];
         std::string fate = fate_text(row);
         if (end - i > 1) fate += fmt::format(" (x{})", end - i);
+        const PoolCounts& observed = row.scale.observed_pools;
+        std::string details = wire::pools_text(row.scale.pools, observed.empty() ? published : observed);
+        if (const std::string estimate = estimate_text(row); !estimate.empty())
+            details += (details.empty() ? "" : "; ") + estimate;
+        if (row.fate.decision_id) published = row.scale.pools;
         out += fmt::format("{:>11}  {:>9}  {:>9}  {:<22} {:<24} {}\n", clock_text(row.at),
                            change_text(row, Role::prefill), change_text(row, Role::decode),
-                           to_string(row.scale.reason), fate, estimate_text(row));
+                           to_string(row.scale.reason), fate, details);
         i = end;
     }
 }

@@ -40,11 +40,17 @@ std::string etcd_record_value(const DecisionRecord& record, std::size_t bytes_ma
     write_record(w, record);
     if (out.size() <= bytes_max) return out;
     DecisionRecord shorter = record;
-    shorter.why_json.clear();
+    shorter.why_json = shortened_why(record.why_json);
     out.clear();
     wire::JsonWriter again{out};
     write_record(again, shorter);
     return out;
+}
+
+std::optional<DecisionRecord> parse_etcd_record(std::string_view value) {
+    DecisionRecord record;
+    if (!read_record(nlohmann::json::parse(value, nullptr, false), record).empty()) return std::nullopt;
+    return record;
 }
 
 bool EtcdPicture::is_plain(const std::string& key) const {

@@ -70,5 +70,7 @@ private:
 
 // The value of a record's key, without `why` where it is longer than `bytes_max` with it.
 [[nodiscard]] std::string etcd_record_value(const port::DecisionRecord& record, std::size_t bytes_max);
+// Empty if the value is not a record.
+[[nodiscard]] std::optional<port::DecisionRecord> parse_etcd_record(std::string_view value);
 
 }  // namespace dynaplan::connector

@@ -59,7 +59,7 @@ Result<port::DecisionRecord> parse_decision(const json& annotation) {
 }
 
 std::string annotation_json(port::DecisionRecord record) {
-    if (record.why_json.size() > why_bytes_max) record.why_json.clear();
+    if (record.why_json.size() > why_bytes_max) record.why_json = shortened_why(record.why_json);
     std::string text;
     wire::JsonWriter writer{text};
     writer.begin_object().member("version", annotation_version).key("decision");

@@ -242,8 +242,7 @@ void Api::settle(const std::string& id, bool completed, net::Reply reply) {
 // Who stands by is told nothing: when it leads one day, the counts would be old.
 net::HttpResponse Api::put_inventory(const std::string& body) {
     if (parts_.service.another_leads && parts_.service.another_leads()) return standing_by(parts_.service);
-    const Result<std::vector<InventoryRead>> roles =
-        inventory_of(body, parts_.service.planner().config().mode);
+    const Result<std::vector<InventoryRead>> roles = inventory_of(body, parts_.service.planner().config());
     if (!roles) return bad_request(roles.error());
     for (const InventoryRead& role : *roles) parts_.service.take(EventBody{role});
     return json(net::http_status::no_content, "");

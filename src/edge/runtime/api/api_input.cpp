@@ -1,5 +1,9 @@
 #include "runtime/api/api_input.hpp"
 
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "core/text.hpp"
@@ -30,6 +34,60 @@ bool parse_wait(std::string_view text, Seconds& out) {
     return out <= wait_most;
 }
 
+constexpr auto inventory_shape = R"(expected {"decode": {"ready": 3, "expected": 4, "rolling": false}})";
+
+Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, const std::string& place) {
+    if (!object.is_object()) return failure(place + ": " + inventory_shape);
+    InventoryRead read;
+    read.role = role;
+    for (const auto& [key, field] : object.items()) {
+        if (key == "rolling" && field.is_boolean()) {
+            read.rolling = field.get<bool>();
+            continue;
+        }
+        if (key == "pool" && field.is_string()) {
+            read.pool = field.get<std::string>();
+            continue;
+        }
+        const bool cost = key == "gpus_per_replica";
+        if (key != "ready" && key != "expected" && key != "unschedulable" && !cost)
+            return failure(place + ": unknown field or wrong type for " + shown(key) + ": " +
+                           inventory_shape);
+        if (field.is_null()) continue;
+        constexpr std::uint64_t most = 1'000'000;
+        const std::uint64_t least = cost ? 1 : 0;
+        if (!field.is_number_unsigned() || field.get<std::uint64_t>() > most ||
+            field.get<std::uint64_t>() < least) {
+            return failure(place + "." + key + ": expected a count from " + std::to_string(least) +
+                           " to 1000000");
+        }
+        const auto count = field.get<std::int64_t>();
+        if (key == "ready") read.ready = Replicas{count};
+        if (key == "expected") read.expected = Replicas{count};
+        if (key == "unschedulable") read.unschedulable = Replicas{count};
+        if (key == "gpus_per_replica") read.gpus = Gpus{count};
+    }
+    return read;
+}
+
+// Fills in a role's only pool. Returns the field that is wrong and why, or nothing.
+std::string resolve_pool(InventoryRead& read, const PlannerConfig& config) {
+    if (config.pools.empty()) {
+        if (read.pool.empty() && read.unschedulable == Replicas{0}) return {};
+        return std::string{read.pool.empty() ? ".unschedulable" : ".pool"} +
+               ": the configuration has no pools; omit this field";
+    }
+    std::vector<std::string_view> names;
+    for (const PoolConfig& pool : config.pools) {
+        if (pool.role == read.role) names.push_back(pool.name);
+    }
+    if (read.pool.empty() && names.size() == 1) read.pool = names.front();
+    if (std::ranges::find(names, read.pool) != names.end()) return {};
+    return fmt::format(".pool: {}; send a list with one object for each of: {}",
+                       read.pool.empty() ? "is missing" : shown(read.pool) + " is not a pool of this role",
+                       fmt::join(names, ", "));
+}
+
 }  // namespace
 
 Result<DecisionId> decision_id(std::string_view text) {
@@ -57,45 +115,31 @@ Result<NextQuery> next_query(const net::HttpRequest& request) {
     return query;
 }
 
-Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode mode) {
+Result<std::vector<InventoryRead>> inventory_of(const std::string& body, const PlannerConfig& config) {
     using nlohmann::json;
-    constexpr auto shape = R"(expected {"decode": {"ready": 3, "expected": 4, "rolling": false}})";
     const json document = json::parse(body, nullptr, false);
-    if (!document.is_object() || document.empty()) return failure(std::string{"inventory: "} + shape);
-    std::vector<InventoryRead> roles;
+    if (!document.is_object() || document.empty())
+        return failure(std::string{"inventory: "} + inventory_shape);
+    std::vector<InventoryRead> reads;
     for (const auto& [name, value] : document.items()) {
         const auto role = role_from(name);
-        if (!role || !has_role(mode, *role))
+        if (!role || !has_role(config.mode, *role))
             return failure("inventory: " + shown(name) + " is not a role in mode " +
-                           std::string{to_string(mode)});
-        if (!value.is_object()) return failure("inventory." + name + ": " + shape);
-        InventoryRead read;
-        read.role = *role;
-        for (const auto& [key, field] : value.items()) {
-            if (key == "rolling" && field.is_boolean()) {
-                read.rolling = field.get<bool>();
-                continue;
-            }
-            const bool cost = key == "gpus_per_replica";
-            if (key != "ready" && key != "expected" && !cost)
-                return failure("inventory." + name + ": unknown field or wrong type for " + shown(key) +
-                               ": " + shape);
-            if (field.is_null()) continue;
-            constexpr std::uint64_t most = 1'000'000;
-            const std::uint64_t least = cost ? 1 : 0;
-            if (!field.is_number_unsigned() || field.get<std::uint64_t>() > most ||
-                field.get<std::uint64_t>() < least) {
-                return failure("inventory." + name + "." + key + ": expected a count from " +
-                               std::to_string(least) + " to 1000000");
-            }
-            const auto count = field.get<std::int64_t>();
-            if (key == "ready") read.ready = Replicas{count};
-            if (key == "expected") read.expected = Replicas{count};
-            if (key == "gpus_per_replica") read.gpus = Gpus{count};
+                           std::string{to_string(config.mode)});
+        const bool is_list = value.is_array() && !value.empty() && !config.pools.empty();
+        for (std::size_t i = 0; i < (is_list ? value.size() : 1); ++i) {
+            const std::string place = "inventory." + name + (is_list ? '[' + std::to_string(i) + ']' : "");
+            Result<InventoryRead> read = inventory_counts(is_list ? value[i] : value, *role, place);
+            if (!read) return tl::unexpected{read.error()};
+            if (const std::string problem = resolve_pool(*read, config); !problem.empty())
+                return failure(place + problem);
+            const auto same = [&](const InventoryRead& r) { return r.role == *role && r.pool == read->pool; };
+            if (std::ranges::any_of(reads, same))
+                return failure(place + ".pool: " + shown(read->pool) + " is listed twice; list it once");
+            reads.push_back(std::move(*read));
         }
-        roles.push_back(read);
     }
-    return roles;
+    return reads;
 }
 
 Result<wire::GatewayFigures> gateway_figures_of(const std::string& body) {

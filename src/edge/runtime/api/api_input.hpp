@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/config.hpp"
 #include "core/event.hpp"
 #include "core/result.hpp"
 #include "core/role.hpp"
@@ -26,8 +27,9 @@ Result<NextQuery> next_query(const net::HttpRequest&);
 Result<DecisionId> decision_id(std::string_view text);
 
 // {"decode": {"ready": 3, "expected": 4, "rolling": true}}: roles of the mode, counts of 0 and more or null;
-// what is left out is not known. gpus_per_replica keeps its last value instead.
-Result<std::vector<InventoryRead>> inventory_of(const std::string& body, Mode);
+// what is left out is not known. gpus_per_replica keeps its last value instead. With pools, a role has a list
+// of such objects, each with `pool` and optionally `unschedulable`.
+Result<std::vector<InventoryRead>> inventory_of(const std::string& body, const PlannerConfig&);
 
 // {"waiting": 3, "rejected": 1, "requests": 12}, with at least one of them.
 Result<wire::GatewayFigures> gateway_figures_of(const std::string& body);
