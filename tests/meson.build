@@ -61,7 +61,8 @@ rule_table = executable('rule_table', 'tools/rule_table.cpp', include_directorie
 test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
-foreach name : ['serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
+foreach name : ['pool_decisions_test',
+    'serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
     'frontend_program_test', 'gateway_program_test', 'worker_list_test', 'proxy_program_test', 'schedule_program_test', 'secrets_program_test',
     'examples_test', 'attached_test', 'scrape_program_test', 'traffic_program_test', 'control_program_test', 'monitoring_test',
     'pools_program_test', 'watch_program_test', 'scale_requests_test', 'deployments_program_test', 'dynamo_config_test',

@@ -27,6 +27,7 @@ app_serve_src = files(
   'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
+  'watch/pool_metrics.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
 )

@@ -5,3 +5,5 @@ test('dashboard in a browser', find_program('python3'), suite: 'integration', ti
   args: [files('dashboard_test.py'), dynaplan, live_load, meson.project_build_root() / 'pictures'])
 test('outcomes in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
   args: [files('outcomes_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
+test('pools in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('pools_test.py'), dynaplan, meson.project_build_root() / 'pictures'])

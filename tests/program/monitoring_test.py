@@ -99,6 +99,19 @@ class Monitoring(LiveCase):
                                     "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
         self.promtool("test", "rules", str(path))
 
+    def test_a_pool_that_stays_unavailable_fires_on_the_leader(self) -> None:
+        since = {"lasting": "_x9 600x50", "brief": "_x39 2400x20", "returned": "0x50 stale", "standby": "0x60"}
+        series = []
+        for name, values in since.items():
+            series += [{"series": f'dynaplan_pool_unavailable_since_timestamp_seconds{{pool="spot",instance="{name}"}}', "values": values},
+                       {"series": f'dynaplan_leader{{instance="{name}"}}', "values": f"{int(name != 'standby')}x60"}]
+        firing = {"expr": 'count by (pool, instance) (ALERTS{alertstate="firing",alertname="DynaplanPoolUnavailable"})', "eval_time": "58m",
+                  "exp_samples": [{"labels": '{pool="spot",instance="lasting"}', "value": 1}]}
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
+                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", str(path))
+
     def test_prometheus_accepts_a_scrape(self) -> None:
         planner = self.planner()
         planner.decision(0)

@@ -136,6 +136,13 @@ groups:
         annotations:
           summary: "The maximum replica count prevents a scale-up of {{ $labels.role }}."
           description: "Raise it at runtime with `dynaplan control max_endpoint=N`, or with the role's own maximum."
+      - alert: DynaplanPoolUnavailable
+        expr: "time() - dynaplan_pool_unavailable_since_timestamp_seconds > 1800 and on(instance) dynaplan_leader == 1"
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "The pool {{ $labels.pool }} has been unavailable for {{ $value | humanizeDuration }}."
+          description: "Other pools stand in if they can, usually at a higher price. Check this pool's stock, quota and pods."
       - alert: DynaplanReportsLost
         expr: "rate(dynaplan_fpm_gap_total[5m]) > 1"
         for: 5m

@@ -5,6 +5,7 @@
 #include "app/version.hpp"
 #include "app/watch/dynamo_metrics.hpp"
 #include "app/watch/outcome_metrics.hpp"
+#include "app/watch/pool_metrics.hpp"
 #include "app/watch/sizing_metrics.hpp"
 #include "observe/exposition.hpp"
 #include "plan/demand/forecast_span.hpp"
@@ -311,6 +312,7 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     add_knowledge(out, service);
     add_outcome_metrics(out, service.diagnostics(), service.planner().config());
     add_sizing_metrics(out, service.diagnostics());
+    add_pool_metrics(out, service.diagnostics());
     add_dynamo_metrics(out, service);
     out.gauge("dynaplan_leader", "1 if this planner is the leader.");
     out.sample(service.leading() ? 1 : 0);

@@ -47,6 +47,7 @@ std::vector<NewsLine> News::look() {
             look_at_capability(role, lines);
             if (const auto& why = service_.diagnostics()->why.role[role]; why && why->stages) {
                 trial_logs_[role].update(role, *why->stages, tick_at_, lines);
+                pool_logs_[role].update(role, *why->stages, advisory_, tick_at_, lines);
                 wrong_limits_.update(role, why->stages->capacity, lines);
             }
         }

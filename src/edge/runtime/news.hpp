@@ -12,6 +12,7 @@
 #include "port/bus_counts.hpp"
 #include "runtime/engine_findings.hpp"
 #include "runtime/news_line.hpp"
+#include "runtime/pool_log.hpp"
 #include "runtime/service.hpp"
 #include "runtime/trial_log.hpp"
 
@@ -63,6 +64,7 @@ private:
     PerRole<std::optional<Replicas>> logged_recommendation_;  // empty: no change is recommended
     PerRole<std::optional<Millis>> logged_unreachable_;       // the target
     PerRole<TrialLog> trial_logs_;
+    PerRole<PoolLog> pool_logs_;
     WrongLimitLog wrong_limits_;
 };
 

@@ -337,7 +337,11 @@ void Service::note(const DiagnosticsReport& report) {
     diagnostics_ = report;
     diagnostics_at_ = now_;
     const PerRole<Capabilities>& known = planner_.policy().capabilities();
-    found_.take(report, planner_.config().mode, {known.prefill.num_gpu, known.decode.num_gpu}, now_);
+    std::optional<Gpus> pool_gpus;
+    if (const PoolCounts ready = planner_.ready_pools(); !ready.empty())
+        pool_gpus = planner_.gpus_of(Role::prefill, ready) + planner_.gpus_of(Role::decode, ready);
+    found_.take(report, planner_.config().mode, {known.prefill.num_gpu, known.decode.num_gpu}, now_,
+                pool_gpus);
     for (const Role role : all_roles) {
         const plan::Inventory& inventory = planner_.inventory(role);
         if (has_role(planner_.config().mode, role))

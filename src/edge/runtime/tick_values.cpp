@@ -19,7 +19,7 @@ void count(std::optional<Reason> reason, TickValues::Counts& counts) {
 }  // namespace
 
 void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<std::optional<Gpus>>& gpus,
-                      TimePoint at) {
+                      TimePoint at, std::optional<Gpus> pool_gpus) {
     const Diagnostics& d = report.diagnostics;
     keep(estimated_ttft, d.estimated_ttft);
     keep(estimated_itl, d.estimated_itl);
@@ -46,6 +46,10 @@ void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<
             count(own(d.throughput_decision_reason_of, d.throughput_decision_reason), throughput_ticks[role]);
     }
     count_gpu_hours(report, mode, gpus, at);
+    if (pool_gpus) {
+        gpus_ready_ = static_cast<double>(pool_gpus->count());
+        counted_to_ = at;
+    }
 }
 
 void TickValues::recommend(Role role, const DiagnosticsReport& report, const PlannerConfig& config,

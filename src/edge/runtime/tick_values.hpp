@@ -48,7 +48,9 @@ struct TickValues {
     // not known.
     std::optional<double> gpu_hours;
 
-    void take(const DiagnosticsReport&, Mode, const PerRole<std::optional<Gpus>>& gpus, TimePoint at);
+    // `pool_gpus`: of the ready replicas of all pools, which may differ in size. Empty without pools.
+    void take(const DiagnosticsReport&, Mode, const PerRole<std::optional<Gpus>>& gpus, TimePoint at,
+              std::optional<Gpus> pool_gpus = std::nullopt);
     // `has_inventory`: a cluster or a scheduler reports the size of the role.
     void recommend(Role, const DiagnosticsReport&, const PlannerConfig&, bool has_inventory);
     // A decision that was published, or what advisory mode would have decided.

@@ -55,7 +55,8 @@ Collector::Collector(const RunSettings& settings, const Detail& detail)
     : settings_{settings},
       tick_silence_{silence_of(Pace::tick, settings)},
       spans_{{tick_silence_, tick_silence_, silence_of(Pace::window, settings)}},
-      engines_{detail.engines} {
+      engines_{detail.engines},
+      pools_{{.buckets_most = detail.buckets_most, .silence = tick_silence_}} {
     for (const MeasureInfo& m : measures) {
         const CurveSettings curve{.buckets_most = detail.buckets_most,
                                   .silence = silence_of(m.pace, settings)};
@@ -67,6 +68,7 @@ Collector::Collector(const RunSettings& settings, const Detail& detail)
 Collector Collector::after(const Collector& earlier, const Detail& detail) {
     Collector next{earlier.settings_, detail};
     next.cards_ = earlier.cards_;
+    next.inventory_gpus_ = earlier.inventory_gpus_;
     next.resync_at_ = earlier.resync_at_;
     const PerRole<std::optional<Replicas>>& target = earlier.decisions_.target();
     next.decisions_.take(DecisionRestored{.prefill = target.prefill, .decode = target.decode});
@@ -99,6 +101,9 @@ void Collector::take(const Event& event) {
         engines_.take(*joined);
     } else if (const auto* left = std::get_if<EngineLeft>(&event.body)) {
         engines_.take(*left, event.at);
+    } else if (const auto* read = std::get_if<InventoryRead>(&event.body)) {
+        if (read->gpus && inventory_gpus_.size() <= PoolConfig::max_pools)
+            inventory_gpus_[read->pool] = *read->gpus;
     } else if (const auto* traffic = std::get_if<TrafficObserved>(&event.body)) {
         take(*traffic, event.at);
     } else if (const auto* published = std::get_if<DecisionPublished>(&event.body)) {
@@ -149,6 +154,7 @@ void Collector::take(const DiagnosticsReport& report, TimePoint at) {
     ++totals_.ticks;
     count_gpus(report, at);
     decisions_.report(at, report);
+    pools_.take(report, at);
     for (const Role role : all_roles) {
         line(Measure::ready, role).add(at, number_of(report.ready[role]));
         line(Measure::expected, role).add(at, number_of(report.expected[role]));
@@ -300,6 +306,25 @@ void Collector::take_reasons(const DiagnosticsReport& report, TimePoint at) {
         conclusions(Speaker::throughput, d.throughput_decision_reason, d.throughput_decision_reason_of);
 }
 
+// A pool's replica has the configured GPUs, or else those of its inventory, or else the role's.
+std::optional<double> Collector::ready_gpus(Role role, const DiagnosticsReport& report) const {
+    const std::optional<RoleWhy>& why = report.why.role[role];
+    if (!why || !why->stages || why->stages->pools.empty()) {
+        const auto ready = number_of(report.ready[role]);
+        return ready && gpus(role) ? std::optional{*ready * *number_of(gpus(role))} : std::nullopt;
+    }
+    double sum = 0.0;
+    for (const PoolResult& pool : why->stages->pools) {
+        std::optional<Gpus> each = gpus(role);
+        for (const auto* known : {&inventory_gpus_, &settings_.pool_gpus}) {
+            if (const auto found = known->find(pool.name); found != known->end()) each = found->second;
+        }
+        if (!each && pool.ready > Replicas{0}) return std::nullopt;
+        sum += static_cast<double>(pool.ready.count()) * number_of(each).value_or(0.0);
+    }
+    return sum;
+}
+
 // What was in use at the last tick was so until this one.
 void Collector::count_gpus(const DiagnosticsReport& report, TimePoint at) {
     constexpr double hour = 3600.0;
@@ -314,11 +339,9 @@ void Collector::count_gpus(const DiagnosticsReport& report, TimePoint at) {
     }
     gpus_now_ = 0.0;
     for (const Role role : all_roles) {
-        const std::optional<Gpus> each = gpus(role);
-        const auto& ready = report.ready[role];
-        gpus_of_[role] = 0.0;
-        if (ready && each) {
-            gpus_of_[role] = static_cast<double>(ready->count()) * static_cast<double>(each->count());
+        const std::optional<double> used = ready_gpus(role, report);
+        gpus_of_[role] = used.value_or(0.0);
+        if (used) {
             line(Measure::gpus, role).add(at, gpus_of_[role]);
         } else {
             line(Measure::gpus, role).add_unknown(at);

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "report/decision_log.hpp"
 #include "report/engine_curves.hpp"
 #include "report/measure.hpp"
+#include "report/pool_curves.hpp"
 #include "report/run_settings.hpp"
 #include "report/spans.hpp"
 
@@ -72,6 +75,8 @@ public:
     [[nodiscard]] const DecisionLog& decisions() const { return decisions_; }
     [[nodiscard]] const SpanTable& spans() const { return spans_; }
     [[nodiscard]] const EngineCurveTable& engines() const { return engines_; }
+    [[nodiscard]] const std::vector<PoolCurves>& pools() const { return pools_.pools(); }
+    [[nodiscard]] std::optional<TimePoint> last_tick() const { return last_tick_; }
     // GPUs of a replica: the engines' card, else the configuration.
     [[nodiscard]] std::optional<Gpus> gpus(Role role) const {
         return cards_[role].num_gpu ? cards_[role].num_gpu : settings_.capabilities[role].num_gpu;
@@ -94,6 +99,7 @@ private:
     void take_forecast(const DiagnosticsReport&, TimePoint at);
     void take_reasons(const DiagnosticsReport&, TimePoint at);
     void average_engines(TimePoint at);
+    [[nodiscard]] std::optional<double> ready_gpus(Role, const DiagnosticsReport&) const;
     void count_gpus(const DiagnosticsReport&, TimePoint at);
 
     RunSettings settings_;
@@ -101,9 +107,11 @@ private:
     Seconds tick_silence_;
     std::vector<Curve> curves_;
     PerRole<Capabilities> cards_;
+    std::map<std::string, Gpus> inventory_gpus_;  // of one replica, by pool
     DecisionLog decisions_;
     SpanTable spans_;
     EngineCurveTable engines_;
+    PoolCurveTable pools_;
     Totals totals_;
     std::optional<TimePoint> first_;
     TimePoint last_{};

@@ -14,9 +14,15 @@ DecisionEntry* newest(std::deque<DecisionEntry>& entries, Is is) {
     return found == entries.rend() ? nullptr : &*found;
 }
 
-bool as_wanted(const DecisionEntry& entry, const PerRole<std::optional<Replicas>>& ready) {
-    return std::all_of(all_roles.begin(), all_roles.end(),
-                       [&](Role role) { return !entry.target[role] || entry.target[role] == ready[role]; });
+bool as_wanted(const DecisionEntry& entry, const DiagnosticsReport& report) {
+    const auto is_ready = [&entry](const PoolResult& pool) {
+        return count_of(entry.pools, pool.name).value_or(pool.ready) == pool.ready;
+    };
+    return std::ranges::all_of(all_roles, [&](Role role) {
+        const std::optional<RoleWhy>& why = report.why.role[role];
+        if (why && why->stages && !std::ranges::all_of(why->stages->pools, is_ready)) return false;
+        return !entry.target[role] || entry.target[role] == report.ready[role];
+    });
 }
 
 }  // namespace
@@ -35,7 +41,7 @@ void DecisionLog::propose(TimePoint at, const ScaleTo& scale, std::string_view w
     if (!entries_.empty()) {
         DecisionEntry& last = entries_.back();
         if (last.refused && last.reason == scale.reason && last.target.prefill == scale.prefill &&
-            last.target.decode == scale.decode) {
+            last.target.decode == scale.decode && last.pools == scale.pools) {
             ++last.times;
             last.last_at = at;
             last.proposal = scale.proposal;
@@ -45,6 +51,7 @@ void DecisionLog::propose(TimePoint at, const ScaleTo& scale, std::string_view w
     DecisionEntry entry;
     entry.at = entry.last_at = at;
     entry.target = {scale.prefill, scale.decode};
+    entry.pools = scale.pools;
     entry.reason = scale.reason;
     entry.why = why;
     entry.proposal = scale.proposal;
@@ -82,7 +89,7 @@ void DecisionLog::report(TimePoint at, const DiagnosticsReport& report) {
     }
     if (!changing_) return;
     DecisionEntry* open = newest(entries_, [](const DecisionEntry& e) { return e.decision_id.has_value(); });
-    if (open == nullptr || !as_wanted(*open, report.ready)) return;
+    if (open == nullptr || !as_wanted(*open, report)) return;
     open->reached_at = at;
     changing_ = false;
 }

@@ -20,6 +20,7 @@ struct DecisionEntry {
     PerRole<std::optional<Replicas>> target;
     PerRole<std::optional<Replicas>> ready;     // when it was made
     PerRole<std::optional<Replicas>> expected;  // what was wanted before, where that is known
+    PoolCounts pools;                           // of a proposal
     Reason reason{};
     std::string why;       // JSON, as the planner explained it; may be empty
     bool advised = false;  // advisory mode: shown, not proposed

@@ -6,6 +6,7 @@
 #include "wire/base/cell_text.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
+#include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::report {
 
@@ -29,6 +30,7 @@ public:
         write_totals();
         write_lines();
         write_engines();
+        write_pools();
         write_decisions();
         write_spans();
         write_models();
@@ -116,6 +118,33 @@ private:
         w_.end_array();
     }
 
+    void write_pools() {
+        if (c_.pools().empty()) return;
+        const Seconds width =
+            width_for(std::min(stretches, engine_stretches / static_cast<double>(c_.pools().size())));
+        w_.key("pools").begin_array();
+        for (const PoolCurves& pool : c_.pools()) {
+            w_.begin_object().member("name", std::string_view{pool.latest.name});
+            w_.member("role", to_string(pool.role)).member("replica_hours", pool.replica_hours);
+            w_.member_or_null("cost", pool.cost).key("ready").begin_object();
+            write_points(pool.ready, width);
+            w_.end_object().key("cost_per_hour").begin_object();
+            write_points(pool.cost_per_hour, width);
+            w_.end_object();
+            if (pool.latest_at == c_.last_tick()) write_current(pool.latest);
+            w_.end_object();
+        }
+        w_.end_array();
+    }
+
+    void write_current(const PoolResult& pool) {
+        w_.key("current").begin_object().member("replicas", pool.replicas.count());
+        w_.member("ready", pool.ready.count()).member("unavailable", pool.unavailable.count());
+        w_.member("reason", to_string(pool.reason)).member_if("price", pool.price);
+        w_.member_if("replica_rps", pool.replica_rps).member_if("startup_s", wire::count_of(pool.startup));
+        w_.member_if("price_per_million_tokens", pool.price_per_million_tokens).end_object();
+    }
+
     void write_engines() {
         w_.key("engines").begin_object();
         write_engines_of("prompt_tokens", &EngineCurves::prompt_tokens);
@@ -168,6 +197,7 @@ private:
                 w_.member_or_null("ready", wire::count_of(d.ready[role]));
                 w_.member_or_null("expected", wire::count_of(d.expected[role])).end_object();
             }
+            wire::write_pools(w_, d.pools);
             w_.member("reason", to_string(d.reason));
             if (d.advised) w_.member("advised", true);
             w_.member_if("decision_id", d.decision_id);

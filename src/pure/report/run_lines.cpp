@@ -4,6 +4,7 @@
 
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
+#include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::report {
 
@@ -17,6 +18,15 @@ void each_engine_line(const Collector& c, F f) {
     for (const EngineCurves& engine : c.engines().engines()) {
         f("prompt_tokens", engine, engine.prompt_tokens);
         if (engine.role == Role::decode) f("kv_tokens", engine, engine.kv_tokens);
+    }
+}
+
+// f(name, unit, pool, curve)
+template <class F>
+void each_pool_line(const Collector& c, F f) {
+    for (const PoolCurves& pool : c.pools()) {
+        f("ready", "replicas", pool, pool.ready);
+        if (!pool.cost_per_hour.empty()) f("cost_per_hour", "", pool, pool.cost_per_hour);
     }
 }
 
@@ -37,6 +47,7 @@ void write_decision(JsonWriter& w, const DecisionEntry& d) {
         w.member_or_null("ready_" + name, wire::count_of(d.ready[role]));
         w.member_or_null("target_" + name, wire::count_of(d.target[role]));
     }
+    wire::write_pools(w, d.pools);
     w.member("reason", to_string(d.reason)).member("advised", d.advised).member("times", d.times);
     w.member_or_null("decision_id", d.decision_id);
     w.member_or_null("refused", d.refused ? std::optional{to_string(*d.refused)} : std::nullopt);
@@ -123,6 +134,18 @@ std::string engine_lines_csv(const RunPicture& run) {
     return csv.take();
 }
 
+std::string pool_lines_csv(const RunPicture& run) {
+    Csv csv{run, "t,utc,name,role,pool,unit,value"};
+    each_pool_line(
+        run.collector, [&](const char* name, const char* unit, const PoolCurves& pool, const Curve& c) {
+            for (const Point& p : c.points()) {
+                csv.time_cells(at_seconds(p.t)).cell(name).cell(to_string(pool.role)).cell(pool.latest.name);
+                csv.cell(unit).number(p.value).end_row();
+            }
+        });
+    return csv.take();
+}
+
 std::string decisions_csv(const RunPicture& run) {
     Csv csv{run,
             "t,utc,reason,ready_prefill,target_prefill,ready_decode,target_decode,times,advised,decision_id,"
@@ -181,6 +204,16 @@ std::string json_lines(const RunPicture& run) {
         write_points(w, curve);
         out += '\n';
     });
+    each_pool_line(c, [&](const char* name, const char* unit, const PoolCurves& pool, const Curve& curve) {
+        JsonWriter w{out};
+        w.begin_object()
+            .member("kind", "pool_line")
+            .member("name", name)
+            .member("role", to_string(pool.role));
+        w.member("pool", std::string_view{pool.latest.name}).member("unit", unit);
+        write_points(w, curve);
+        out += '\n';
+    });
     for (const DecisionEntry& d : c.decisions().entries()) {
         JsonWriter w{out};
         write_decision(w, d);
@@ -207,6 +240,7 @@ std::vector<Table> csv_tables(const RunPicture& run) {
     all.push_back({"engine_lines", engine_lines_csv(run)});
     all.push_back({"decisions", decisions_csv(run)});
     all.push_back({"spans", spans_csv(run)});
+    if (!run.collector.pools().empty()) all.push_back({"pool_lines", pool_lines_csv(run)});
     return all;
 }
 

@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/fields/pool_fields.hpp"
+
 namespace dynaplan::report {
 
 namespace {
@@ -47,6 +49,8 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     if (name == "throughput_adjustment_interval" && number) s.throughput_interval = Seconds{*number};
     if (name == "prefill_engine_num_gpu") s.capabilities.prefill.num_gpu = gpus();
     if (name == "decode_engine_num_gpu") s.capabilities.decode.num_gpu = gpus();
+    if (const auto setting = pool_setting(name); setting && name.ends_with(".gpus") && gpus())
+        s.pool_gpus[std::string{setting->pool}] = *gpus();
     if (name == "mode") {
         for (const Mode m : {Mode::disagg, Mode::prefill, Mode::decode, Mode::agg}) {
             if (to_string(m) == word_of(v)) s.mode = m;
@@ -65,6 +69,12 @@ void flatten(const nlohmann::json& object, const std::string& prefix, int depth,
         const std::string name = prefix + key;
         if (value.is_object() && depth < depth_most) flatten(value, name + ".", depth + 1, out);
         if (value.is_array() && name == "scrape.targets") out.emplace_back(name, !value.empty());
+        if (value.is_array() && name == "pools") {
+            for (const nlohmann::json& pool : value) {
+                if (pool.contains("name") && pool["name"].is_string())
+                    flatten(pool, pool_setting_name(pool["name"].get<std::string>(), ""), depth + 1, out);
+            }
+        }
         if (value.is_null()) out.emplace_back(name, FieldValue{});
         if (value.is_boolean()) out.emplace_back(name, value.get<bool>());
         if (value.is_number_integer()) out.emplace_back(name, value.get<std::int64_t>());

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -32,13 +33,15 @@ struct RunSettings {
     std::optional<double> forecast_quantile;
     Seconds load_interval{5.0};
     Seconds throughput_interval{180.0};
-    PerRole<Capabilities> capabilities;  // only max_kv_tokens, and num_gpu from *_engine_num_gpu
+    PerRole<Capabilities> capabilities;     // only max_kv_tokens, and num_gpu from *_engine_num_gpu
+    std::map<std::string, Gpus> pool_gpus;  // of one replica, by pool, where it is configured
 
     void set(std::span<const NamedValue>);
 };
 
 // The scalars of a configuration written as JSON, sections as dotted names; lists are left out, but
-// scrape.targets gives whether it has entries. Empty for what is no JSON object.
+// scrape.targets gives whether it has entries, and pools give pools.NAME.FIELD. Empty for what is no JSON
+// object.
 std::vector<NamedValue> values_in_json(std::string_view config);
 
 }  // namespace dynaplan::report

@@ -4,5 +4,5 @@ runtime_test_units = custom_target(command: unify, output: units.format('runtime
 runtime_test = executable('runtime_test', runtime_test_units, include_directories: include_directories('..'),
   dependencies: [runtime_dep, json_dep, test_dep])
 test('runtime', runtime_test, suite: 'unit')
-test('fleet driver', executable('fleet_driver_test', 'fleet_driver_test.cpp', 'drain_tracker_test.cpp',
+test('fleet driver', executable('fleet_driver_test', 'fleet_driver_test.cpp', 'drain_tracker_test.cpp', 'pool_log_test.cpp',
   include_directories: include_directories('..'), dependencies: [runtime_dep, test_dep]), suite: 'unit')

@@ -86,6 +86,9 @@ function stageLines(stages) {
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
   }
+  for (const pool of stages.pools ?? []) {
+    if (pool.replicas || pool.ready) lines.push(`pool ${pool.name}: ${pool.replicas} (${pool.reason}), ${pool.ready} ready`);
+  }
   const {breach} = stages;
   if (breach) lines.push(`breach: ${breach.kind} ${number(breach.value)} > ${number(breach.limit)} ${breach.kind === 'queue' ? 'requests' : 'ms'}`);
   for (const kind of ['hot', 'slow']) {

@@ -22,6 +22,18 @@ const panels = [
     whole: true,
   },
   {
+    id: 'pool-replicas', title: 'Replicas by pool', unit: 'replicas', whole: true, hidden: (run) => !poolsOf(run).length,
+    about: 'Ready replicas, stacked.',
+    unknown: 'No replica counts were recorded.',
+    traces: (run) => poolTraces(run, 'ready'),
+  },
+  {
+    id: 'pool-cost', title: 'Cost by pool', unit: 'per hour', hidden: (run) => !poolsOf(run).length,
+    about: 'Price of the ready replicas, stacked.',
+    unknown: 'The pools have no prices.',
+    traces: (run) => poolTraces(run, 'cost_per_hour'),
+  },
+  {
     id: 'ttft', title: (run) => latencyTitle(run, 'ttft'), unit: 'ms',
     about: 'Time to first token. The estimate is for the slowest engine; single requests can take longer.',
     latency: true, hidden: (run) => run.data.run.mode === 'decode',

@@ -55,7 +55,8 @@ function panelLayout(run, panel, traces) {
   layout.hoverdistance = 30;
   layout.barmode = 'overlay';
   let unit = panelText(run, panel.unit);
-  const highest = panel.whole || panel.latency ? highestOf(traces) : 0;
+  const stacked = traces.some((trace) => trace.stackgroup);
+  const highest = stacked ? sumOf(traces, (trace) => highestOf([trace])) : panel.whole || panel.latency ? highestOf(traces) : 0;
   if (panel.whole) Object.assign(layout.yaxis, wholeTicks(highest));  // of replicas and GPUs there are no halves
   // A queue of a minute would press the target to the ground.
   const target = panel.latency ? run.data.run[`target_${panel.id}_ms`] : null;
@@ -141,6 +142,7 @@ function drawReport(data, totalsId) {
     writeRun(run);
     fill(totalsId, keyFigures(run).map((figure) => tile(...figure)));
     writeNotes(run);
+    writePools(run);
     writeDecisions(run);
     arrangePanels(run, shown);
   };

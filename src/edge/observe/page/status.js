@@ -90,10 +90,10 @@ function unservedTiles(state) {
 
 function gpuTile({roles, gpu_budget: budget}) {
   const all = Object.values(roles);
-  if (all.some((role) => role.gpus_per_replica === null)) return tile('GPUs', 'No data', 'GPUs per replica unknown');
-  const used = all.reduce((sum, role) => sum + role.ready * role.gpus_per_replica, 0);
+  if (all.some((role) => (role.pool_gpus ?? role.gpus_per_replica) === null)) return tile('GPUs', 'No data', 'GPUs per replica unknown');
+  const used = all.reduce((sum, role) => sum + (role.pool_gpus ?? role.ready * role.gpus_per_replica), 0);
   if (budget === null) return tile('GPUs', String(used), 'in use, no budget set');
-  const full = all.every((role) => used + role.gpus_per_replica > budget);
+  const full = all.every((role) => used + (role.pool_gpus === undefined ? role.gpus_per_replica : 1) > budget);
   const [level, remark] = used > budget ? ['bad', ': exceeded'] : full ? ['warn', ': no room to scale up'] : ['none', ''];
   return tile('GPUs', `${used} / ${budget}`, `in use / budget${remark}`, level);
 }

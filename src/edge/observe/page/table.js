@@ -27,6 +27,7 @@ function keyFigures(run) {
     ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, run.data.run.scraped ? 'scrape' : 'FPM')}`],
     ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
      hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, budget ${budget}`)],
+    ...costFigures(run),
     ...(totals.measured_requests > 0 ? [['SLO attainment (measured)', percentText(totals.measured_met / totals.measured_requests),
                                          `share of requests; target ${run.data.run.slo_attainment}%`]] : []),
     ...(totals.attainment_unknown_s > 0 ? [['SLO attainment', 'Unknown', `for ${duration(totals.attainment_unknown_s)}: engines capped by a router`, 'warn']] : []),

@@ -159,6 +159,8 @@ std::string summary_json(const Service& service, const Surroundings& around) {
         const plan::RoleFleet& fleet = planner.fleet(role);
         w.member("desired", fleet.desired().value_or(std::max(fleet.ready(), ready)).count());
         w.member_or_null("gpus_per_replica", wire::count_of(planner.policy().capabilities()[role].num_gpu));
+        if (!config.pools.empty())
+            w.member("pool_gpus", planner.gpus_of(role, planner.ready_pools()).count());
         w.member_or_null("reason", last_tick_reason(service, role));
         write_role_status(w, service, around, role);
         w.member("text", report ? wire::explanation_of(role, *report, service.now()) : std::string{})
