@@ -16,6 +16,7 @@
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_metadata.hpp"
+#include "wire/kube/pending_pods.hpp"
 #include "wire/kube/workload.hpp"
 #include "wire/plane/broker_url.hpp"
 #include "wire/plane/endpoint_name.hpp"
@@ -148,6 +149,10 @@ std::string try_workload(std::string_view name, std::string_view value) {
         if (patch.path.substr(0, patch.path.rfind('/')) != "/api/v1/namespaces/ns/pods")
             return "a patch of something other than a pod";
     }
+    PendingPods pending;
+    pending.update(value, TimePoint{}, Seconds{0.0});
+    if (pending.unschedulable(GraphPool{}) > Replicas{1})
+        return "more unschedulable replicas than are wanted";
     const auto workload = parse_workload(address, value, value);
     if (!workload) return "";
     const PoolCost cost = CostTracker{CostRules{}}.update({}, workload->pool);

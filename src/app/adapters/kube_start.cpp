@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -12,10 +13,12 @@
 #include <nlohmann/json.hpp>
 
 #include "app/adapters/kube_access.hpp"
+#include "app/adapters/kube_pools.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/kube/pool_source.hpp"
-#include "core/fields/config_field.hpp"
+#include "core/fields/pool_fields.hpp"
+#include "wire/kube/command_words.hpp"
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/worker_info.hpp"
 
@@ -95,11 +98,15 @@ DeploymentRead refused(std::string problem, bool wrong) {
     return read;
 }
 
-// Workloads go by the name of the decode workload, or else of the prefill workload.
+// Workloads go by the name of the decode workload, or else of the prefill workload. Among pools it is the
+// first in the alphabet, so that reordering them keeps the Lease.
 std::optional<std::string> graph_name(const AppConfig& c) {
     for (const Role role : {Role::decode, Role::prefill}) {
-        if (const auto& workload = c.kubernetes.workloads[role])
-            return workload->substr(workload->find('/') + 1);
+        std::set<std::string> names;
+        for (const connector::WorkloadName& workload : workload_names(c)) {
+            if (workload.role == role) names.insert(workload.name.substr(workload.name.find('/') + 1));
+        }
+        if (!names.empty()) return *names.begin();
     }
     return c.kubernetes.graph ? c.kubernetes.graph : c.deployment.graph_name;
 }
@@ -120,13 +127,15 @@ std::string missing_power_cap(const wire::GraphPool& pool) {
            (pool.power_annotation ? " (it is '" + *pool.power_annotation + "')" : "");
 }
 
-void read_limits(const AppConfig& c, const wire::GraphPool& pool, Role role, DeploymentFacts& facts,
-                 DeploymentRead& read) {
+// `section` begins the names of the settings that override what is found.
+Capabilities read_limits(const wire::GraphPool& pool, const std::string& section, const Capabilities& stated,
+                         DeploymentRead& read) {
+    Capabilities limits;
     const auto take = [&](const char* name, std::optional<std::int64_t> Capabilities::*member,
                           const wire::ArgumentLimit& limit) {
-        const std::string setting = "capabilities." + std::string{to_string(role)} + '.' + name;
-        const std::optional<std::int64_t> configured = c.planner.capabilities[role].*member;
-        facts.capabilities[role].*member = limit.value;
+        const std::string setting = section + '.' + name;
+        const std::optional<std::int64_t> configured = stated.*member;
+        limits.*member = limit.value;
         if (limit.value && limit.value != configured) {
             const std::string found =
                 pool.name + ": " + name + " is " + std::to_string(*limit.value) + ", from " + limit.origin;
@@ -140,6 +149,13 @@ void read_limits(const AppConfig& c, const wire::GraphPool& pool, Role role, Dep
     };
     take("max_num_seqs", &Capabilities::max_num_seqs, pool.limits.max_num_seqs);
     take("max_num_batched_tokens", &Capabilities::max_num_batched_tokens, pool.limits.max_num_batched_tokens);
+    return limits;
+}
+
+std::optional<std::string> runtime_component(const wire::GraphPool& pool) {
+    const auto place = wire::endpoint_of_arguments(pool);
+    if (!place) return pool.runtime_component;
+    return pool.runtime_component.value_or(place->component) + '/' + place->endpoint;
 }
 
 void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, DeploymentFacts& facts,
@@ -164,10 +180,56 @@ void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, De
                                " from the configuration");
     }
     if (c.planner.enable_power_awareness && !cost.watts) read.problems.push_back(missing_power_cap(pool));
-    read_limits(c, pool, role, facts, read);
-    facts.components[role] = pool.runtime_component;
-    if (const auto place = wire::endpoint_of_arguments(pool))
-        facts.components[role] = pool.runtime_component.value_or(place->component) + '/' + place->endpoint;
+    facts.capabilities[role] =
+        read_limits(pool, "capabilities." + std::string{to_string(role)}, c.planner.capabilities[role], read);
+    facts.components[role] = runtime_component(pool);
+}
+
+void read_named_pool(const AppConfig& c, const wire::WorkerGraph& graph, std::size_t index,
+                     DeploymentFacts& facts, DeploymentRead& read) {
+    const PoolConfig& config = c.planner.pools[index];
+    const auto setting = [&config](std::string_view field) { return pool_setting_name(config.name, field); };
+    const wire::GraphPool* pool = wire::find_by_key(graph, pool_key(c.pools[index]));
+    if (pool == nullptr) {
+        std::string names;
+        for (const wire::GraphPool& other : graph.pools) names += (names.empty() ? "" : ", ") + other.name;
+        return read.problems.push_back(setting("component") +
+                                       ": the graph has no such component; choose one of " + names);
+    }
+    const std::string role{to_string(config.role)};
+    const std::string type = pool->role.empty() ? pool->kind : pool->role;
+    if (!type.empty() && type != "worker" && type != role)
+        return read.problems.push_back(setting("component") + ": " + pool->name + " has the type " + type +
+                                       ", not " + role + "; change the pool's component or role");
+    const wire::CostRules rules = cost_rules(c, config);
+    const wire::PoolCost cost = wire::CostTracker{rules}.update(graph, *pool);
+    if (!cost.gpus && !rules.configured) {
+        read.problems.push_back(setting("gpus") + ": " + pool->name +
+                                " requests no whole number of GPUs; set the count here or in its resources");
+    } else if (cost.gpus && config.gpus && cost.gpus->count() != config.gpus) {
+        read.remarks.push_back(pool->name + " requests " + std::to_string(cost.gpus->count()) +
+                               " GPUs, but " + setting("gpus") + " overrides it with " +
+                               std::to_string(*config.gpus));
+    }
+    if (c.planner.enable_power_awareness && !cost.watts) read.problems.push_back(missing_power_cap(*pool));
+    facts.pools[config.name] = {
+        cost, read_limits(*pool, setting("capabilities"), c.pools[index].capabilities, read)};
+    const auto own = runtime_component(*pool);
+    std::optional<std::string>& shared = facts.components[config.role];
+    fill(shared, own);
+    const auto component = [](const std::string& place) { return place.substr(0, place.find('/')); };
+    if (own && component(*own) != component(*shared))
+        read.problems.push_back(setting("component") + ": its workers register under " + *own +
+                                ", and those of another pool under " + *shared +
+                                "; give them the same --endpoint");
+}
+
+void read_pools(const AppConfig& c, const wire::WorkerGraph& graph, DeploymentFacts& facts,
+                DeploymentRead& read) {
+    for (std::size_t i = 0; i < c.pools.size(); ++i) read_named_pool(c, graph, i, facts, read);
+    for (const Role role : all_roles) {
+        if (c.pools.empty() && has_role(c.planner.mode, role)) read_pool(c, graph, role, facts, read);
+    }
 }
 
 DeploymentRead workload_facts(const AppConfig& c, const wire::WorkerGraph& workloads) {
@@ -175,9 +237,7 @@ DeploymentRead workload_facts(const AppConfig& c, const wire::WorkerGraph& workl
     DeploymentFacts facts;
     facts.runtime_name_space = c.deployment.dynamo_namespace;
     facts.worker_name_space = c.deployment.worker_namespace;
-    for (const Role role : all_roles) {
-        if (has_role(c.planner.mode, role)) read_pool(c, workloads, role, facts, read);
-    }
+    read_pools(c, workloads, facts, read);
     read.wrong = !read.problems.empty();
     if (!read.wrong) read.facts = std::move(facts);
     return read;
@@ -212,7 +272,14 @@ void read_workers(const AppConfig& c, const wire::WorkerGraph& graph, const std:
                 info = wire::resolve_worker_info({role, enum_word(c.deployment.backend), facts.era, name},
                                                  graph, workers);
         }
-        if (info.card) facts.capabilities[role] = wire::capabilities(*info.card, facts.era);
+        // With pools, the card describes only one of them.
+        if (info.card && c.pools.empty())
+            facts.capabilities[role] = wire::capabilities(*info.card, facts.era);
+        for (const PoolPlace& place : c.pools) {
+            const wire::GraphPool& pool = *wire::find_by_key(graph, pool_key(place));
+            fill(info.model_name,
+                 pool.served_model ? pool.served_model : wire::model_of_arguments(pool.arguments));
+        }
         if (info.model_name) add_once(info.card ? served : hinted, *info.model_name);
     }
     facts.model = c.deployment.model_name;
@@ -228,15 +295,29 @@ void read_workers(const AppConfig& c, const wire::WorkerGraph& graph, const std:
             "model_name to select one");
 }
 
-std::optional<std::string> power_problem(const PlannerConfig& c, const PerRole<wire::PoolCost>& costs) {
+std::optional<std::string> power_problem(const PlannerConfig& c, const DeploymentFacts& facts) {
     if (!c.enable_power_awareness || !c.total_gpu_power_limit) return std::nullopt;
     double total = 0.0;
     std::string sum;
+    const auto add = [&](std::int64_t replicas, std::string_view name, std::int64_t watts) {
+        total += static_cast<double>(replicas) * static_cast<double>(watts);
+        sum += (sum.empty() ? "" : " + ") + std::to_string(replicas) + ' ' + std::string{name} + " x " +
+               std::to_string(watts) + " W";
+    };
     for (const Role role : all_roles) {
-        if (!has_role(c.mode, role) || !costs[role].watts) continue;
-        total += static_cast<double>(c.minimum(role).count()) * static_cast<double>(*costs[role].watts);
-        sum += (sum.empty() ? "" : " + ") + std::to_string(c.minimum(role).count()) + ' ' +
-               std::string{to_string(role)} + " x " + std::to_string(*costs[role].watts) + " W";
+        // The pools' own minimums come first, and the most frugal pool makes up the rest.
+        std::int64_t rest = c.minimum(role).count();
+        std::optional<std::int64_t> least = facts.costs[role].watts;
+        for (const PoolConfig& pool : c.pools) {
+            const auto found = facts.pools.find(pool.name);
+            const auto watts = found == facts.pools.end() ? std::nullopt : found->second.cost.watts;
+            if (pool.role != role || !watts) continue;
+            if (pool.min_replicas > 0) add(pool.min_replicas, pool.name, *watts);
+            rest -= pool.min_replicas;
+            least = std::min(least.value_or(*watts), *watts);
+        }
+        if (has_role(c.mode, role) && least && (rest > 0 || c.pools.empty()))
+            add(rest, to_string(role), *least);
     }
     if (total <= static_cast<double>(*c.total_gpu_power_limit)) return std::nullopt;
     return "total_gpu_power_limit: minimum replicas exceed the limit: " + sum + " is more than " +
@@ -270,6 +351,12 @@ wire::CostRules cost_rules(const AppConfig& c, Role role) {
     return {c.kubernetes.count_nodes.value_or(c.planner.preset == Preset::dynaplan), c.planner.gpus(role)};
 }
 
+wire::CostRules cost_rules(const AppConfig& c, const PoolConfig& pool) {
+    wire::CostRules rules = cost_rules(c, pool.role);
+    if (pool.gpus) rules.configured = Gpus{*pool.gpus};
+    return rules;
+}
+
 DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& graph,
                         const std::vector<std::string>& objects) {
     const AppConfig& c = loaded.config;
@@ -286,9 +373,7 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
             read.remarks.push_back(pool.name + ": failed to parse its arguments: unclosed quote");
         if (pool.kind == "frontend") facts.frontend_service = wire::object_of_pool(graph.name, pool.name);
     }
-    for (const Role role : all_roles) {
-        if (wanted.needed[role]) read_pool(c, graph, role, facts, read);
-    }
+    read_pools(c, graph, facts, read);
     read_namespaces(c, graph, facts);
     if (read.problems.empty()) read_workers(c, graph, objects, facts, read);
     if (c.planner.preset == Preset::dynamo) {
@@ -321,9 +406,17 @@ void DeploymentFacts::give_to(LoadedConfig& loaded) const {
     fill(c.deployment.model_name, model);
     if (name_space) c.deployment.dynamo_namespace = *name_space;
     c.deployment.worker_namespace = worker_name_space;
-    if (auto problem = power_problem(c.planner, costs)) loaded.problems.push_back(std::move(*problem));
+    if (auto problem = power_problem(c.planner, *this)) loaded.problems.push_back(std::move(*problem));
     PlannerConfig by_replica = c.planner;  // budgets also count the GPUs of sidecars
     for (const Role role : all_roles) set_engine_gpus(by_replica, role, costs[role].gpus);
+    for (std::size_t i = 0; i < c.pools.size(); ++i) {
+        const auto found = pools.find(c.pools[i].name);
+        if (found == pools.end()) continue;  // a reload has added it
+        const auto& [cost, limits] = found->second;
+        fill(c.pools[i].capabilities.max_num_seqs, limits.max_num_seqs);
+        fill(c.pools[i].capabilities.max_num_batched_tokens, limits.max_num_batched_tokens);
+        if (cost.gpus) fill(by_replica.pools[i].gpus, std::optional{cost.gpus->count()});
+    }
     for (const Problem& problem : find_problems(by_replica))
         loaded.problems.push_back(problem.field + ": " + problem.message);
 }
@@ -337,7 +430,7 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     const wire::GraphAddress address = graph_address(given.config, *access);
     const auto patience =
         std::chrono::duration_cast<steady_clock::duration>(given.config.kubernetes.start_timeout);
-    StartReader reader{std::move(*client), address, {given.config.kubernetes.workloads}, patience, io};
+    StartReader reader{std::move(*client), address, {workload_names(given.config)}, patience, io};
     reader.run();
     if (!reader.graph) {
         const net::KubeFailure& failed = reader.graph.error();

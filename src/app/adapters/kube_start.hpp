@@ -3,6 +3,7 @@
 // is wrong with the graph is said all at once.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ namespace dynaplan::app {
 wire::WantedPools wanted_pools(const AppConfig&, wire::Era);
 wire::GraphAddress graph_address(const AppConfig&, const net::KubeAccess&);
 wire::CostRules cost_rules(const AppConfig&, Role);
+wire::CostRules cost_rules(const AppConfig&, const PoolConfig&);
 
 // What the graph and its workers say. They come before the configuration where they say something of GPUs,
 // and after it otherwise.
@@ -30,6 +32,11 @@ struct DeploymentFacts {
     wire::Era era = wire::Era::april;
     PerRole<wire::PoolCost> costs;
     PerRole<Capabilities> capabilities;
+    struct Pool {
+        wire::PoolCost cost;
+        Capabilities capabilities;
+    };
+    std::map<std::string, Pool> pools;  // by name; they replace the two members above
     std::optional<std::string> model;
     std::optional<std::string> name_space;         // of Dynamo, by the operator's convention
     std::optional<std::string> worker_name_space;  // where that is another one

@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/kube_access.hpp"
+#include "app/adapters/kube_pools.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/gated_store.hpp"
 #include "runtime/fleet_driver.hpp"
@@ -26,6 +27,12 @@ connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era
     options.workloads = std::move(workloads);
     options.pools = wanted_pools(config, era);
     for (const Role role : all_roles) options.costs[role] = cost_rules(config, role);
+    for (std::size_t i = 0; i < config.pools.size(); ++i) {
+        const PoolConfig& pool = config.planner.pools[i];
+        options.named_pools.push_back(
+            {pool.role, pool.name, pool_key(config.pools[i]), cost_rules(config, pool)});
+    }
+    options.unschedulable_grace = config.kubernetes.unschedulable_grace;
     const bool standard = config.planner.preset == Preset::dynaplan;
     options.grow_when_not_ready = standard;
     options.shrink_when_not_ready = config.kubernetes.shrink_when_not_ready.value_or(standard);
@@ -78,7 +85,7 @@ public:
 
 private:
     connector::WorkloadOptions workload_options(const AppConfig& config) {
-        return {config.kubernetes.workloads, config.kubernetes.pod_deletion_cost,
+        return {workload_names(config), config.kubernetes.pod_deletion_cost,
                 [this] { return service_ != nullptr && !service_->planner().config().advisory; },
                 [](const std::string& warning) { log_line(true, warning); }};
     }

@@ -15,6 +15,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "app/adapters/kube_access.hpp"
+#include "app/adapters/kube_pools.hpp"
 #include "app/adapters/kube_start.hpp"
 #include "connector/kube/lease_election.hpp"
 #include "connector/kube/lease_history.hpp"
@@ -270,7 +271,7 @@ Result<std::unique_ptr<LiveStore>> with_lease(boost::asio::io_context& io, const
     const wire::GraphAddress graph = graph_address(config, *access);
     const connector::LeaseAddress lease{graph.name_space, lease_name(config, graph.name)};
     net::KubeClientOptions options = kube_client_options(settings);
-    const auto denial = connector::lease_denial(*access, options, lease, graph, {settings.workloads});
+    const auto denial = connector::lease_denial(*access, options, lease, graph, {workload_names(config)});
     if (!denial) return failure("kubernetes: " + denial.error().message);
     if (!denial->empty() && settings.leader_election.value_or(false))
         return failure("kubernetes.leader_election: " + *denial);

@@ -31,6 +31,9 @@ std::vector<AppField> kubernetes_rows() {
         row<&K::pod_deletion_cost>("pod_deletion_cost", {},
                                    "Annotate the least-loaded pods before scaling a Deployment down, so that "
                                    "they are removed first."),
+        row<&K::unschedulable_grace>(
+            "unschedulable_grace_s", {.unit = "s", .minimum = 0, .maximum = day_s},
+            "How long a pod may wait for a node before its pool counts as out of stock. Only with pools."),
         row<&K::name_space>("namespace", {.environment = "DYN_PARENT_DGD_K8S_NAMESPACE"},
                             "Kubernetes namespace of the graph, workloads and Services. null: POD_NAMESPACE, "
                             "then the namespace of "

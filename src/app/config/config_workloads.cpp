@@ -92,6 +92,10 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
     const KubernetesConfig& kubernetes = config.kubernetes;
     std::vector<Problem> problems;
     check_pool_workloads(config, problems);
+    if (!config.pools.empty() && !kubernetes.shrink_when_not_ready.value_or(true))
+        problems.push_back(
+            {"kubernetes.shrink_when_not_ready",
+             "must not be false with pools, which cancel replicas that do not come; remove it"});
     if (!scales_workloads(config)) {
         if (kubernetes.pod_deletion_cost)
             problems.push_back(

@@ -1,4 +1,5 @@
 #include "app/serve/config_preflight.hpp"
+#include "app/config/config_workloads.hpp"
 
 #include <algorithm>
 #include <map>
@@ -167,8 +168,7 @@ private:
     void check_kubernetes(const Environment& environment) {
         const bool scales_graph = config_.deployment.environment == DeployedBy::kubernetes;
         if (!scales_graph && !discovers_on_kubernetes(config_)) return;
-        const auto& workloads = config_.kubernetes.workloads;
-        if (scales_graph && !workloads.prefill && !workloads.decode && !config_.kubernetes.graph &&
+        if (scales_graph && !scales_workloads(config_) && !config_.kubernetes.graph &&
             !config_.deployment.graph_name) {
             refuse(Scope::this_host,
                    "environment kubernetes needs the name of the DynamoGraphDeployment in "

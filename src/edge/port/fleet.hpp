@@ -13,17 +13,23 @@
 
 namespace dynaplan::port {
 
-using FleetTargets = PerRole<std::optional<Replicas>>;
-
 struct ReplicaCost {
     std::optional<Gpus> gpus{};
     std::optional<std::int64_t> watts{};
 };
 
+// Of one pool, or of a role that has no pools.
+struct FleetTarget {
+    Role role{};
+    std::optional<Replicas> replicas{};  // empty: the count stays
+    // What the decision assumed. Nothing is scaled up if any replica costs more by now.
+    ReplicaCost cost{};
+    std::string pool{};
+};
+using FleetTargets = std::vector<FleetTarget>;
+
 struct FleetOrder {
     FleetTargets targets{};
-    // The costs that the decision assumed. Nothing is scaled up if a replica costs more by now.
-    PerRole<ReplicaCost> costs{};
     // Checked before each write.
     std::function<bool()> may_write = [] { return true; };
     // The workers that a scale-down should remove, least loaded first.

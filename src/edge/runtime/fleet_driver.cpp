@@ -9,17 +9,26 @@ using Kind = port::FleetOutcome::Kind;
 
 FleetDriver::FleetDriver(Service& service, port::Fleet& fleet, Log log)
     : service_{service}, fleet_{fleet}, log_{std::move(log)} {
-    for (const Role role : all_roles) costs_[role].gpus = service_.planner().config().gpus(role);
+    const PlannerConfig& config = service_.planner().config();
+    for (const PoolConfig& pool : config.pools)
+        observed_.push_back(
+            {pool.role, {}, {pool.gpus ? Gpus{*pool.gpus} : config.gpus(pool.role)}, pool.name});
+    for (const Role role : all_roles) {
+        if (config.pools.empty() && has_role(config.mode, role))
+            observed_.push_back({role, {}, {config.gpus(role)}});
+    }
 }
 
 bool FleetDriver::active() const {
     return !stopped_ && service_.leading() && service_.coordinator().restored();
 }
 
-port::FleetTargets FleetDriver::managed(port::FleetTargets targets) const {
-    for (const Role role : all_roles) {
-        if (!has_role(service_.planner().config().mode, role)) targets[role].reset();
-    }
+port::FleetTargets FleetDriver::targets_of(std::optional<Replicas> prefill, std::optional<Replicas> decode,
+                                           const PoolCounts& pools) const {
+    const PerRole<std::optional<Replicas>> roles{prefill, decode};
+    port::FleetTargets targets = observed_;
+    for (port::FleetTarget& target : targets)
+        target.replicas = target.pool.empty() ? roles[target.role] : count_of(pools, target.pool);
     return targets;
 }
 
@@ -35,11 +44,12 @@ std::string FleetDriver::refusal() const {
 }
 
 std::optional<decision::CommitResult> FleetDriver::admit(const decision::Transaction& transaction) {
-    const port::FleetTargets targets = managed({transaction.prefill, transaction.decode});
+    // The counts of pools are never a reason to refuse.
+    const port::FleetTargets targets = targets_of(transaction.prefill, transaction.decode, {});
     const auto refused = refusal_of(targets);
     if (!refused) {
         refusal_.clear();
-        admitted_ = {transaction.current, costs_};
+        admitted_ = {transaction.current, observed_};
         return std::nullopt;
     }
     if (refused->text != refusal_) log_(true, "scaling is blocked: " + refused->text);
@@ -50,29 +60,36 @@ std::optional<decision::CommitResult> FleetDriver::admit(const decision::Transac
 
 void FleetDriver::observe(const InventoryRead& read) {
     if (stopped_) return;
-    if (read.expected) adopt(read.role, *read.expected);
+    const auto part = std::ranges::find_if(observed_, [&](const port::FleetTarget& one) {
+        return one.role == read.role && one.pool == read.pool;
+    });
+    if (part == observed_.end()) return;
+    if (read.expected) adopt(*part, *read.expected);
     // A tick that is due runs within this call and may still use the previous costs.
     service_.take(EventBody{read});
-    desired_[read.role] = read.expected;
-    if (read.gpus) costs_[read.role].gpus = read.gpus;
-    if (read.watts) costs_[read.role].watts = read.watts;
+    part->replicas = read.expected;
+    if (read.gpus) part->cost.gpus = read.gpus;
+    if (read.watts) part->cost.watts = read.watts;
     refusal_ = refusal();
     reconcile();
 }
 
 // The coordinator compares the next proposal with the fleet's count, also when somebody else has set it.
-void FleetDriver::adopt(Role role, Replicas desired) {
+// For pools, the proposal itself carries the observed counts.
+void FleetDriver::adopt(const port::FleetTarget& before, Replicas desired) {
     const decision::Coordinator& decisions = service_.coordinator();
     if (!active() || applying_ || decisions.busy() || decisions.open() != nullptr) return;
     const auto count =
-        role == Role::prefill ? &decision::StoredState::prefill : &decision::StoredState::decode;
-    const std::optional<Replicas> known = decisions.known().*count;
-    if (known == desired) return;
-    if (const auto before = desired_[role]; before && before != desired) {
-        log_(true, "the fleet was scaled externally: " + std::string{to_string(role)} + " from " +
-                       std::to_string(before->count()) + " to " + std::to_string(desired.count()) +
+        before.role == Role::prefill ? &decision::StoredState::prefill : &decision::StoredState::decode;
+    const bool is_pool = !before.pool.empty();
+    if (!is_pool && decisions.known().*count == desired) return;
+    if (before.replicas && before.replicas != desired) {
+        const std::string name = is_pool ? "pool '" + before.pool + "'" : std::string{to_string(before.role)};
+        log_(true, "the fleet was scaled externally: " + name + " from " +
+                       std::to_string(before.replicas->count()) + " to " + std::to_string(desired.count()) +
                        "; adopting the new count");
     }
+    if (is_pool) return;
     decision::StoredState seen = decisions.known();
     seen.*count = desired;
     service_.store_seen(seen);
@@ -96,13 +113,14 @@ bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
     bool grows = false;
     double gpus = 0.0;
     double watts = 0.0;
-    for (const Role role : all_roles) {
-        grows = grows || targets[role] > desired_[role];
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        const port::FleetTarget& now = observed_[i];
+        grows = grows || targets[i].replicas > now.replicas;
         const auto replicas =
-            static_cast<double>(targets[role].value_or(desired_[role].value_or(Replicas{0})).count());
-        const Gpus each = costs_[role].gpus.value_or(Gpus{0});
-        gpus += replicas * static_cast<double>(each.count());
-        watts += replicas * static_cast<double>(costs_[role].watts.value_or(0));
+            static_cast<double>(targets[i].replicas.value_or(now.replicas.value_or(Replicas{0})).count());
+        const auto stated = config.pools.empty() ? std::nullopt : config.pools[i].gpus;
+        gpus += replicas * static_cast<double>(stated.value_or(now.cost.gpus.value_or(Gpus{0}).count()));
+        watts += replicas * static_cast<double>(now.cost.watts.value_or(0));
     }
     const bool over_gpus = config.max_gpu_budget >= 0 && gpus > static_cast<double>(config.max_gpu_budget);
     const bool over_watts = config.enable_power_awareness && config.total_gpu_power_limit &&
@@ -111,13 +129,15 @@ bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
 }
 
 bool FleetDriver::lowers(const port::FleetTargets& targets) const {
-    return std::ranges::any_of(all_roles,
-                               [&](Role role) { return targets[role] && targets[role] < desired_[role]; });
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        if (targets[i].replicas && targets[i].replicas < observed_[i].replicas) return true;
+    }
+    return false;
 }
 
 void FleetDriver::apply(const decision::DecisionRecord& record) {
     const DecisionId id = record.decision_id;
-    const port::FleetTargets targets = managed({record.prefill, record.decode});
+    port::FleetTargets targets = targets_of(record.prefill, record.decode, record.pools);
     // The load, the counts and the costs may all have changed since a previous leader decided. So its
     // decision must not remove replicas, and is checked against the budgets.
     const bool inherited = admitted_.id != id;
@@ -125,13 +145,19 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     static const port::FleetOutcome dropped{Kind::failed,
                                             "it predates this leader and would remove replicas"};
     bool costs_known = !inherited;
-    for (const Role role : all_roles) {
-        if (!has_role(service_.planner().config().mode, role)) continue;
-        if (!desired_[role]) return;  // the fleet has not been read yet
-        costs_known = costs_known && (admitted_.costs[role].watts || !costs_[role].watts);
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        if (!observed_[i].replicas) return;  // the fleet has not been read yet
+        costs_known = costs_known && (admitted_.fleet[i].cost.watts || !observed_[i].cost.watts);
     }
+    for (std::size_t i = 0; costs_known && i < targets.size(); ++i) targets[i].cost = admitted_.fleet[i].cost;
     taken_ = id;
     unsettled_.reset();
+    const auto has_count = [](const port::FleetTarget& target) {
+        return !target.pool.empty() && target.replicas;
+    };
+    const std::size_t pools = service_.planner().config().pools.size();
+    if (record.pools.size() != pools || std::cmp_not_equal(std::ranges::count_if(targets, has_count), pools))
+        return finish(id, {Kind::failed, "it was made for another list of pools"});
     if (outdated()) return finish(id, dropped);
     if (!costs_known && grows_past_budget(targets))
         return finish(id, {Kind::failed, "it exceeds the budget at the current cost of a replica"});
@@ -139,7 +165,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     const auto same_term = [this, term = term_] { return active() && term == term_; };
     // The fleet is read again before each write.
     const auto may_write = [same_term, outdated] { return same_term() && !outdated(); };
-    fleet_.apply({targets, costs_known ? admitted_.costs : costs_, may_write, removals_of(record)},
+    fleet_.apply({std::move(targets), may_write, removals_of(record)},
                  [this, id, same_term, outdated](const port::FleetOutcome& outcome) {
                      applying_ = false;
                      if (same_term())

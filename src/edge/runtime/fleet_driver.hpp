@@ -31,7 +31,7 @@ public:
 
     // Call before a new decision is stored. Returns why it must not be, or nothing.
     [[nodiscard]] std::optional<decision::CommitResult> admit(const decision::Transaction&);
-    // Call for each role after each read of the fleet.
+    // Call for each role, or each pool, after each read of the fleet.
     void observe(const InventoryRead&);
     // Call after each change of the service.
     void reconcile();
@@ -45,7 +45,7 @@ public:
 private:
     struct Admitted {
         std::optional<DecisionId> id;
-        PerRole<port::ReplicaCost> costs;
+        port::FleetTargets fleet;  // for the costs
     };
     struct Unsettled {
         bool applied = false;
@@ -53,20 +53,22 @@ private:
     };
 
     [[nodiscard]] bool active() const;
-    [[nodiscard]] port::FleetTargets managed(port::FleetTargets) const;
+    [[nodiscard]] port::FleetTargets targets_of(std::optional<Replicas> prefill,
+                                                std::optional<Replicas> decode, const PoolCounts&) const;
     [[nodiscard]] std::optional<port::FleetRefusal> refusal_of(const port::FleetTargets&) const;
     [[nodiscard]] bool grows_past_budget(const port::FleetTargets&) const;
     [[nodiscard]] bool lowers(const port::FleetTargets&) const;
     void apply(const decision::DecisionRecord&);
     void finish(DecisionId, const port::FleetOutcome&);
     void settle(DecisionId, bool applied);
-    void adopt(Role, Replicas desired);
+    void adopt(const port::FleetTarget& before, Replicas desired);
 
     Service& service_;
     port::Fleet& fleet_;
     Log log_;
-    port::FleetTargets desired_{};        // as last observed
-    PerRole<port::ReplicaCost> costs_{};  // as the core knows them
+    // Each pool, or each role of the mode, with its last observed count and the cost that the core knows.
+    // All lists of targets have this order.
+    port::FleetTargets observed_;
     Admitted admitted_{};
     std::optional<DecisionId> taken_;     // the last decision that this term of leadership began to apply
     std::optional<Unsettled> unsettled_;  // its result, while the store cannot take it

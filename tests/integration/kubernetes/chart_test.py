@@ -141,6 +141,22 @@ class Chart(PodCase):
                 self.assertIn(["p-dynaplan-prefill"], [rule.get("resourceNames") for rule in rules])
                 self.assertNotIn(["pods"], [rule["resources"] for rule in rules])
 
+    def test_pools_get_only_the_rights_that_they_need(self):
+        def grants(**values):
+            self.helm("lint", "--strict", CHART, **values)
+            self.install(**values)
+            return {(rule["resources"][0], *rule.get("resourceNames", [])): rule["verbs"]
+                    for rule in self.api.get("roles", "dynaplan")["rules"]}
+        pools = [{"name": "spot", "price": 1.3, "workload": "deploy/a"}, {"name": 7, "price": 7, "workload": "sts/b"}]
+        lease = f"dynaplan.{self.namespace}"
+        self.assertEqual(grants(graph="", config={"mode": "agg", "pools": pools}), {
+            ("deployments", "a"): ["get"], ("deployments/scale", "a"): ["get", "patch"], ("statefulsets", "b"): ["get"],
+            ("statefulsets/scale", "b"): ["get", "patch"], ("endpointslices",): ["list", "watch"], ("pods",): ["list"],
+            ("leases", lease): ["get", "update"], ("leases",): ["create"], ("horizontalpodautoscalers",): ["list"]})
+        config = yaml.safe_load(self.api.get("configmaps", "dynaplan")["data"]["planner.yaml"])
+        self.assertEqual((config["pools"], config["kubernetes"]), (pools, {"lease_name": lease}))
+        self.assertEqual(grants(config={"pools": [{"name": "spot", "component": "Spot"}]})[("pods",)], ["list"])
+
     def test_the_pod_scales_a_workload_in_another_namespace(self):
         other = self.closing(self.cluster.api(self.namespace + "-llm"))
         other.create({"kind": "Namespace", "metadata": {"name": other.namespace}})
@@ -164,6 +180,9 @@ class Chart(PodCase):
                                 ({"config": {"kubernetes": {"graph": "other"}}}, "set graph instead"),
                                 ({"config": {"kubernetes": {"decode_workload": "deploy/a"}}}, "set either graph"),
                                 ({"graph": "", "config": {"kubernetes": {"decode_workload": "pool/a"}}}, "PLURAL.GROUP/NAME"),
+                                ({"config": {"pools": [{"name": "spot", "workload": "deploy/a"}]}}, "with graph a component"),
+                                ({"graph": "", "config": {"pools": [{"name": "spot"}]}}, '"spot" needs a workload'),
+                                ({"config": {"pools": [{"name": "spot", "component": "A", "price": -1}]}}, "price"),
                                 ({"extraArgs": ["--set", "kubernetes.namespace=llm"]}, "set config.kubernetes.namespace"),
                                 ({"extraEnv": [{"name": "DYN_PARENT_DGD_K8S_NAMESPACE", "value": "llm"}]}, "kubernetes.namespace"),
                                 ({"config": {"max_gpu_budgets": 8}}, "max_gpu_budgets"), ({"config": {"ttft": "fast"}}, "ttft"),

@@ -42,7 +42,7 @@ class Result(unittest.TestResult):
 def find_programs() -> None:
     prefix = subprocess.run([ROOT / "tools/setup", "--kubernetes-prefix"], capture_output=True, text=True, check=True).stdout.strip()
     os.environ["PATH"] = os.pathsep.join([f"{prefix}/bin", os.environ["PATH"], "/usr/sbin"])
-    for name in ("kube-apiserver", "kube-controller-manager", "kubectl", "helm"):
+    for name in ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"):
         if not shutil.which(name):
             foreign.absent(f"{name} (from conda-forge, which requires micromamba)")
     for name in ("etcd", "nats-server", "openssl"):

@@ -307,8 +307,9 @@ private:
         using Kind = port::FleetOutcome::Kind;
         if (next_answer_ == Answer::crash && restarting_) next_answer_ = Answer::apply;
         // Like a real fleet, it refuses an order whose replicas have become more costly.
-        const bool costlier = std::ranges::any_of(
-            roles_, [&](Role role) { return order.costs[role].gpus < Gpus{pools_[role].gpus}; });
+        const bool costlier = std::ranges::any_of(order.targets, [&](const port::FleetTarget& one) {
+            return one.cost.gpus < Gpus{pools_[one.role].gpus};
+        });
         const Answer answer = costlier ? Answer::fail : carry_out(*leader_->open());
         if (answer == Answer::crash) return leave_open();
         later(1, [this, answer, kills = kills_, done = std::move(done)] {

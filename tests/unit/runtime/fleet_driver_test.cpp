@@ -85,8 +85,9 @@ TEST_CASE("fleet driver: a decision is applied once and settled by the fleet's a
         rig.run_until_order();
         rig.run(10);
         CHECK(rig.fleet.orders.size() == 1);
-        CHECK(rig.fleet.orders[0].targets.decode == Replicas{1});
-        CHECK_FALSE(rig.fleet.orders[0].targets.prefill.has_value());
+        REQUIRE(rig.fleet.orders[0].targets.size() == 1);
+        CHECK(rig.fleet.orders[0].targets[0].role == Role::decode);
+        CHECK(rig.fleet.orders[0].targets[0].replicas == Replicas{1});
         rig.fleet.answer(kind);
         const bool accepted = kind == Kind::applied || kind == Kind::unchanged;
         CHECK(rig.first_state() == (accepted ? DecisionState::acknowledged : DecisionState::failed));
@@ -102,8 +103,8 @@ TEST_CASE("fleet driver: an order carries the costs from the time of the decisio
     }
     rig.gpus = Gpus{4};
     rig.observe();
-    CHECK(rig.fleet.orders.at(0).costs.decode.gpus == Gpus{1});
-    CHECK(rig.fleet.orders.at(0).costs.decode.watts == 300);
+    CHECK(rig.fleet.orders.at(0).targets.at(0).cost.gpus == Gpus{1});
+    CHECK(rig.fleet.orders.at(0).targets.at(0).cost.watts == 300);
 }
 
 TEST_CASE("fleet driver: an order carries the configured GPUs when the fleet reports none") {
@@ -117,7 +118,7 @@ TEST_CASE("fleet driver: an order carries the configured GPUs when the fleet rep
     driver.observe({Role::decode, Replicas{0}, Replicas{0}, false});
     rig.run(20.0, {}, 0);
     driver.reconcile();
-    CHECK(fleet.orders.at(0).costs.decode.gpus == Gpus{2});
+    CHECK(fleet.orders.at(0).targets.at(0).cost.gpus == Gpus{2});
 }
 
 TEST_CASE("fleet driver: a scale-down order names the workers to remove") {
@@ -216,6 +217,37 @@ TEST_CASE("fleet driver: an inherited decision never lowers a count") {
     }
     CHECK(rig.first_state() == DecisionState::failed);
     CHECK(rig.driver.last_outcome().find("would remove replicas") != std::string::npos);
+}
+
+TEST_CASE("fleet driver: an inherited decision is checked pool by pool") {
+    PlannerConfig config = decode_config();
+    config.pools = {{"small"}, {"large"}};
+    config.max_gpu_budget = 8;
+    const auto outcome_of = [&config](PoolCounts counts) {
+        Rig rig{config};
+        decision::Transaction earlier;
+        earlier.current = 0;
+        earlier.put.emplace_back().pools = std::move(counts);
+        earlier.put[0].decode = Replicas{3};
+        REQUIRE(rig.store.commit(earlier));
+        FakeFleet fleet;
+        FleetDriver driver{rig.service, fleet, [](bool, const std::string&) {}};
+        rig.service.start(true);
+        driver.observe({Role::decode, Replicas{2}, Replicas{2}, false, Gpus{1}, {}, "small"});
+        CHECK(fleet.orders.empty());
+        driver.observe({Role::decode, Replicas{0}, Replicas{0}, false, Gpus{4}, {}, "large"});
+        std::string text = driver.last_outcome();
+        if (fleet.orders.empty()) return text;
+        for (const port::FleetTarget& target : fleet.orders[0].targets)
+            text += target.pool + '=' + std::to_string(target.replicas.value().count()) + ' ';
+        return text;
+    };
+    CHECK(outcome_of({{"large", Replicas{1}}, {"small", Replicas{2}}}) == "small=2 large=1 ");
+    CHECK(outcome_of({{"small", Replicas{1}}, {"large", Replicas{1}}}).ends_with("would remove replicas"));
+    CHECK(
+        outcome_of({{"small", Replicas{2}}, {"large", Replicas{2}}}).ends_with("current cost of a replica"));
+    CHECK(outcome_of({{"small", Replicas{2}}, {"other", Replicas{1}}}).ends_with("another list of pools"));
+    CHECK(outcome_of({}).ends_with("another list of pools"));
 }
 
 TEST_CASE("fleet driver: nothing is written or settled after a stop") {

@@ -39,8 +39,14 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       callbacks_{std::move(callbacks)},
       source_{make_pool_source(client, options_.graph, options_.workloads)},
       timer_{io},
-      trackers_{wire::CostTracker{options_.costs.prefill}, wire::CostTracker{options_.costs.decode}},
-      trouble_{client.server() + " has not responded yet"} {}
+      pods_{client, options_.graph.name_space, options_.unschedulable_grace, callbacks_.on_remark},
+      trouble_{client.server() + " has not responded yet"} {
+    for (const NamedPool& pool : options_.named_pools) parts_.push_back({pool});
+    for (const Role role : all_roles) {
+        if (options_.named_pools.empty() && options_.pools.needed[role])
+            parts_.push_back({{role, "", "", options_.costs[role]}});
+    }
+}
 
 void KubeFleet::start() { look(); }
 
@@ -95,49 +101,102 @@ void KubeFleet::take(wire::WorkerGraph graph, Clock::time_point read_started) {
             pool.replicas = asked->second.replicas.count();
         }
     }
+    check_pods();
     tell();
     if (callbacks_.on_graph) callbacks_.on_graph(*last_);
 }
 
-// A role whose pool cannot be told keeps its last counts.
-void KubeFleet::tell() {
-    for (const Role role : all_roles) {
-        if (!options_.pools.needed[role]) continue;
-        const std::string& fallback = options_.pools.fallback_name[role];
-        const auto pool = wire::pool_of(*last_, role, fallback);
-        if (!pool) {
-            trouble_ = wire::text_of(pool.error());
-            continue;
-        }
-        const wire::RoleCounts counts = wire::counts_of(*last_, role, fallback);
-        // A planner that waits for a ready graph also waits for surplus pods to go.
-        const bool rolling = options_.grow_when_not_ready ? wire::is_rolling(*last_, **pool) : counts.rolling;
-        costs_[role] = trackers_[role].update(*last_, **pool);
-        const auto ready = (*pool)->serving_known ? std::optional{counts.ready} : std::nullopt;
-        callbacks_.on_inventory(
-            {role, ready, counts.expected, rolling, costs_[role].gpus, costs_[role].watts});
+void KubeFleet::check_pods() {
+    for (Part& part : parts_) {
+        const wire::GraphPool* pool = part.name.empty() ? nullptr : wire::find_by_key(*last_, part.key);
+        if (pool != nullptr) pods_.check(*last_, *pool, [this, &part] { tell_of(part); });
     }
+}
+
+void KubeFleet::tell() {
+    for (Part& part : parts_) tell_of(part);
+}
+
+void KubeFleet::tell_of(Part& part) {
+    const std::string& fallback = options_.pools.fallback_name[part.role];
+    const bool named = !part.name.empty();
+    const auto found =
+        named ? wire::find_by_key(*last_, part.key) : wire::pool_of(*last_, part.role, fallback);
+    if (!found) {  // a role whose pool cannot be told keeps its last counts
+        trouble_ = wire::text_of(found.error());
+        return;
+    }
+    const wire::GraphPool* pool = *found;
+    if (pool == nullptr && !part.gone) {
+        callbacks_.on_remark("the pool '" + part.name + "' counts as out of stock, because its " +
+                             (options_.workloads.any() ? "workload" : "component") +
+                             " is gone; create it again, or remove the pool");
+    }
+    part.gone = pool == nullptr;
+    InventoryRead read{part.role, Replicas{0}, part.expected, false};
+    read.pool = part.name;
+    read.unschedulable = part.expected;
+    if (pool != nullptr) {
+        part.cost = part.tracker.update(*last_, *pool);
+        read.expected = part.expected = Replicas{pool->replicas};
+        read.ready = pool->serving_known ? std::optional{Replicas{pool->serving}} : std::nullopt;
+        // A planner that waits for a ready graph also waits for surplus pods to go.
+        read.rolling = named || options_.grow_when_not_ready
+                           ? wire::is_rolling(*last_, *pool)
+                           : wire::counts_of(*last_, part.role, fallback).rolling;
+        read.unschedulable = pods_.unschedulable(*pool);
+    }
+    read.gpus = part.cost.gpus;
+    read.watts = part.cost.watts;
+    callbacks_.on_inventory(read);
 }
 
 bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {
-    if (wire::is_ready(graph)) return true;
+    if (!options_.named_pools.empty() || wire::is_ready(graph)) return true;
     if (!options_.grow_when_not_ready && !options_.shrink_when_not_ready) return false;
-    return std::all_of(all_roles.begin(), all_roles.end(), [&](Role role) {
-        const wire::GraphPool* pool = wire::find_pool(graph, role, options_.pools.fallback_name[role]);
+    return std::ranges::all_of(targets, [&](const port::FleetTarget& target) {
+        const wire::GraphPool* pool =
+            wire::find_pool(graph, target.role, options_.pools.fallback_name[target.role]);
         const Replicas desired{pool != nullptr ? pool->replicas : 0};
-        if (targets[role].value_or(desired) == desired) return true;
-        return targets[role] > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
+        if (target.replicas.value_or(desired) == desired) return true;
+        return target.replicas > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
     });
 }
 
-// The roles share the budgets, so a higher cost of either one invalidates a scale-up.
-std::optional<Role> KubeFleet::costlier_role() const {
-    for (const Role role : all_roles) {
-        const port::ReplicaCost& assumed = work_->order.costs[role];
-        if (assumed.gpus && costs_[role].gpus > assumed.gpus) return role;
-        if (assumed.watts && costs_[role].watts > assumed.watts) return role;
+KubeFleet::Part* KubeFleet::part_of(const port::FleetTarget& target) {
+    const auto found = std::ranges::find_if(
+        parts_, [&](const Part& part) { return part.role == target.role && part.name == target.pool; });
+    return found == parts_.end() ? nullptr : &*found;
+}
+
+// The roles and pools share the budgets, so a higher cost of any one invalidates a scale-up.
+const port::FleetTarget* KubeFleet::costlier_target() {
+    for (const port::FleetTarget& target : work_->order.targets) {
+        const Part* part = part_of(target);
+        if (part == nullptr) continue;
+        if (target.cost.gpus && part->cost.gpus > target.cost.gpus) return &target;
+        if (target.cost.watts && part->cost.watts > target.cost.watts) return &target;
     }
-    return std::nullopt;
+    return nullptr;
+}
+
+// A pool that is gone takes its count without a write.
+std::vector<wire::GraphTarget> KubeFleet::targets_in(const wire::WorkerGraph& graph) {
+    std::vector<wire::GraphTarget> targets;
+    for (const port::FleetTarget& target : work_->order.targets) {
+        if (!target.replicas) continue;
+        Part* named = target.pool.empty() ? nullptr : part_of(target);
+        DYNAPLAN_ASSERT(target.pool.empty() || named != nullptr);
+        const wire::GraphPool* pool = named != nullptr ? wire::find_by_key(graph, named->key) : nullptr;
+        if (named == nullptr || pool != nullptr) {
+            targets.push_back(
+                {target.role, *target.replicas, options_.pools.fallback_name[target.role], pool});
+        } else if (std::exchange(named->expected, *target.replicas) != *target.replicas) {
+            work_->report +=
+                (work_->report.empty() ? "" : ", ") + ("nothing in the missing pool '" + named->name + "'");
+        }
+    }
+    return targets;
 }
 
 std::optional<port::FleetRefusal> KubeFleet::refusal(const port::FleetTargets& targets) const {
@@ -163,18 +222,16 @@ void KubeFleet::plan() {
 
 void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     using Kind = FleetOutcome::Kind;
-    if (graph.pools.empty())
+    if (graph.pools.empty()) {
         return finish(Kind::failed,
-                      "nothing to scale: the graph has neither spec.services nor spec.components");
+                      options_.workloads.any()
+                          ? "nothing to scale: all workloads are gone"
+                          : "nothing to scale: the graph has neither spec.services nor spec.components");
+    }
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(subject(), graph));
-    std::vector<wire::GraphTarget> targets;
-    for (const Role role : all_roles) {
-        if (const auto& wanted = work_->order.targets[role])
-            targets.push_back({role, *wanted, options_.pools.fallback_name[role]});
-    }
-    auto changes = wire::changes_for(graph, targets);
+    auto changes = wire::changes_for(graph, targets_in(graph));
     if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
     work_->scaling.emplace(source_->address(), std::move(*changes));
     if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
@@ -187,14 +244,16 @@ void KubeFleet::send() {
     const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     const auto remove =
         next.to < next.from ? work_->order.remove_workers[next.role] : std::vector<std::string>{};
-    source_->prepare_scaling(next.role, remove, [this] { write(); });
+    source_->prepare_scaling(next.pool, remove, [this] { write(); });
 }
 
 void KubeFleet::write() {
     if (!work_->order.may_write()) return fail("this planner is no longer the leader");
     const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
-    if (const auto role = costlier_role(); role && next.to > next.from) {
-        return fail(next.pool + " was not scaled up: a " + std::string{to_string(*role)} +
+    if (const auto* costlier = costlier_target(); costlier != nullptr && next.to > next.from) {
+        const std::string kind =
+            costlier->pool.empty() ? std::string{to_string(costlier->role)} : "'" + costlier->pool + "'";
+        return fail(next.pool + " was not scaled up: a " + kind +
                     " replica now takes more GPUs or watts than the decision assumed");
     }
     client_.call(work_->scaling->call(),

@@ -6,6 +6,8 @@
 // of a scaling adapter on by and by; after `lag_max` the graph's own word holds again. A change of replicas
 // that somebody else made is told as the wanted count, like our own.
 //
+// With named pools, each is told and scaled on its own, whether or not any of them is ready.
+//
 // Where the API server is away or refuses, the last known counts stay, and trouble() says why. One decision
 // is carried out at a time. The loop's thread; client and sink must outlive it.
 #pragma once
@@ -23,6 +25,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "connector/kube/kube_graph.hpp"
+#include "connector/kube/pod_checks.hpp"
 #include "core/event.hpp"
 #include "net/kube/kube_client.hpp"
 #include "port/fleet.hpp"
@@ -32,6 +35,14 @@
 #include "wire/kube/graph_state.hpp"
 
 namespace dynaplan::connector {
+
+// An entry of the setting `pools`.
+struct NamedPool {
+    Role role{};
+    std::string name{};
+    std::string key{};  // for wire::find_by_key()
+    wire::CostRules costs{};
+};
 
 struct KubeFleetOptions {
     wire::GraphAddress graph;  // no version: the newest that the server has
@@ -43,6 +54,8 @@ struct KubeFleetOptions {
     std::chrono::milliseconds poll_every{5'000};
     std::chrono::milliseconds lag_max{60'000};
     WorkloadOptions workloads{};
+    std::vector<NamedPool> named_pools{};  // they replace `pools` and `costs`
+    Seconds unschedulable_grace{0.0};
 };
 
 class KubeFleet final : public port::Fleet {
@@ -81,6 +94,13 @@ private:
         Replicas replicas{0};
         Clock::time_point at;
     };
+    // A named pool, or the only pool of a role.
+    struct Part : NamedPool {
+        wire::CostTracker tracker{costs};
+        wire::PoolCost cost{};
+        Replicas expected{0};  // while its workload or component is gone, the count that was last ordered
+        bool gone = false;
+    };
     struct Work {
         port::FleetOrder order;
         std::function<void(const port::FleetOutcome&)> done;
@@ -92,7 +112,11 @@ private:
     void look();
     void look_after(std::chrono::milliseconds delay);
     void take(wire::WorkerGraph graph, Clock::time_point read_started);
+    void check_pods();
     void tell();
+    void tell_of(Part&);
+    [[nodiscard]] std::vector<wire::GraphTarget> targets_in(const wire::WorkerGraph&);
+    [[nodiscard]] Part* part_of(const port::FleetTarget&);
     void plan();
     void plan_on(const wire::WorkerGraph&);
     void send();
@@ -105,7 +129,7 @@ private:
         return options_.workloads.any() ? "the workload" : "the graph";
     }
     [[nodiscard]] bool passes(const port::FleetTargets&, const wire::WorkerGraph&) const;
-    [[nodiscard]] std::optional<Role> costlier_role() const;
+    [[nodiscard]] const port::FleetTarget* costlier_target();
 
     net::KubeClient& client_;
     KubeFleetOptions options_;
@@ -114,8 +138,8 @@ private:
     boost::asio::steady_timer timer_;
     std::optional<wire::WorkerGraph> last_;  // with the replicas that were asked for where it lags behind
     std::map<std::string, Requested, std::less<>> requested_;  // by pool
-    PerRole<wire::CostTracker> trackers_;
-    PerRole<wire::PoolCost> costs_;
+    std::vector<Part> parts_;
+    PodChecks pods_;
     std::shared_ptr<Work> work_;
     std::string trouble_;
     std::map<std::string, std::uint64_t, std::less<>> outcomes_;

@@ -155,10 +155,10 @@ void KubeGraphs::read(const std::set<GraphId>& graphs, const std::optional<std::
 
 void KubeGraphs::apply(const GraphId& graph, const std::vector<PoolTarget>& targets,
                        std::function<void(GraphApplied)> done) {
-    port::FleetTargets counts;
+    port::FleetTargets counts{{Role::prefill}, {Role::decode}};
     PerRole<std::string> names;
     for (const PoolTarget& target : targets) {
-        counts[target.role] = target.desired;
+        std::ranges::find(counts, target.role, &port::FleetTarget::role)->replicas = target.desired;
         names[target.role] = target.component_name.value_or("");
     }
     KubeFleet& one = fleet(graph);

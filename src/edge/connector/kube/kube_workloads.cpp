@@ -23,12 +23,10 @@ wire::KubeCall read_request(std::string path, std::string verb = "get",
 
 KubeWorkloads::KubeWorkloads(net::KubeClient& client, wire::GraphAddress address, WorkloadOptions options)
     : client_{client}, address_{std::move(address)}, options_{std::move(options)} {
-    for (const Role role : all_roles) {
-        const auto& name = options_.names[role];
-        if (!name) continue;
-        const std::size_t slash = name->find('/');
+    for (const auto& [role, name, pool] : options_.names) {
+        const std::size_t slash = name.find('/');
         targets_.push_back(
-            {role, name->substr(0, slash), {{}, address_.name_space, name->substr(slash + 1)}});
+            {role, pool, name.substr(0, slash), {{}, address_.name_space, name.substr(slash + 1)}});
     }
 }
 
@@ -43,7 +41,7 @@ void KubeWorkloads::read(Read done) { read_next(std::make_shared<Progress>(Progr
 
 void KubeWorkloads::read_next(const ProgressPtr& progress) {
     wire::WorkerGraph& graph = progress->graph;
-    if (graph.pools.size() == targets_.size()) {
+    if (progress->next == targets_.size()) {
         graph.name = address_.name;
         graph.ready_condition = wire::unstable_pools(graph).empty();
         check_autoscalers();
@@ -84,15 +82,10 @@ void KubeWorkloads::discover(const ProgressPtr& progress, std::size_t path) {
 void KubeWorkloads::read_workload(const ProgressPtr& progress) {
     const wire::WorkloadAddress& at = next_target(progress).address;
     send(read_request(at.path(), "get", at.resource.plural), [this, progress, at](const Response& object) {
-        if (!object && object.error().status == net::http_status::not_found) {
-            return fail(progress, {net::http_status::not_found,
-                                   at.display_name() + " not found in namespace '" + at.name_space +
-                                       "'; check the name and kubernetes.namespace"});
-        }
-        if (!object) return fail(progress, object.error());
+        if (!object) return skip_or_fail(progress, object.error());
         send(read_request(at.path() + "/scale", "get", at.resource.plural + "/scale"),
              [this, progress, body = *object](const Response& scale) {
-                 if (!scale) return fail(progress, scale.error());
+                 if (!scale) return skip_or_fail(progress, scale.error());
                  add_pool(progress, body, *scale);
              });
     });
@@ -104,23 +97,45 @@ void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& obj
     auto workload = wire::parse_workload(target.address, object, scale);
     if (!workload) return fail(progress, {0, workload.error().message});
     wire::WorkerGraph& graph = progress->graph;
-    if (!graph.pools.empty() && graph.pools.front().name == workload->pool.name) {
-        return fail(progress,
-                    {net::http_status::unprocessable,
-                     workload->pool.name + " cannot serve both roles; name two workloads, or set mode: agg"});
+    const auto same = std::ranges::find(graph.pools, workload->pool.name, &wire::GraphPool::name);
+    if (same != graph.pools.end()) {
+        const std::string why =
+            target.pool.empty()
+                ? " cannot serve both roles; name two workloads, or set mode: agg"
+                : " also runs the pool '" + same->alias + "'; give each pool its own workload";
+        return fail(progress, {net::http_status::unprocessable, same->name + why});
     }
-    target.pod_selector = workload->pod_selector;
+    target.seen = true;
+    target.pod_selector = workload->pool.pod_selector;
+    workload->pool.alias = target.pool;
     workload->pool.role = to_string(target.role);
     graph.pools.push_back(std::move(workload->pool));
     if (!workload->status_current) {  // the graph's status lags if that of any workload does
         graph.generation = 1;
         graph.observed_generation = 0;
     }
+    ++progress->next;
+    read_next(progress);
+}
+
+// A pool whose workload is deleted while the planner runs is left out, so that the others can stand in.
+void KubeWorkloads::skip_or_fail(const ProgressPtr& progress, const net::KubeFailure& why) {
+    const Target& target = next_target(progress);
+    if (why.status != net::http_status::not_found) return fail(progress, why);
+    if (target.pool.empty() || !target.seen) {
+        return fail(progress,
+                    {why.status, target.address.display_name() + " not found in namespace '" +
+                                     address_.name_space + "'; check the name and kubernetes.namespace"});
+    }
+    ++progress->next;
     read_next(progress);
 }
 
 void KubeWorkloads::fail(const ProgressPtr& progress, net::KubeFailure why) {
-    why.message = std::string{to_string(next_target(progress).role)} + "_workload: " + why.message;
+    const Target& target = next_target(progress);
+    const std::string setting = target.pool.empty() ? std::string{to_string(target.role)} + "_workload"
+                                                    : "pools." + target.pool + ".workload";
+    why.message = setting + ": " + why.message;
     progress->done(tl::unexpected{std::move(why)});
 }
 
@@ -143,19 +158,32 @@ void KubeWorkloads::check_autoscalers() {
     });
 }
 
-void KubeWorkloads::prepare_scaling(Role role, const std::vector<std::string>& remove,
+// A Deployment's pods begin with its name. One name can begin with another, so the longest decides.
+bool KubeWorkloads::runs_in_other_pool(const Target& target, const std::string& pod) const {
+    const auto match = [&pod](const Target& one) {
+        return pod.starts_with(one.address.name + '-') ? one.address.name.size() : 0;
+    };
+    return std::ranges::any_of(targets_, [&](const Target& other) {
+        return other.role == target.role && match(other) > match(target);
+    });
+}
+
+void KubeWorkloads::prepare_scaling(const std::string& pool, const std::vector<std::string>& remove,
                                     const std::function<void()>& done) {
     if (!options_.pod_deletion_cost) return done();
-    const Target& target = targets_.front().role == role ? targets_.front() : targets_.back();
+    const Target& target =
+        *std::ranges::find(targets_, pool, [](const Target& one) { return one.address.display_name(); });
     const std::string path = "/api/v1/namespaces/" + wire::path_segment(address_.name_space) +
                              "/pods?labelSelector=" + net::percent_encoded(target.pod_selector);
-    send(read_request(path, "list", "pods"), [this, at = target.address, remove, done](const Response& pods) {
+    send(read_request(path, "list", "pods"), [this, &target, remove, done](const Response& pods) {
+        const wire::WorkloadAddress& at = target.address;
         if (!pods) {
             options_.on_warning("pod_deletion_cost: " + pods.error().message);
             return done();
         }
         wire::DeletionCostPlan plan = wire::plan_deletion_costs(at, *pods, remove);
         for (const std::string& worker : plan.skipped) {
+            if (runs_in_other_pool(target, worker)) continue;
             options_.on_warning("pod_deletion_cost: skipped worker '" + worker + "', which is not a pod of " +
                                 at.display_name() + " or has a deletion cost that Dynaplan did not set");
         }

@@ -1,4 +1,4 @@
-// Presents one workload per role as a graph. Resolves each kind once, through API discovery.
+// Presents one workload per role or pool as a graph. Resolves each kind once, through API discovery.
 #pragma once
 
 #include <cstddef>
@@ -20,21 +20,24 @@ public:
     void read(Read done) override;
     [[nodiscard]] const wire::GraphAddress& address() const override { return address_; }
     // Sets pod deletion costs. They are only a preference, so a failure is a warning.
-    void prepare_scaling(Role, const std::vector<std::string>& remove,
+    void prepare_scaling(const std::string& pool, const std::vector<std::string>& remove,
                          const std::function<void()>& done) override;
 
 private:
     using Response = net::KubeResult<std::string>;
     struct Target {
         Role role{};
+        std::string pool;
         std::string type;
         wire::WorkloadAddress address;  // its resource is not scalable until it is resolved
         std::string pod_selector{};
         std::vector<std::string> autoscalers{};
+        bool seen = false;
     };
-    // One read in progress. The next target is the first that has no pool yet.
+    // One read in progress.
     struct Progress {
         Read done;
+        std::size_t next = 0;
         wire::WorkerGraph graph{};
         std::vector<std::string> discovery_paths{};
         std::optional<net::KubeFailure> discovery_failure{};
@@ -42,13 +45,15 @@ private:
     using ProgressPtr = std::shared_ptr<Progress>;
 
     void send(wire::KubeCall, std::function<void(const Response&)> done);
-    Target& next_target(const ProgressPtr& progress) { return targets_[progress->graph.pools.size()]; }
+    Target& next_target(const ProgressPtr& progress) { return targets_[progress->next]; }
     void read_next(const ProgressPtr&);
     void discover(const ProgressPtr&, std::size_t path);
     void read_workload(const ProgressPtr&);
     void add_pool(const ProgressPtr&, const std::string& object, const std::string& scale);
     void fail(const ProgressPtr&, net::KubeFailure);
+    void skip_or_fail(const ProgressPtr&, const net::KubeFailure&);
     void check_autoscalers();
+    [[nodiscard]] bool runs_in_other_pool(const Target&, const std::string& pod) const;
     void patch_pods(std::vector<wire::KubeCall>, const std::function<void()>& done);
 
     net::KubeClient& client_;

@@ -1,4 +1,4 @@
-// The Kubernetes objects behind a fleet: one DynamoGraphDeployment, or one workload per role.
+// The Kubernetes objects behind a fleet: one DynamoGraphDeployment, or one workload per role or pool.
 // Runs on the loop's thread. The client must outlive it. No callback comes after destruction.
 #pragma once
 
@@ -24,19 +24,26 @@ public:
 
     virtual void read(Read done) = 0;
     [[nodiscard]] virtual const wire::GraphAddress& address() const = 0;
-    // Called after a read and before a role's replica count is written, with the workers to remove.
-    virtual void prepare_scaling(Role, const std::vector<std::string>&, const std::function<void()>& done) {
+    // Called after a read and before a pool's replica count is written, with its role's workers to remove.
+    virtual void prepare_scaling(const std::string& /*pool*/, const std::vector<std::string>&,
+                                 const std::function<void()>& done) {
         done();
     }
 };
 
+struct WorkloadName {
+    Role role{};
+    std::string name;    // KIND/NAME
+    std::string pool{};  // empty: it is the role's only workload
+};
+
 struct WorkloadOptions {
-    PerRole<std::optional<std::string>> names{};  // KIND/NAME
+    std::vector<WorkloadName> names{};
     bool pod_deletion_cost = false;
     std::function<bool()> checks_autoscalers = [] { return false; };
     std::function<void(const std::string&)> on_warning = [](const std::string&) {};
 
-    [[nodiscard]] bool any() const { return names.prefill || names.decode; }
+    [[nodiscard]] bool any() const { return !names.empty(); }
 };
 
 // The workloads in the address's namespace if any are named, otherwise the graph.

@@ -197,6 +197,12 @@ const GraphPool* find_pool(const WorkerGraph& graph, Role role, std::string_view
     return found.size() == 1 ? found.front() : nullptr;
 }
 
+const GraphPool* find_by_key(const WorkerGraph& graph, std::string_view key) {
+    const auto found = std::ranges::find_if(
+        graph.pools, [key](const GraphPool& pool) { return (pool.scale ? pool.alias : pool.name) == key; });
+    return found == graph.pools.end() ? nullptr : &*found;
+}
+
 std::optional<std::string> worker_namespace(const WorkerGraph& graph, std::string_view base) {
     const auto worker = std::find_if(graph.pools.begin(), graph.pools.end(), [](const GraphPool& pool) {
         return is_worker_class(pool) && pool.has_status;

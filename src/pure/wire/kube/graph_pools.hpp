@@ -57,6 +57,8 @@ struct GraphPool {
     bool serving_known = true;
     bool has_old_replicas = false;
     ArgumentLimits limits{};
+    std::string pod_selector{};
+    std::string alias{};  // the name of its entry in the setting `pools`
 };
 
 struct WorkerGraph {
@@ -81,6 +83,9 @@ using PoolsFound = std::vector<const GraphPool*>;
 PoolsFound find_pools(const WorkerGraph& graph, Role role, std::string_view fallback_name);
 // The one that is found; null when there is none, or more than one.
 const GraphPool* find_pool(const WorkerGraph& graph, Role role, std::string_view fallback_name);
+
+// The component of this name, or the workload with this alias. Null when there is none.
+const GraphPool* find_by_key(const WorkerGraph& graph, std::string_view key);
 
 // Whether the pool runs engines, as opposed to a frontend or a planner.
 bool is_worker_class(const GraphPool&);

@@ -14,11 +14,12 @@ GraphResult<std::vector<PoolChange>> changes_for(const WorkerGraph& graph,
     for (const GraphTarget& target : targets) {
         if (named[target.role] || target.replicas < Replicas{0})
             return tl::unexpected{GraphProblem{GraphFault::target_invalid, target.role, {}, {}}};
-        named[target.role] = true;
+        named[target.role] = target.pool == nullptr;
     }
     std::vector<PoolChange> changes;
     for (const GraphTarget& target : targets) {
-        const auto pool = pool_of(graph, target.role, target.fallback_name);
+        const auto pool =
+            target.pool != nullptr ? target.pool : pool_of(graph, target.role, target.fallback_name);
         if (!pool) return tl::unexpected{pool.error()};
         const GraphPool& found = **pool;
         if (found.replicas == target.replicas.count()) continue;

@@ -21,7 +21,8 @@ namespace dynaplan::wire {
 struct GraphTarget {
     Role role{};
     Replicas replicas{0};
-    std::string fallback_name{};  // of the pool, where the graph does not say what it is for
+    std::string fallback_name{};      // of the pool, where the graph does not say what it is for
+    const GraphPool* pool = nullptr;  // in the graph; null: the role's only pool
 };
 
 struct PoolChange {

@@ -152,7 +152,7 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
     read_workload_status(address.resource, value_at(whole, {"status"}), pool);
     const auto observed = count_at(whole, {"status", "observedGeneration"});
     workload.status_current = !observed || observed >= count_at(whole, {"metadata", "generation"});
-    workload.pod_selector = text_at(counts, {"status", "selector"}).value_or("");
+    pool.pod_selector = text_at(counts, {"status", "selector"}).value_or("");
     return workload;
 }
 

@@ -37,7 +37,6 @@ struct WorkloadAddress {
 struct Workload {
     GraphPool pool;
     bool status_current = true;  // the controller has seen the newest spec
-    std::string pod_selector;
 };
 
 // The desired count comes from the Scale object, because a custom resource can keep it at any path.

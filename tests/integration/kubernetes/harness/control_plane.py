@@ -59,6 +59,10 @@ class ControlPlane(contextlib.ExitStack):
         self.spawn("kube-controller-manager", "--kubeconfig=admin.conf", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=200",
                    "--kube-api-burst=400", "--controllers=deployment,replicaset,statefulset,endpointslice")
 
+    def start_scheduler(self) -> None:
+        if "kube-scheduler" not in self.processes:
+            self.spawn("kube-scheduler", "--kubeconfig=admin.conf", "--secure-port=0", "--leader-elect=false")
+
     @contextlib.contextmanager
     def outage(self):
         """Kills the API server and restarts it at the end of the block. The controllers restart too, to skip their backoff."""

@@ -17,6 +17,7 @@ class Kubelet:
         self.registered: set[str] = set()
         self.hosts = itertools.cycle(range(1, 255))
         self.paused = False
+        self.waits_for_scheduler = False
         self.on_start = lambda pod, address: None
         self.on_reconcile = lambda pods: None
 
@@ -37,6 +38,8 @@ class Kubelet:
             self.registered.remove(name)
             self.api.delete(WORKERS, name)
         for name, pod in pods.items():
+            if self.waits_for_scheduler and "nodeName" not in pod["spec"]:
+                continue
             group = (label(pod, POOL_LABEL), label(pod, HASH_LABEL))
             limit = self.limits.get(group[0])
             if name not in self.running and (limit is None or list(self.running.values()).count(group) < limit):

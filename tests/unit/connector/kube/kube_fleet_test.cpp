@@ -103,7 +103,8 @@ struct Rig {
     FleetOutcome apply(std::optional<std::int64_t> prefill, std::optional<std::int64_t> decode) {
         const auto count = [](auto n) { return n ? std::optional{Replicas{*n}} : std::nullopt; };
         std::optional<FleetOutcome> outcome;
-        order.targets = {count(prefill), count(decode)};
+        order.targets = {{Role::prefill, count(prefill), costs.prefill},
+                         {Role::decode, count(decode), costs.decode}};
         fleet->apply(order, [&](const FleetOutcome& o) { outcome = o; });
         REQUIRE(run_until(loop, [&] { return outcome.has_value(); }));
         return *outcome;
@@ -120,6 +121,7 @@ struct Rig {
     net::KubeClient client;
     PerRole<InventoryRead> inventory;
     port::FleetOrder order;
+    PerRole<port::ReplicaCost> costs;
     int told = 0;
     std::vector<std::string> remarks;
     std::optional<KubeFleet> fleet;
@@ -168,13 +170,15 @@ TEST_CASE("fleet: a graph that is not ready takes nothing; where that is allowed
         Rig rig{shrink};
         rig.cluster.ready = false;
         rig.cluster.running = {{"Dec", 1}};  // two never start
-        REQUIRE(run_until(rig.loop, [&] { return rig.fleet->refusal({{}, Replicas{4}}).has_value(); }));
-        const auto refusal = rig.fleet->refusal({{}, Replicas{4}});
+        REQUIRE(run_until(rig.loop, [&] {
+            return rig.fleet->refusal({{Role::decode, Replicas{4}}}).has_value();
+        }));
+        const auto refusal = rig.fleet->refusal({{Role::decode, Replicas{4}}});
         CHECK(refusal->not_ready);
         CHECK(refusal->text.find("Dec") != std::string::npos);
         CHECK(rig.apply({}, 4).kind == Kind::not_ready);
         CHECK(rig.host.count("PATCH") == 0);
-        CHECK(rig.fleet->refusal({{}, Replicas{1}}).has_value() != shrink);
+        CHECK(rig.fleet->refusal({{Role::decode, Replicas{1}}}).has_value() != shrink);
         CHECK(rig.apply({}, 1).kind == (shrink ? Kind::applied : Kind::not_ready));
     }
 }
@@ -218,7 +222,8 @@ TEST_CASE("fleet: growing and shrinking an unready graph are allowed separately"
         Rig rig{shrink, true};
         rig.cluster.ready = false;
         CHECK(rig.apply(5, 4).kind == Kind::applied);
-        CHECK_FALSE(rig.fleet->refusal({Replicas{5}, Replicas{6}}).has_value());
+        CHECK_FALSE(
+            rig.fleet->refusal({{Role::prefill, Replicas{5}}, {Role::decode, Replicas{6}}}).has_value());
         CHECK(rig.apply(4, 4).kind == (shrink ? Kind::applied : Kind::not_ready));
     }
 }
@@ -226,11 +231,11 @@ TEST_CASE("fleet: growing and shrinking an unready graph are allowed separately"
 TEST_CASE("fleet: when a replica costs more than the decision assumed, only the scale-down is written") {
     Rig rig;
     SUBCASE("GPUs") {
-        rig.order.costs.decode.gpus = Gpus{1};
+        rig.costs.decode.gpus = Gpus{1};
         rig.cluster.gpus = 2;
     }
     SUBCASE("watts, of the other role") {
-        rig.order.costs.prefill.watts = 300;
+        rig.costs.prefill.watts = 300;
         rig.cluster.watts = 600;
     }
     const FleetOutcome outcome = rig.apply(3, 5);

@@ -1,5 +1,6 @@
 # The DynamoGraphDeployment to scale, in config.kubernetes.namespace or else the release's namespace.
 # To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
+# For several workloads or components with different prices, list them in config.pools.
 graph: ""
 
 # Replace "dynaplan" in the names of objects, or the whole name.

@@ -65,11 +65,19 @@ annotations:
 {{- if and $kubernetes.graph (ne $kubernetes.graph .Values.graph) -}}
 {{- fail "set graph instead of config.kubernetes.graph" -}}
 {{- end -}}
+{{- range $config.pools -}}
+{{- if not (get . (empty $.Values.graph | ternary "workload" "component")) -}}
+{{- fail (printf "the pool %q needs a workload, or with graph a component" (toString .name)) -}}
+{{- end -}}
+{{- end -}}
 {{- if eq (empty .Values.graph) (empty (include "dynaplan.workloads" .)) -}}
-{{- fail "set either graph, or config.kubernetes.decode_workload or prefill_workload" -}}
+{{- fail "set either graph, or config.kubernetes.decode_workload or prefill_workload, or a workload for each of config.pools" -}}
 {{- end -}}
 {{- if not .Values.graph -}}
 {{- $_ := set $config "environment" ($config.environment | default "kubernetes") -}}
+{{- if $config.pools -}}
+{{- $_ := set $config "kubernetes" (set $kubernetes "lease_name" (include "dynaplan.lease" .)) -}}
+{{- end -}}
 {{- end -}}
 {{- $_ := set $config "metric_reporting_prometheus_port" .Values.metrics.port -}}
 {{- if and (gt (int .Values.replicas) 1) (ne (dig "decisions" "store" "" $config) "etcd") -}}

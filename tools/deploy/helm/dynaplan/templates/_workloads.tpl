@@ -1,7 +1,22 @@
 {{/* The workloads of the configuration, decode first, separated by spaces. Empty for a graph. */}}
 {{- define "dynaplan.workloads" -}}
 {{- $kubernetes := (.Values.config | default dict).kubernetes | default dict -}}
-{{- list $kubernetes.decode_workload $kubernetes.prefill_workload | compact | join " " -}}
+{{- $workloads := list $kubernetes.decode_workload $kubernetes.prefill_workload -}}
+{{- range (.Values.config | default dict).pools -}}
+{{- $workloads = append $workloads .workload -}}
+{{- end -}}
+{{- $workloads | compact | join " " -}}
+{{- end }}
+
+{{/* The Lease of workloads. With pools it is named after the release, so that it stays when the list changes. */}}
+{{- define "dynaplan.lease" -}}
+{{- $config := .Values.config -}}
+{{- $suffix := has $config.mode (list "prefill" "decode") | ternary (print "-" $config.mode) "" -}}
+{{- $name := print (include "dynaplan.workloads" . | splitList " " | first | base) "-dynaplan" $suffix -}}
+{{- if $config.pools -}}
+{{- $name = printf "%s.%s" (include "dynaplan.name" .) .Release.Namespace -}}
+{{- end -}}
+{{- ($config.kubernetes | default dict).lease_name | default $name -}}
 {{- end }}
 
 {{/* PLURAL.GROUP for a kind. A chart cannot use API discovery, so other kinds must have that form already. */}}
@@ -40,10 +55,9 @@ leaderworkersets.leaderworkerset.x-k8s.io
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-{{- $suffix := has $config.mode (list "prefill" "decode") | ternary (print "-" $config.mode) "" }}
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
-  resourceNames: [{{ $config.kubernetes.lease_name | default (print (first $workloads | base) "-dynaplan" $suffix) | quote }}]
+  resourceNames: [{{ include "dynaplan.lease" . | quote }}]
   verbs: [get, update]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -52,10 +66,11 @@ leaderworkersets.leaderworkerset.x-k8s.io
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [list]
-{{- if include "dynaplan.isTrue" $config.kubernetes.pod_deletion_cost }}
+{{- end }}
+{{- $annotates := and (not $advisory) (include "dynaplan.isTrue" ($config.kubernetes | default dict).pod_deletion_cost) }}
+{{- if or $annotates $config.pools }}
 - apiGroups: [""]
   resources: [pods]
-  verbs: [list, patch]
-{{- end }}
+  verbs: [list{{ if $annotates }}, patch{{ end }}]
 {{- end }}
 {{- end }}

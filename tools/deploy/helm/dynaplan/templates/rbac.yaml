@@ -26,6 +26,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
+  {{- else if (.Values.config | default dict).pools }}
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
   {{- end }}
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

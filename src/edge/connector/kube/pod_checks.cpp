@@ -1,0 +1,49 @@
+#include "connector/kube/pod_checks.hpp"
+
+#include <chrono>
+
+#include "net/http/http_status.hpp"
+#include "net/http/url.hpp"
+
+namespace dynaplan::connector {
+
+void PodChecks::check(const wire::WorkerGraph& graph, const wire::GraphPool& pool,
+                      std::function<void()> on_change) {
+    Pool& state = pools_[pool.name];
+    const std::string selector = wire::pod_selector_of(graph, pool);
+    if (pool.serving >= pool.replicas) state.pods = {};
+    if (pool.serving >= pool.replicas || selector.empty() || state.listing) return;
+    state.listing = true;
+    wire::KubeCall call;
+    // With resourceVersion=0, the API server answers from its cache.
+    call.path = "/api/v1/namespaces/" + wire::path_segment(name_space_) +
+                "/pods?resourceVersion=0&fieldSelector=status.phase%3DPending&labelSelector=" +
+                net::percent_encoded(selector);
+    call.verb = "list";
+    call.resource = "pods";
+    client_.call(std::move(call), [this, &state, pool, alive = std::weak_ptr{alive_},
+                                   on_change =
+                                       std::move(on_change)](const net::KubeResult<std::string>& list) {
+        if (alive.expired()) return;
+        state.listing = false;
+        const Replicas before = state.pods.unschedulable(pool);
+        if (list) {
+            const Seconds uptime = std::chrono::steady_clock::now().time_since_epoch();
+            state.pods.update(*list, TimePoint{} + uptime, grace_);
+        } else if (list.error().status == net::http_status::forbidden) {
+            state.pods = {};
+            if (!std::exchange(warned_, true))
+                warn_(
+                    "unschedulable pods cannot be seen, so a fallback waits for the pool's start-up time: " +
+                    list.error().message);
+        }
+        if (state.pods.unschedulable(pool) != before) on_change();
+    });
+}
+
+Replicas PodChecks::unschedulable(const wire::GraphPool& pool) const {
+    const auto found = pools_.find(pool.name);
+    return found == pools_.end() ? Replicas{0} : found->second.pods.unschedulable(pool);
+}
+
+}  // namespace dynaplan::connector
