@@ -49,14 +49,15 @@ MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}
 MAY_USE["app"] = set(MAY_USE) | {"app"}
 
 # The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
-_BELOW_CLI = {"config", "input", "adapters", "watch", "serve"}
+_ADAPTERS = {"adapters", "adapters/kube"}
+_BELOW_CLI = {"config", "input", "watch", "serve"} | _ADAPTERS
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "app": {
         "config": set(),
         "input": {"config"},
-        "adapters": {"config"},
-        "watch": {"config", "input", "adapters"},
-        "serve": {"config", "input", "adapters", "watch"},
+        **{name: {"config"} | _ADAPTERS for name in _ADAPTERS},
+        "watch": {"config", "input"} | _ADAPTERS,
+        "serve": {"config", "input", "watch"} | _ADAPTERS,
         "cli": _BELOW_CLI,
         **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
     },

@@ -9,7 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/engine_pools.hpp"
-#include "app/adapters/kube_service.hpp"
+#include "app/adapters/kube/kube_service.hpp"
 #include "app/adapters/router_workers.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"

@@ -8,7 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
-#include "app/adapters/kube_service.hpp"
+#include "app/adapters/kube/kube_service.hpp"
 #include "app/adapters/live_gateway.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"

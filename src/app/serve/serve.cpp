@@ -21,7 +21,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/thread_pool.hpp>
 
-#include "app/adapters/kube_start.hpp"
+#include "app/adapters/kube/kube_start.hpp"
 #include "app/input/runtime_trace.hpp"
 #include "app/serve/deployment_routes.hpp"
 #include "app/serve/live_http.hpp"

@@ -18,8 +18,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 
-#include "app/adapters/kube_start.hpp"
-#include "app/adapters/live_kubernetes.hpp"
+#include "app/adapters/kube/kube_start.hpp"
+#include "app/adapters/kube/live_kubernetes.hpp"
 #include "app/adapters/live_scale_requests.hpp"
 #include "app/adapters/live_sources.hpp"
 #include "app/adapters/live_store.hpp"

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "wire/base/json_at_path.hpp"
 #include "wire/kube/kube_api.hpp"
 
 namespace dynaplan::discovery {
@@ -72,8 +71,7 @@ KubeBackend::KubeBackend(boost::asio::io_context& io, net::KubeClient& client, K
 }
 
 void KubeBackend::put_pod(const net::KubeObject& pod) {
-    const auto component = wire::text_at(wire::json_of(pod.json), {"metadata", "labels", component_label});
-    const auto pool = options_.component_pools.find(component.value_or(""));
+    const auto pool = options_.component_pools.find(wire::label_of(pod.json, component_label));
     if (pool == options_.component_pools.end() || !pod_pools_.emplace(pod.name, pool->second).second) return;
     for (auto at = workers_.lower_bound(pod.name); at != workers_.end() && at->first.starts_with(pod.name);
          ++at) {

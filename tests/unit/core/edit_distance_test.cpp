@@ -1,4 +1,4 @@
-#include "core/edit_distance.hpp"
+#include "core/fields/edit_distance.hpp"
 
 #include <doctest/doctest.h>
 

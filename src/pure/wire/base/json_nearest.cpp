@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "core/edit_distance.hpp"
+#include "core/fields/edit_distance.hpp"
 
 namespace dynaplan::wire {
 

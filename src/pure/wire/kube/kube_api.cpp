@@ -1,6 +1,7 @@
 #include "wire/kube/kube_api.hpp"
 
 #include "core/text.hpp"
+#include "wire/base/json_at_path.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/base/percent.hpp"
 
@@ -64,6 +65,10 @@ KubeCall scale_graph(const GraphAddress& graph, std::string_view pool, std::opti
     w.member("value", replicas.count()).end_object();
     w.end_array();
     return call;
+}
+
+std::string label_of(std::string_view object_json, const char* key) {
+    return text_at(json_of(object_json), {"metadata", "labels", key}).value_or("");
 }
 
 }  // namespace dynaplan::wire

@@ -1,4 +1,4 @@
-#include "app/adapters/live_lease.hpp"
+#include "app/adapters/kube/live_lease.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,9 +14,9 @@
 #include <spdlog/spdlog.h>
 #include <boost/asio/steady_timer.hpp>
 
-#include "app/adapters/kube_access.hpp"
-#include "app/adapters/kube_pools.hpp"
-#include "app/adapters/kube_start.hpp"
+#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube/kube_pools.hpp"
+#include "app/adapters/kube/kube_start.hpp"
 #include "connector/kube/lease_election.hpp"
 #include "connector/kube/lease_history.hpp"
 #include "connector/kube/lease_rights.hpp"

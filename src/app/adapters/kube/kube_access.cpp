@@ -1,4 +1,4 @@
-#include "app/adapters/kube_access.hpp"
+#include "app/adapters/kube/kube_access.hpp"
 
 #include <chrono>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "app/adapters/kube_start.hpp"
+#include "app/adapters/kube/kube_start.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,8 +12,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
-#include "app/adapters/kube_access.hpp"
-#include "app/adapters/kube_pools.hpp"
+#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube/kube_pools.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/kube/pool_source.hpp"

@@ -1,4 +1,4 @@
-#include "app/adapters/live_kubernetes.hpp"
+#include "app/adapters/kube/live_kubernetes.hpp"
 
 #include <chrono>
 #include <optional>
@@ -6,8 +6,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "app/adapters/kube_access.hpp"
-#include "app/adapters/kube_pools.hpp"
+#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube/kube_pools.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/gated_store.hpp"
 #include "runtime/fleet_driver.hpp"

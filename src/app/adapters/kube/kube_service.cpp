@@ -1,9 +1,9 @@
-#include "app/adapters/kube_service.hpp"
+#include "app/adapters/kube/kube_service.hpp"
 
 #include <utility>
 
 #include "app/adapters/jitter.hpp"
-#include "app/adapters/kube_access.hpp"
+#include "app/adapters/kube/kube_access.hpp"
 #include "discovery/endpoint_slices.hpp"
 
 namespace dynaplan::app {

@@ -11,7 +11,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "app/adapters/kube_start.hpp"
+#include "app/adapters/kube/kube_start.hpp"
 #include "app/adapters/live_store.hpp"
 #include "app/config/config_load.hpp"
 #include "connector/kube/kube_fleet.hpp"
