@@ -12,7 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -114,6 +114,15 @@ MACHINE_PATH = re.compile(r"/(?:wor[k]|roo[t]|far[m])/")
 # lock files, which name it in each entry.
 REGISTRY = re.compile(r"https?://[^\s/\"'<>)]*(?:mirro[r]|registr[y]|artifactor[y]|nexu[s]|pyp[i])[^\s/\"'<>)]*")
 
+# What a reader of this repository cannot open: numbered cases and issues, and design documents that are not part of it.
+CITATION = re.compile(
+    r"\b(?:DESIG[N]|LAYOU[T])\b|(?i:\b(?:cases?|faults?|issues?) #?[A-Z]-?\d+\b(?!:)|\bissues? #?\d+)|"
+    r"(?:\(|// |# |\")[ACQXY]\d\d(?:[):,]| to |-[A-Z]| \()|(?<!API )(?<![\w-])[Ss]pecificatio[n]\b")
+EXEMPT_LIST = "tests/lint/exempt_files.txt"
+# Recorded data, licenses, and the scenarios that are as old as the exempt source files.
+MAY_CITE = ("tests/vectors/", "tests/fuzz/corpus/", "subprojects/", "THIRD_PARTY_NOTICES.txt", "tests/scenario/cases/",
+            "tests/scenario/policy/budget_clamp_reference.jsonl")
+
 LINES_MAX = 500
 LINES_NOTED = 400
 FOLDER_FILES_MAX = 40
@@ -206,6 +215,25 @@ def read(root: pathlib.Path, path: str) -> SourceFile | None:
     if len(data) > 4_000_000 or b"\0" in data[:8192]:
         return None
     return SourceFile(path, data.decode("utf-8", errors="replace"))
+
+
+def read_exempt(text: str) -> set[str]:
+    rows = (line.split(":") for line in text.splitlines() if line and not line.startswith("#"))
+    return {f"{folder}/{name}" for folder, names in rows for name in names.split()}
+
+
+def select_new(present: set[str], exempt: set[str]) -> set[str]:
+    """An exempt file that is missing has moved to the nearest unlisted file of the same name. A tie exempts neither."""
+    by_name = defaultdict(list)
+    for path in present - exempt:
+        by_name[os.path.basename(path)].append(path)
+    moved = set()
+    for missing in exempt - present:
+        shared = {path: len(os.path.commonpath([path, missing])) for path in by_name[os.path.basename(missing)]}
+        nearest = [path for path, length in shared.items() if length == max(shared.values())]
+        if len(nearest) == 1:
+            moved.update(nearest)
+    return present - exempt - moved
 
 
 def includes(file: SourceFile) -> Iterator[tuple[int, str]]:
@@ -347,6 +375,16 @@ def words(tree: Tree) -> Iterator[Finding]:
                 yield Finding(file.path, number, "words", f"names a package registry or mirror: {match[0]}")
 
 
+def citations(tree: Tree) -> Iterator[Finding]:
+    exempt = read_exempt(tree.by_path[EXEMPT_LIST].text) if EXEMPT_LIST in tree.by_path else set()
+    for path in select_new(set(tree.by_path), exempt):
+        if path.startswith(MAY_CITE):
+            continue
+        for number, line in enumerate(tree.by_path[path].lines, 1):
+            if match := CITATION.search(line):
+                yield Finding(path, number, "citations", f"'{match[0]}' is not in this repository: state the rule, or name a file")
+
+
 def steady_flags(tree: Tree) -> Iterator[Finding]:
     for file in tree.files:
         if file.parts[-1] in ("meson.build", "meson_options.txt"):
@@ -396,7 +434,7 @@ def set_up(tree: Tree) -> Iterator[Finding]:
 
 
 RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length, folder_size,
-         words, steady_flags, documents, set_up)
+         words, citations, steady_flags, documents, set_up)
 
 
 def findings(tree: Tree) -> list[Finding]:

@@ -4,7 +4,6 @@
 The same pass of clang-tidy applies a few checks to all of src/pure."""
 
 import argparse
-import collections
 import concurrent.futures
 import os
 import pathlib
@@ -45,25 +44,6 @@ def language(path: pathlib.Path) -> str | None:
     if re.match(rb"#!.*\bpython", first_line):
         return "python"
     return "shell" if re.match(rb"#!.*\b(ba|da)?sh\b", first_line) else None
-
-
-def read_exempt(text: str) -> set[str]:
-    rows = (line.split(":") for line in text.splitlines() if line and not line.startswith("#"))
-    return {f"{folder}/{name}" for folder, names in rows for name in names.split()}
-
-
-def select_new(present: set[str], exempt: set[str]) -> set[str]:
-    """An exempt file that is missing has moved to the nearest unlisted file of the same name. A tie exempts neither."""
-    by_name = collections.defaultdict(list)
-    for path in present - exempt:
-        by_name[os.path.basename(path)].append(path)
-    moved = set()
-    for missing in exempt - present:
-        shared = {path: len(os.path.commonpath([path, missing])) for path in by_name[os.path.basename(missing)]}
-        nearest = [path for path, length in shared.items() if length == max(shared.values())]
-        if len(nearest) == 1:
-            moved.update(nearest)
-    return present - exempt - moved
 
 
 @dataclass
@@ -153,7 +133,8 @@ def main() -> int:
         if not file.exists() or not file.resolve().is_relative_to(root):
             parser.error(f"{file} is not in {root}")
     present = {path for path in tidy.repository_files(root) if (root / path).exists()}
-    linters = Linters(root, options.build.resolve(), select_new(present, read_exempt((HERE / "exempt_files.txt").read_text())))
+    new = tidy.select_new(present, tidy.read_exempt((ROOT / tidy.EXEMPT_LIST).read_text()))
+    linters = Linters(root, options.build.resolve(), new)
     if options.files:
         present = {path for path in present if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
     os.nice(10)  # Tests that run beside this one wait for servers, and should get the processor first.

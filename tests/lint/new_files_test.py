@@ -10,6 +10,7 @@ import unittest
 import case_runner
 import clang_checks
 import new_files
+import tidy  # on the path that new_files sets
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 INTEGER_DIVISION = "inline double half(int n) { return 1.0 * (n / 2); }\n"
@@ -17,17 +18,17 @@ INTEGER_DIVISION = "inline double half(int n) { return 1.0 * (n / 2); }\n"
 
 class Selection(unittest.TestCase):
     def test_a_moved_file_stays_exempt(self):
-        self.assertEqual(new_files.select_new({"b/x.py", "b/y.py"}, {"a/x.py"}), {"b/y.py"})
+        self.assertEqual(tidy.select_new({"b/x.py", "b/y.py"}, {"a/x.py"}), {"b/y.py"})
 
     def test_a_new_file_with_an_exempt_name_is_checked(self):
-        self.assertEqual(new_files.select_new({"a/x.py", "a/b/x.py"}, {"a/x.py"}), {"a/b/x.py"})
+        self.assertEqual(tidy.select_new({"a/x.py", "a/b/x.py"}, {"a/x.py"}), {"a/b/x.py"})
 
     def test_a_move_exempts_only_the_nearest_file(self):
-        self.assertEqual(new_files.select_new({"a/b/x.py", "c/x.py"}, {"a/x.py"}), {"c/x.py"})
+        self.assertEqual(tidy.select_new({"a/b/x.py", "c/x.py"}, {"a/x.py"}), {"c/x.py"})
 
     def test_an_ambiguous_move_exempts_no_file(self):
         both = {"a/b/x.py", "a/c/x.py"}
-        self.assertEqual(new_files.select_new(both, {"a/x.py"}), both)
+        self.assertEqual(tidy.select_new(both, {"a/x.py"}), both)
 
 
 class PlantedFaults(unittest.TestCase):

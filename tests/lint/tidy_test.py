@@ -160,6 +160,22 @@ class TidyTest(unittest.TestCase):
         self.assert_only({"package-lock.json": f'"resolved": "{host}/x.tgz"\n'})
         self.assert_only({"package-lock.json": '"https://pyp' + 'i.example/x"\n'}, "package-lock.json:1: words:")
 
+    def test_citations_of_what_the_repository_lacks(self):
+        for text in ("DES_IGN 6", "LAY_OUT.md", "as in the specifi_cation", "Specifi_cation 1.3", "see case A_04", "cases C_15 to 17",
+                     "case G-_3", "issue _43", "Issue #_7", "in order (Q_13)", "A_14-A18", "Y_07: on OpenShift"):
+            for path in ("src/pure/model/x.cpp", "docs/x.md", "tests/scenario/pipeline/x.jsonl"):
+                with self.subTest(text=text, path=path):
+                    self.assert_only({path: f"\n// {text.replace('_', '')}\n"}, f"{path}:2: citations:")
+
+    def test_words_that_only_look_like_citations(self):
+        self.assert_only({"src/pure/model/x.cpp": "case 1: case A1: return ARRAY_LAYOUT;\n// A100 and (P90) in the design's layout\n",
+                          "docs/x.md": "The OpenAPI specification, and jsonschema-specifications.\n"})
+
+    def test_exempt_files_keep_their_citations_also_after_a_move(self):
+        cited = "// DES" + "IGN 6\n"
+        self.assert_only({tidy.EXEMPT_LIST: "src/pure/model: old.cpp moved.cpp\n", "src/pure/model/old.cpp": cited,
+                          "src/pure/core/moved.cpp": cited, "src/pure/model/new.cpp": cited}, "src/pure/model/new.cpp:1: citations:")
+
     def test_flags_that_move_results(self):
         for flag in ("-ffast-math", "-march=native"):
             with self.subTest(flag=flag):

@@ -47,8 +47,8 @@ inline std::string file_name_of(std::string_view relative_key) {
 std::string trace_segment_path(std::string_view output_path, std::string_view producer_id,
                                std::uint64_t index);
 
-// The engine key that the reference tracker takes from a message on arrival, before it decodes (specification
-// 1.3): it stops as soon as worker_id and dp_rank are both known, so that broken messages have one too, and
+// The engine key that Dynamo's tracker takes from a message on arrival, before it decodes the message.
+// It stops as soon as worker_id and dp_rank are both known, so that broken messages have one too, and
 // repeated keys may answer otherwise than the decoder. Only for comparison with the reference: we take the
 // key from the decoded message. False when there is none; `out` is meaningless then.
 bool scan_engine_key(std::string_view message, EngineKey& out);
