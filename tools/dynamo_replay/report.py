@@ -9,7 +9,7 @@ from .scenarios import DYNAMO, DYNAMO_VERSION, SCENARIOS
 from .workloads import Failure
 
 PAGE = "docs/benchmarks/dynamo-planner.md"
-EQUAL = "dynaplan at equal attainment"
+EQUAL = "dynaplan, lower slo_attainment"
 ROWS = ("dynaplan", EQUAL, *DYNAMO, "static", "foresight")
 GENERATED = re.compile(r"(<!-- compare_planners\.py -->).*?(<!-- end -->)", re.S)
 
@@ -40,10 +40,14 @@ def select(results: Results, setting: str) -> Table:
     return table
 
 
+def attainment_setting(result: Result) -> str:
+    return result.setting.partition("slo_attainment=")[2] or "default"
+
+
 def markdown(table: Table) -> str:
     def cell(row: str, result: Result | None) -> str:
         if result and row == EQUAL:
-            return f"{result} ({result.setting.partition('slo_attainment=')[2] or 'default'})"
+            return f"{result} ({attainment_setting(result)})"
         return f"{result} ({result.setting})" if result and row in ("static", "foresight") else str(result or "-")
 
     lines = [["Planner", *(f"`{name}`" for name in table)], ["---"] * (len(table) + 1)]
@@ -66,7 +70,8 @@ def verdicts(table: Table) -> str:
         "Dynaplan has a higher attainment than `dynamo`": where(lambda ours, theirs: ours.attainment > theirs.attainment),
         "Dynaplan uses more GPU-hours than `dynamo`": where(lambda ours, theirs: ours.gpu_hours > theirs.gpu_hours),
         "Dynaplan is at least as good as `dynamo` in both figures": wins(table, "dynaplan", "dynamo"),
-        **({"The same, at equal attainment": wins(table, EQUAL, "dynamo")} if all(EQUAL in cells for cells in table.values()) else {}),
+        **({"The same, with a lower `slo_attainment`": wins(table, EQUAL, "dynamo")}
+           if all(EQUAL in cells for cells in table.values()) else {}),
         "A static fleet is at least as good as Dynaplan in both figures": wins(table, "static", "dynaplan"),
         "A schedule with foresight is at least as good as Dynaplan in both figures": wins(table, "foresight", "dynaplan"),
     }
@@ -86,8 +91,9 @@ def headline(table: Table) -> str:
             f"Dynaplan uses {min(ratios):.1f} to {max(ratios):.1f} times\n"
             f"  that planner's GPU-hours, and more than it on {sum(ratio > 1 for ratio in ratios)} fleets.")
     if all(EQUAL in cells for cells in table.values()):
-        text += (f"\n  With `slo_attainment` lowered for each fleet, Dynaplan has at least that planner's attainment on at most "
-                 f"its GPU-hours on {len(wins(table, EQUAL, 'dynamo'))} fleets.")
+        values = sorted({attainment_setting(cells[EQUAL]) for cells in table.values()})
+        text += (f"\n  With `slo_attainment` set to {' or '.join(values)} in hindsight, Dynaplan has at least that planner's "
+                 f"attainment on at most its GPU-hours on {len(wins(table, EQUAL, 'dynamo'))} fleets.")
     return text
 
 

@@ -71,7 +71,7 @@ class Report(Case):
             ("static", "5", 96, 3), ("static", "6", 98, 4.5), ("static", "99", 100, 70),
             ("foresight", "7", 90, 1), ("foresight", "8", 95, 2)]))
         self.assertEqual(self.tool("--results", "out.jsonl").stdout.splitlines()[2:7], [
-            "| dynaplan | 97.0%, 4.00 |", "| dynaplan at equal attainment | 84.0%, 2.00 (80) |", "| dynamo | 80.0%, 3.00 |",
+            "| dynaplan | 97.0%, 4.00 |", "| dynaplan, lower slo_attainment | 84.0%, 2.00 (80) |", "| dynamo | 80.0%, 3.00 |",
             "| static | 98.0%, 4.50 (6) |", "| foresight | 95.0%, 2.00 (8) |"])
         panel = ElementTree.parse(self.root / "out.svg").find(SVG + "g")
         marks = {report.ROWS[int(use.get("href")[2:])]: (float(use.get("x")), float(use.get("y"))) for use in panel.iter(SVG + "use")}
@@ -84,8 +84,9 @@ class Report(Case):
         for rows in ([], lowered):
             self.store(*stored, *rows, name=STORED)
             self.tool("--publish")
+            self.assertEqual("set to 80 in hindsight" in (self.root / "README.md").read_text(), bool(rows))
             self.assertEqual("its GPU-hours on 7 fleets" in (self.root / "README.md").read_text(), bool(rows))
-            self.assertEqual("| The same, at equal attainment | all |" in (self.root / report.PAGE).read_text(), bool(rows))
+            self.assertEqual("with a lower `slo_attainment` | all |" in (self.root / report.PAGE).read_text(), bool(rows))
 
     def test_incomplete_or_mixed_results_are_not_published(self):
         stored = results.load(ROOT / STORED)
