@@ -88,7 +88,9 @@ class ChartFiles(unittest.TestCase):
     def test_mistakes_are_refused(self):
         for config in ({"max_gpu_budgets": 8}, {"ttft": "fast"}, {"ttft": 0}, {"mode": "aggregated"}, {"advisory": "maybe"},
                        {"max_gpu_budget": 1.5}, {"policy": {"nothing": 1}}, {"policy.nothing": 1}, {"policy.idle_windows": "x"},
-                       {"scrape": {"targets": "a:1"}}, {"scrape": {"targets": [{"uri": "a:1"}]}}):
+                       {"scrape": {"targets": "a:1"}}, {"scrape": {"targets": [{"uri": "a:1"}]}}, {"name": "a"}, {"weight": 1},
+                       {"deployments": [{"name": "a", "ttfts": 1}]}, {"deployments": [{"name": "a", "policy": {"idle_windows": "x"}}]},
+                       {"deployments": [{"name": "a", "weight": 0}]}, {"deployments": [{"name": "A"}]}):
             with self.subTest(config):
                 self.assertTrue(refused_by_chart(config))
                 self.assertEqual(check(config).returncode, 2)

@@ -16,6 +16,7 @@ spec:
       serviceAccountName: dynaplan
       securityContext:
         runAsNonRoot: true
+        # On OpenShift, which assigns its own IDs, delete these three.
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001

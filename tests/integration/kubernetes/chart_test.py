@@ -131,6 +131,22 @@ class Chart(PodCase):
         self.assertEqual(rules("Yes", "on"), rules(True, True))
         self.assertNotEqual(rules(False, False), rules(True, False))
 
+    def test_the_right_to_create_events_can_be_turned_off(self):
+        self.install(rbac={"events": False})
+        self.assertEqual(self.api.get("roles", "dynaplan")["rules"],
+                         [rule for rule in shipped_rbac()["Role"]["rules"] if rule["resources"] != ["events"]])
+
+    def test_openshift_assigns_the_ids(self):
+        def context(*flags, **values):
+            manifest = self.helm("template", CHART, "--show-only=templates/deployment.yaml", *flags, **values).stdout
+            return yaml.safe_load(manifest)["spec"]["template"]["spec"]["securityContext"]
+        openshift, rest = "--api-versions=security.openshift.io/v1", {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}
+        ids = dict.fromkeys(("runAsUser", "runAsGroup", "fsGroup"), 10001)
+        self.assertEqual(context(), rest | ids)
+        self.assertEqual(context(openshift), rest)
+        self.assertEqual(context(openshift, podSecurityContext={"fsGroup": 1000680000}), rest | {"fsGroup": 1000680000})
+        self.assertEqual(context(podSecurityContext=dict.fromkeys(ids)), rest)
+
     def test_the_role_names_each_workload(self):
         for kind, group, resource in (("sts", "apps", "statefulsets"), ("LeaderWorkerSet", "leaderworkerset.x-k8s.io", "leaderworkersets"),
                                       ("pools.v1beta1.example.com", "example.com", "pools")):
@@ -152,7 +168,8 @@ class Chart(PodCase):
         self.assertEqual(grants(graph="", config={"mode": "agg", "pools": pools}), {
             ("deployments", "a"): ["get"], ("deployments/scale", "a"): ["get", "patch"], ("statefulsets", "b"): ["get"],
             ("statefulsets/scale", "b"): ["get", "patch"], ("endpointslices",): ["list", "watch"], ("pods",): ["list"],
-            ("leases", lease): ["get", "update"], ("leases",): ["create"], ("horizontalpodautoscalers",): ["list"]})
+            ("leases", lease): ["get", "update"], ("leases",): ["create"], ("horizontalpodautoscalers",): ["list"],
+            ("events",): ["create"]})
         config = yaml.safe_load(self.api.get("configmaps", "dynaplan")["data"]["planner.yaml"])
         self.assertEqual((config["pools"], config["kubernetes"]), (pools, {"lease_name": lease}))
         self.assertEqual(grants(config={"pools": [{"name": "spot", "component": "Spot"}]})[("pods",)], ["list"])

@@ -18,6 +18,7 @@ HELM = ("Install with Helm", "Workers that publish on NATS", "Add a standby")
 REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
 CLIENT_SIDE, SERVER_SIDE = "kubectl apply", "Helm 4 and server-side apply"
 NEEDS_CONTAINER = "Check the planner"
+MODELS = "Scale several models"  # vllm_guide_test runs it.
 
 
 class Guide(PodCase):
@@ -26,7 +27,7 @@ class Guide(PodCase):
                       "sh", "-euc", "".join(SCRIPTS[title] for title in titles))
 
     def test_every_section_with_commands_is_covered(self):
-        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE,
+        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE, MODELS,
                                         *GRAPH_VERSION.values()})
 
     def test_granting_leases_to_the_operators_account(self):
@@ -67,7 +68,7 @@ class Guide(PodCase):
         self.run_tool("kubectl", "get", target)
 
     def test_the_table_of_permissions_is_the_role(self):
-        rows = re.findall(r"^\| `([\w.]+)` \| `([\w/]+)` \| ([a-z, ]+) \|", GUIDE, re.M)
+        rows = re.findall(r"^\| `\"?([\w.]*)\"?` \| `([\w/]+)` \| ([a-z, ]+) \|", GUIDE, re.M)
         self.assertEqual([{"apiGroups": [group], "resources": [resource], "verbs": verbs.split(", ")} for group, resource, verbs in rows],
                          shipped_rbac()["Role"]["rules"])
 

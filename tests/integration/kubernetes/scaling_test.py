@@ -20,7 +20,8 @@ class Scaling(ClusterCase):
         self.assertEqual(planner.stop(), 0)
         events = [event for event in self.audit() if "objectRef" in event]
         used = {(e["verb"], f"{e['objectRef']['resource']}/{e['objectRef'].get('subresource', '')}".rstrip("/")) for e in events}
-        self.assertEqual(used, {(verb, rule["resources"][0]) for rule in shipped_rbac()["Role"]["rules"] for verb in rule["verbs"]})
+        granted = {(verb, rule["resources"][0]) for rule in shipped_rbac()["Role"]["rules"] for verb in rule["verbs"]}
+        self.assertEqual(used | {("create", "events")}, granted)
         patched = {e["objectRef"]["name"] for e in events if e["verb"] == "patch" and e["responseStatus"]["code"] == 200}
         self.assertEqual(patched, {"my-graph", "my-graph-prefill"})
 

@@ -55,17 +55,14 @@ class VllmGuide(WorkloadCase):
         until(lambda: self.desired() > 1, "the Deployment scales up")
 
     def test_one_planner_scales_several_models(self):
-        config = re.search(r"## Scale several models.*?```yaml\n(.*?)```", guide_test.GUIDE, re.S)[1]
-        names = [entry["name"] for entry in yaml.safe_load(config)["deployments"]]
+        names = ("chat", "code")
         for name in names:
             self.create_workload(name=name)
-        self.grant([rule | {"resourceNames": [rule["resourceNames"][0].replace("vllm", name) for name in names]}
-                    if "resourceNames" in rule else rule for rule in workload_rules()])
-        (self.folder / "models.yaml").write_text(config)
+        self.shell(guide_test.SCRIPTS[guide_test.MODELS])
         self.rate = 2 * OVERLOAD
-        self.launch(["serve", "--config", str(self.folder / "models.yaml"), "--set", "metric_reporting_prometheus_port=0"],
-                    {"KUBECONFIG": self.kubeconfig()})
+        self.run_pod(self.planner_pods()[0])
         until(lambda: all(self.desired(name=name) > 1 for name in names), "both Deployments scale up")
+        self.assertEqual([event["requestURI"] for event in self.audit() if event["responseStatus"]["code"] == 403], [])
 
     def start_prometheus(self, target: str) -> str:
         config, address = self.folder / "prometheus.yaml", f"127.0.0.1:{self.port()}"

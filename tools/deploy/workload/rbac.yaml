@@ -39,6 +39,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, patch]
+  # Optional: records decisions as Events, which `kubectl describe` shows.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

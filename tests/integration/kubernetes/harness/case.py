@@ -163,7 +163,7 @@ class ClusterCase(unittest.TestCase):
               == {engine.worker_id for engine in list(self.engines.by_pod.values())}, "exactly the running engines report")
 
     def grant(self, rules: list[dict] | None = None) -> None:
-        """Applies tools/deploy/rbac.yaml, optionally with other rules, and waits until the last rule is in effect."""
+        """Applies tools/deploy/rbac.yaml, optionally with other rules, and waits until they are in effect."""
         objects = shipped_rbac()
         rules = objects["Role"]["rules"] = rules or objects["Role"]["rules"]
         if self.api.get("roles", "dynaplan"):
@@ -171,13 +171,14 @@ class ClusterCase(unittest.TestCase):
         else:
             for obj in objects.values():
                 self.api.create(obj)
-        resource, _, subresource = rules[-1]["resources"][0].partition("/")
-        review = {"kind": "LocalSubjectAccessReview", "spec": {
-            "user": f"system:serviceaccount:{self.namespace}:dynaplan",
-            "resourceAttributes": {"namespace": self.namespace, "group": rules[-1]["apiGroups"][0], "resource": resource,
-                                   "subresource": subresource, "verb": rules[-1]["verbs"][0],
-                                   "name": rules[-1].get("resourceNames", [""])[0]}}}
-        until(lambda: self.api.create(review)["status"]["allowed"], "the Role is in effect")
+        for rule in rules:
+            resource, _, subresource = rule["resources"][0].partition("/")
+            review = {"kind": "LocalSubjectAccessReview", "spec": {
+                "user": f"system:serviceaccount:{self.namespace}:dynaplan",
+                "resourceAttributes": {"namespace": self.namespace, "group": rule["apiGroups"][0], "resource": resource,
+                                       "subresource": subresource, "verb": rule["verbs"][0],
+                                       "name": rule.get("resourceNames", [""])[0]}}}
+            until(lambda: self.api.create(review)["status"]["allowed"], "the Role is in effect")
 
     def token(self, account: str = "dynaplan", **spec) -> str:
         if account == "dynaplan" and not self.api.get("serviceaccounts", account):

@@ -1,6 +1,7 @@
 # The DynamoGraphDeployment to scale, in config.kubernetes.namespace or else the release's namespace.
 # To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
 # For several workloads or components with different prices, list them in config.pools.
+# For several models, list them in config.deployments, each with its workloads, pools or kubernetes.graph.
 graph: ""
 
 # Replace "dynaplan" in the names of objects, or the whole name.
@@ -26,6 +27,7 @@ replicas: 1
 # The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/reference/configuration.md.
 # Helm checks its names, types and ranges, unless extraArgs has --allow-unknown. `dynaplan config check` also checks
 # the rules between fields, and the range of a decimal in --set, which Helm passes as text.
+# A change replaces the pods, unless it is within config.deployments.
 config:
   journal:
     # Per replica. It must fit in the volume, or in the node's ephemeral storage.
@@ -54,9 +56,11 @@ serviceAccount:
   # Defaults to the Deployment's name. Required if create is false.
   name: ""
   annotations: {}
-# A Role in the namespace of the graph or workloads.
+# A Role in each namespace that has a graph or workload of this release.
 rbac:
   create: true
+  # Lets the planner record its decisions as Events, which `kubectl describe` shows.
+  events: true
   extraRules: []
 
 metrics:
@@ -80,6 +84,7 @@ resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}
 
+# On OpenShift, which assigns its own IDs, the chart leaves out each ID that is 10001. Elsewhere, null removes an ID.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

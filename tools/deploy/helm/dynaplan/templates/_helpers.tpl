@@ -29,25 +29,6 @@ annotations:
 {{- if has (toString . | trim | lower) (list "true" "yes" "on" "1" "t" "y") }}true{{ end -}}
 {{- end }}
 
-{{/* The namespace of the graph or workloads, their Services and the Lease. */}}
-{{- define "dynaplan.targetNamespace" -}}
-{{- $configured := ((.Values.config | default dict).kubernetes | default dict).namespace -}}
-{{- $namespace := $configured | default .Release.Namespace | toString -}}
-{{- $others := list -}}
-{{- range .Values.extraEnv -}}
-{{- if and (not $configured) (eq .name "DYN_PARENT_DGD_K8S_NAMESPACE") .value -}}
-{{- $others = append $others .value -}}
-{{- end -}}
-{{- end -}}
-{{- range regexFindAll "kubernetes\\.namespace=\\S+" (join " " .Values.extraArgs) -1 -}}
-{{- $others = append $others (trimPrefix "kubernetes.namespace=" .) -}}
-{{- end -}}
-{{- if without $others $namespace -}}
-{{- fail "set config.kubernetes.namespace instead of naming the namespace in extraEnv or extraArgs: the Role is created there" -}}
-{{- end -}}
-{{- $namespace -}}
-{{- end }}
-
 {{- define "dynaplan.serviceAccount" -}}
 {{- if .Values.serviceAccount.create -}}
 {{- .Values.serviceAccount.name | default (include "dynaplan.name" .) -}}
@@ -56,35 +37,83 @@ annotations:
 {{- end -}}
 {{- end }}
 
+{{/* OpenShift assigns the IDs from the namespace's range, and refuses a pod with the chart's defaults. Other IDs stay. */}}
+{{- define "dynaplan.podSecurityContext" -}}
+{{- $context := .Values.podSecurityContext | default dict -}}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+  {{- range list "runAsUser" "runAsGroup" "fsGroup" -}}
+    {{- if eq (get $context . | int) 10001 -}}
+      {{- $context = omit $context . -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end }}
+
+{{/* Takes a configuration, a dotted name and a value. Sets the field in the form in which the configuration has it, or else in its section. */}}
+{{- define "dynaplan.set" -}}
+{{- $config := first . -}}
+{{- $name := index . 1 -}}
+{{- if hasKey $config $name -}}
+  {{- $_ := set $config $name (last .) -}}
+{{- else -}}
+  {{- $path := splitn "." 2 $name -}}
+  {{- $_ := set $config $path._0 (set (get $config $path._0 | default dict) $path._1 (last .)) -}}
+{{- end -}}
+{{- end }}
+
+{{/* The planner's configuration file. Nothing at its top level may depend on the entries of deployments: see dynaplan.checksum. */}}
 {{- define "dynaplan.config" -}}
 {{- $config := deepCopy (.Values.config | default dict) -}}
-{{- $kubernetes := $config.kubernetes | default dict -}}
+{{- $common := include "dynaplan.settings" (list (omit $config "deployments")) | fromJson -}}
 {{- if and $config.metric_reporting_prometheus_port (ne (int $config.metric_reporting_prometheus_port) (int .Values.metrics.port)) -}}
-{{- fail "set metrics.port instead of config.metric_reporting_prometheus_port: the probes use that port" -}}
+  {{- fail "set metrics.port instead of config.metric_reporting_prometheus_port: the probes use that port" -}}
 {{- end -}}
-{{- if and $kubernetes.graph (ne $kubernetes.graph .Values.graph) -}}
-{{- fail "set graph instead of config.kubernetes.graph" -}}
+{{- if ne (get $common "kubernetes.graph" | default .Values.graph | toString) .Values.graph -}}
+  {{- fail "set graph instead of config.kubernetes.graph" -}}
 {{- end -}}
-{{- range $config.pools -}}
-{{- if not (get . (empty $.Values.graph | ternary "workload" "component")) -}}
-{{- fail (printf "the pool %q needs a workload, or with graph a component" (toString .name)) -}}
+{{- $fleets := include "dynaplan.fleets" . | fromJsonArray -}}
+{{- include "dynaplan.checkOverlap" $fleets -}}
+{{- $hasStandby := gt (int .Values.replicas) 1 -}}
+
+{{- range $index, $fleet := $fleets -}}
+  {{- $own := $config -}}
+  {{- if $config.deployments -}}
+    {{- $own = index $config.deployments $index -}}
+    {{- range keys $own -}}
+      {{- if regexMatch "^((http|log)(\\..*)?|.*_port|enable_runtime_reconfiguration|runtime_warmup_trace_dir|deployments)$" . -}}
+        {{- fail (printf "%s%s applies to the whole process; remove it from the entry" $fleet.place .) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if .namesLease -}}
+    {{- include "dynaplan.set" (list $own "kubernetes.lease_name" .lease) -}}
+  {{- end -}}
+  {{- /* With the value graph, the pod's environment selects this backend. */ -}}
+  {{- if and .graph (not $.Values.graph) (not (get .settings "discovery.backend")) -}}
+    {{- include "dynaplan.set" (list $own "discovery.backend" "kubernetes") -}}
+  {{- end -}}
+  {{- $elects := index .settings "kubernetes.leader_election" -}}
+  {{- if and $hasStandby (ne (get .settings "decisions.store") "etcd") (not (kindIs "invalid" $elects)) (not (include "dynaplan.isTrue" $elects)) -}}
+    {{- fail (print .place "more than one replica requires leader election: remove kubernetes.leader_election") -}}
+  {{- end -}}
 {{- end -}}
-{{- end -}}
-{{- if eq (empty .Values.graph) (empty (include "dynaplan.workloads" .)) -}}
-{{- fail "set either graph, or config.kubernetes.decode_workload or prefill_workload, or a workload for each of config.pools" -}}
-{{- end -}}
+
 {{- if not .Values.graph -}}
-{{- $_ := set $config "environment" ($config.environment | default "kubernetes") -}}
-{{- if $config.pools -}}
-{{- $_ := set $config "kubernetes" (set $kubernetes "lease_name" (include "dynaplan.lease" .)) -}}
-{{- end -}}
+  {{- $_ := set $config "environment" ($config.environment | default "kubernetes") -}}
 {{- end -}}
 {{- $_ := set $config "metric_reporting_prometheus_port" .Values.metrics.port -}}
-{{- if and (gt (int .Values.replicas) 1) (ne (dig "decisions" "store" "" $config) "etcd") -}}
-{{- if not (or (kindIs "invalid" $kubernetes.leader_election) (include "dynaplan.isTrue" $kubernetes.leader_election)) -}}
-{{- fail "more than one replica requires leader election: remove config.kubernetes.leader_election" -}}
-{{- end -}}
-{{- $_ := set $config "kubernetes" (set $kubernetes "leader_election" true) -}}
+{{- if and $hasStandby (ne (get $common "decisions.store") "etcd") -}}
+  {{- include "dynaplan.set" (list $config "kubernetes.leader_election" true) -}}
 {{- end -}}
 {{- toYaml $config -}}
+{{- end }}
+
+{{/* Covers what needs a restart. A planner that started with deployments reloads that list, so only its presence counts. */}}
+{{- define "dynaplan.checksum" -}}
+{{- $config := include "dynaplan.config" . | fromYaml -}}
+{{- if $config.deployments -}}
+  {{- $_ := set $config "deployments" true -}}
+{{- end -}}
+{{- toYaml $config | sha256sum -}}
 {{- end }}

@@ -16,12 +16,12 @@ spec:
       labels:
         {{- merge (include "dynaplan.selector" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        {{- $checksum := dict "checksum/config" (include "dynaplan.config" . | sha256sum) }}
+        {{- $checksum := dict "checksum/config" (include "dynaplan.checksum" .) }}
         {{- merge $checksum (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "dynaplan.serviceAccount" . }}
       securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- include "dynaplan.podSecurityContext" . | nindent 8 }}
       {{- range $field, $value := pick .Values "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
       {{- if $value }}
       {{- dict $field $value | toYaml | nindent 6 }}
@@ -88,6 +88,7 @@ spec:
           securityContext:
             {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
+            # No subPath: the kubelet would not update the file.
             - {name: config, mountPath: /etc/dynaplan, readOnly: true}
             - {name: state, mountPath: /var/lib/dynaplan}
             {{- with .Values.extraVolumeMounts }}
