@@ -63,6 +63,10 @@ class Errors(unittest.TestCase):
         for command in ("tools/package --output locked", "tools/setup --for build --configure locked"):
             self.assertIn(f"cannot write to {self.checkout}/locked. Change its owner", self.failure(command))
 
+    def test_image_without_root(self):
+        self.assertIn("--image requires root", self.failure("tools/package --image"))
+        self.assertFalse((self.checkout / "build-release").exists())
+
     def test_invalid_arguments(self):
         self.assertIn("invalid revision 'a/b'", self.failure("tools/package --revision a/b", 2))
         self.assertIn("--prefix requires a value", self.failure("tools/install --prefix", 2))

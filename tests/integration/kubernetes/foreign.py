@@ -21,11 +21,3 @@ def need_modules(*names: str) -> None:
         os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, *sys.argv])
     if missing:
         absent(missing[0])
-
-
-def run_cases() -> None:
-    """The module's cases, with the closing line that is counted."""
-    sys.path.insert(0, str(HERE.parents[1] / "lint"))
-    import case_runner
-
-    case_runner.run()

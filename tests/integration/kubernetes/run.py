@@ -53,10 +53,9 @@ def find_programs() -> None:
 def discover():
     """Yields the class and method name of each test."""
     for path in sorted(foreign.HERE.glob("*_test.py")):
-        if path.name != "image_test.py":  # A script of its own, which needs no cluster.
-            for case in vars(importlib.import_module(path.stem)).values():
-                if isinstance(case, type) and issubclass(case, ClusterCase) and case.__module__ == path.stem:
-                    yield from ((case, name) for name in unittest.defaultTestLoader.getTestCaseNames(case))
+        for case in vars(importlib.import_module(path.stem)).values():
+            if isinstance(case, type) and issubclass(case, ClusterCase) and case.__module__ == path.stem:
+                yield from ((case, name) for name in unittest.defaultTestLoader.getTestCaseNames(case))
 
 
 def select(era: str, options) -> list[ClusterCase]:

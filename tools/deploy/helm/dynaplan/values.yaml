@@ -12,7 +12,7 @@ commonLabels: {}
 commonAnnotations: {}
 
 image:
-  # Required. Build the image from tools/deploy/Dockerfile.
+  # Required. `tools/package --image` builds the image.
   repository: ""
   # Defaults to the chart's appVersion.
   tag: ""
