@@ -161,9 +161,8 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     simulate->add_option("--threads", a->run.threads, "Parallel runs (default: number of CPUs)")
         ->group("Advanced options")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1024}));
-    simulate->add_flag(
-        "--no-baselines", a->no_baselines,
-        "Skip the Dynamo, HPA, static, oracle and overprovisioned baselines, or each pool alone");
+    simulate->add_flag("--no-baselines", a->no_baselines,
+                       "Skip the baselines: Dynamo, HPA, static, oracle, and each pool alone");
     simulate->add_flag("--json", a->json, "Print JSON");
     simulate->add_option("--html", a->html, "Write an HTML report of load, replicas, latency and decisions")
         ->type_name("FILE");

@@ -110,10 +110,9 @@ void FleetFlags::add_to(CLI::App& simulate) {
         ->excludes("--noise");
     simulate.get_option("--engine")->excludes(simulate.get_option("--pass-time"));
     simulate
-        .add_option(
-            "--pool", said_.pools,
-            "Describe a pool of the configuration: speed, engine-trace, engine, kv-tokens, startup, stock, "
-            "losses (a day), lost-share, outage, replicas (repeatable)")
+        .add_option("--pool", said_.pools,
+                    "Describe a pool (repeatable): speed, engine-trace, engine, kv-tokens, startup, stock, "
+                    "losses (a day), lost-share, outage, replicas")
         ->type_name("NAME=KEY=VALUE,...")
         ->allow_extra_args(false);
     add_engines(simulate);

@@ -78,6 +78,12 @@ std::vector<std::string> effects_written() {
     down.why.role.prefill->demand_rps = 30.0;
     down.why.role.prefill->engine_rps = 12.5;
 
+    ScaleTo pooled;
+    pooled.proposal = 3;
+    pooled.decode = Replicas{5};
+    pooled.pools = {{"spot", Replicas{3}}, {"on-demand", Replicas{2}}};
+    pooled.reason = Reason::pool_fallback;
+
     DiagnosticsReport report;
     report.diagnostics.estimated_itl = Millis{61.2};
     report.diagnostics.load_decision_reason = Reason::scale_up;
@@ -108,6 +114,7 @@ std::vector<std::string> effects_written() {
     write(5.0, up, {.decision_id = 0, .refused = std::nullopt});
     write(5.0, again, {.decision_id = std::nullopt, .refused = Refusal::unchanged});
     write(5.0, down);
+    write(5.0, pooled);
     write(180.0, TrafficWanted{Seconds{180.0}});
     write(180.0, StudyWanted{Series::num_req});
     write(5.0, report);
