@@ -29,7 +29,8 @@ app_serve_src = files(
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
   'watch/pool_metrics.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
-  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
+  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',
+  'serve/deployment_changes.cpp', 'serve/deployment_review.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
   input: app_serve_src)

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "app/config/config_value.hpp"
+#include "app/config/config_workloads.hpp"
 #include "core/fields/config_field.hpp"
 
 namespace dynaplan::app {
@@ -57,14 +58,6 @@ DeploymentEntry entry_of(Node node, const std::string& place, std::vector<Placed
     return entry;
 }
 
-// Of the process, not of a deployment.
-bool of_process(std::string_view path) {
-    constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port", "live_dashboard_port",
-                                "enable_runtime_reconfiguration", "runtime_warmup_trace_dir"};
-    return path.starts_with("http.") || path.starts_with("log.") ||
-           std::ranges::find(fields, path) != fields.end();
-}
-
 void add_new(const std::vector<std::string>& from, std::vector<std::string>& to) {
     for (const std::string& line : from) {
         if (std::ranges::find(to, line) == to.end()) to.push_back(line);
@@ -99,6 +92,13 @@ void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string
         if (c.decisions.store == StoreKind::etcd)
             claim("namespace", c.deployment.dynamo_namespace + " in etcd", c.deployment.dynamo_namespace);
         if (c.journal.dir) claim("journal.dir", *c.journal.dir, resolved_folder(*c.journal.dir));
+        if (c.planner.advisory) continue;
+        for (const std::string& object : scaled_objects(c)) {
+            const auto [at, fresh] = taken.emplace(c.kubernetes.kubeconfig.value_or("") + ':' + object, name);
+            if (!fresh && at->second != name)
+                problems.push_back("deployments: " + at->second + " and " + name + " would both scale " +
+                                   object + "; remove one of them, or give it another workload");
+        }
     }
 }
 
@@ -131,6 +131,22 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
 }
 
 }  // namespace
+
+bool of_process(std::string_view path) {
+    constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port", "live_dashboard_port",
+                                "enable_runtime_reconfiguration", "runtime_warmup_trace_dir"};
+    return path.starts_with("http.") || path.starts_with("log.") ||
+           std::ranges::find(fields, path) != fields.end();
+}
+
+std::string name_of(const LoadedConfig& loaded) { return loaded.share ? loaded.share->name : ""; }
+
+std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& list) {
+    std::vector<std::string> problems;
+    check_places(list, problems);
+    check_budget(list, problems);
+    return problems;
+}
 
 std::int64_t minimum_gpus(const PlannerConfig& c) {
     std::int64_t all = 0;
@@ -231,10 +247,7 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
         add_new(one.problems, loaded.problems);
         add_new(one.warnings, loaded.warnings);
     }
-    if (!names.empty() && loaded.ok()) {
-        check_places(loaded.list, loaded.problems);
-        check_budget(loaded.list, loaded.problems);
-    }
+    if (!names.empty() && loaded.ok()) loaded.problems = deployment_conflicts(loaded.list);
     return loaded;
 }
 

@@ -46,6 +46,13 @@ struct LoadedDeployments {
 };
 [[nodiscard]] LoadedDeployments load_deployments(const ConfigRequest&);
 
+// Why valid deployments cannot run together. `list` is not empty.
+[[nodiscard]] std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& list);
+// Empty without `deployments`.
+[[nodiscard]] std::string name_of(const LoadedConfig&);
+// Whether a setting applies to the whole process.
+[[nodiscard]] bool of_process(std::string_view path);
+
 // The GPUs that a deployment's minimums need.
 [[nodiscard]] std::int64_t minimum_gpus(const PlannerConfig&);
 // Whether the configuration gives the GPUs of every replica of a role of the mode.

@@ -88,6 +88,27 @@ void check_pool_workloads(const AppConfig& config, std::vector<Problem>& problem
 
 }  // namespace
 
+std::vector<std::string> scaled_objects(const AppConfig& config) {
+    std::vector<std::string> objects;
+    if (config.deployment.environment != DeployedBy::kubernetes) return objects;
+    const KubernetesConfig& kubernetes = config.kubernetes;
+    const auto name_space = kubernetes.name_space ? kubernetes.name_space : config.deployment.pod_namespace;
+    const std::string place = name_space ? " in the namespace " + *name_space : "";
+    const auto graph = kubernetes.graph ? kubernetes.graph : config.deployment.graph_name;
+    for (const PoolPlace& pool : config.pools) {
+        if (pool.workload) objects.push_back(canonical_workload(*pool.workload) + place);
+    }
+    for (const Role role : all_roles) {
+        if (const auto& workload = kubernetes.workloads[role]) {
+            objects.push_back(canonical_workload(*workload) + place);
+        } else if (graph && !scales_workloads(config) && has_role(config.planner.mode, role)) {
+            objects.push_back("the " + std::string{to_string(role)} + " workers of the graph " + *graph +
+                              place);
+        }
+    }
+    return objects;
+}
+
 std::vector<Problem> workload_problems(const AppConfig& config) {
     const KubernetesConfig& kubernetes = config.kubernetes;
     std::vector<Problem> problems;

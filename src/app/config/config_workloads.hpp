@@ -14,6 +14,9 @@ inline bool scales_workloads(const AppConfig& config) {
            std::ranges::any_of(config.pools, [](const PoolPlace& pool) { return pool.workload.has_value(); });
 }
 
+// What a deployment scales on Kubernetes, in one spelling: its workloads, or the roles of its graph.
+std::vector<std::string> scaled_objects(const AppConfig&);
+
 // The problems that can be found without an API server.
 std::vector<Problem> workload_problems(const AppConfig&);
 

@@ -27,12 +27,14 @@ void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
 }  // namespace
 
 DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts,
-                                   Deployments& deployments, ServeBudget& budget, const net::Access& access)
+                                   Deployments& deployments, ServeBudget& budget, const Refusals& refused,
+                                   const net::Access& access)
     : io_{io},
       texts_{texts},
       deployments_{deployments},
+      seats_{budget},
       budget_{budget.shared()},
-      journal_{budget.journal()} {
+      refused_{refused} {
     all_.add("GET", "/v1/deployments",
              [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
     for (net::Router* router : {&all_, &dashboard_}) {
@@ -91,7 +93,9 @@ void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest 
     const std::string name{rest.substr(0, rest.find('/'))};
     const auto found = std::ranges::find_if(deployments_, [&](const auto& d) { return d->name() == name; });
     if (found == deployments_.end()) {
-        reply.answer(net::error_response(404, "unknown deployment; see /v1/deployments"));
+        reply.answer(seats_.seat_of(name)
+                         ? net::error_response(503, "the deployment is starting; try again")
+                         : net::error_response(404, "unknown deployment; see /v1/deployments"));
         return;
     }
     if (name.size() == rest.size()) {  // the page's own links are relative to the folder
@@ -114,10 +118,12 @@ void DeploymentRoutes::list(net::Reply reply) const {
                      arbiter.config().least < Gpus{0} ? std::nullopt : gpus(arbiter.config().least));
     w.member("settled", arbiter.settled());
     w.member_or_null("free", gpus(arbiter.config().most - arbiter.committed()));
-    w.member("journal", journal_.state().degraded ? journal_.state().reason : "ok").end_object();
+    const port::JournalState journal = seats_.journal().state();
+    w.member("journal", journal.degraded ? journal.reason : "ok").end_object();
     w.key("deployments").begin_array();
-    for (std::size_t i = 0; i < deployments_.size(); ++i) {
-        ServedDeployment& d = *deployments_[i];
+    for (const auto& deployment : deployments_) {
+        ServedDeployment& d = *deployment;
+        const std::size_t i = seats_.seat_of(d.name()).value();
         const auto number = static_cast<std::int64_t>(i);
         const budget::Ask* ask = budget_.ask(i);
         w.begin_object().member("name", d.name());
@@ -136,6 +142,9 @@ void DeploymentRoutes::list(net::Reply reply) const {
         }
         w.end_object();
     }
+    w.end_array().key("refused").begin_array();
+    for (const auto& [name, cause] : refused_)
+        w.begin_object().member("name", name).member("cause", cause).end_object();
     w.end_array().end_object();
     reply.answer({200, "application/json", std::move(body)});
 }
@@ -146,7 +155,9 @@ void DeploymentRoutes::ready(net::Reply reply) const {
     wire::JsonWriter w{body};
     w.begin_object().key("deployments").begin_object();
     for (const auto& d : deployments_) {
-        all = all && d->service().missing().empty();
+        // A new deployment must not take the pod out of its Service.
+        if (d->service().missing().empty()) d->added_late = false;
+        all = all && (d->added_late || d->service().missing().empty());
         w.key(d->name()).begin_object();
         write_missing(w, d->service());
         w.end_object();
@@ -159,16 +170,17 @@ void DeploymentRoutes::ready(net::Reply reply) const {
 void DeploymentRoutes::metrics(net::Reply reply) {
     const auto values = std::make_shared<Metrics>();
     for (const auto& d : deployments_) values->add(d->name(), d->metric_sources());
-    for (std::size_t i = 0; i < deployments_.size(); ++i) {
+    for (const auto& d : deployments_) {
+        const std::size_t i = seats_.seat_of(d->name()).value();
         const auto number = static_cast<std::int64_t>(i);
         const budget::Ask* ask = budget_.ask(i);
         values->add_budget(
-            deployments_[i]->name(),
+            d->name(),
             {budget_.arbiter().settled() ? std::optional{budget_.arbiter().limit(number)} : std::nullopt,
              budget_.arbiter().held(number),
              ask != nullptr ? std::optional{budget::wanted_of(*ask)} : std::nullopt});
     }
-    values->add_arbiter(budget_);
+    values->add_arbiter(budget_, refused_.size());
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     boost::asio::post(texts_, [&io = io_, values, waiting] {
         const auto text = std::make_shared<const std::string>(values->text());

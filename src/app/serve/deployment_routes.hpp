@@ -2,7 +2,7 @@
 // /deployments/NAME as it would stand at the root without the others, so that
 // http://HOST:PORT/deployments/NAME is the address to give to any client. At the root stand:
 //
-//     GET /v1/deployments   the budget, and each deployment's part of it
+//     GET /v1/deployments   the budget, each deployment's part of it, and the refused entries
 //     /v1/min-endpoints     GET and PATCH: the bounds of that budget
 //     GET /metrics          of all of them, each sample with the label `deployment`
 //     GET /healthz /readyz  of the process; ready once every deployment is
@@ -17,11 +17,11 @@
 #include <string_view>
 #include <vector>
 
+#include "app/serve/deployment_changes.hpp"
 #include "app/serve/live_http.hpp"
 #include "app/serve/serve_budget.hpp"
 #include "app/serve/served_deployment.hpp"
 #include "net/http/router.hpp"
-#include "port/journal.hpp"
 #include "runtime/shared_budget.hpp"
 
 namespace dynaplan::app {
@@ -31,7 +31,7 @@ public:
     using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
     // Everything must outlive this object. `io`: the loop.
     DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts, Deployments&, ServeBudget&,
-                     const net::Access&);
+                     const Refusals&, const net::Access&);
 
     [[nodiscard]] LiveHttp::Handles handles();
 
@@ -49,8 +49,9 @@ private:
     boost::asio::io_context& io_;
     boost::asio::thread_pool& texts_;  // writes them beside the loop
     Deployments& deployments_;
+    const ServeBudget& seats_;
     const runtime::SharedBudget& budget_;
-    const port::Journal& journal_;
+    const Refusals& refused_;
     net::Router all_;
     net::Router health_;
     net::Router dashboard_;

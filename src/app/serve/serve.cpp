@@ -23,6 +23,7 @@
 
 #include "app/adapters/kube/kube_start.hpp"
 #include "app/input/runtime_trace.hpp"
+#include "app/serve/deployment_reloader.hpp"
 #include "app/serve/deployment_routes.hpp"
 #include "app/serve/live_http.hpp"
 #include "app/serve/serve_budget.hpp"
@@ -68,20 +69,21 @@ void end_at_the_latest(std::chrono::steady_clock::time_point at) {
 // the reverse order.
 class Program {
 public:
-    Program(const LoadedDeployments& loaded, const ConfigRequest& request)
-        : loaded_{loaded}, request_{request}, signals_{io_, SIGTERM, SIGINT, SIGHUP} {}
+    Program(const LoadedDeployments& loaded, const ConfigRequest& request, Refusals refused)
+        : loaded_{loaded},
+          request_{request},
+          refused_{std::move(refused)},
+          signals_{io_, SIGTERM, SIGINT, SIGHUP} {}
 
     // Everything that can be refused is refused here, before the first decision.
     Result<void> open(std::vector<RestoredPlanner> restored, const std::vector<GraphFacts>& facts) {
         auto access = open_access(first().config);
         if (!access) return tl::unexpected{access.error()};
         access_.emplace(std::move(*access));
-        const ServedDeployment::Parts parts{
-            io_, zmq_context(), studies_, texts_, *access_, [this] { return http_ ? http_->too_slow() : 0; }};
         for (std::size_t i = 0; i < restored.size(); ++i) {
             const auto& share = loaded_.list[i].share;
             deployments_.push_back(
-                std::make_unique<ServedDeployment>(share ? share->name : "", loaded_.list[i], parts));
+                std::make_unique<ServedDeployment>(share ? share->name : "", loaded_.list[i], parts()));
             if (auto opened = deployments_.back()->open(std::move(restored[i]), facts[i]); !opened)
                 return named(i, opened.error());
         }
@@ -94,7 +96,8 @@ public:
         return {};
     }
 
-    void run() {
+    // `listed`: the deployments as the file gave them.
+    void run(const std::vector<LoadedConfig>& listed) {
         await_signal();
         boost::asio::post(texts_, step_back);
         const PlannerConfig& planner = first().config.planner;
@@ -109,6 +112,12 @@ public:
         }
         // The first address in the log is the planner's own: scripts go by it.
         for (const auto& deployment : deployments_) deployment->start();
+        if (budget_) {
+            reloader_.emplace(DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
+                                                        std::bind_front(&Program::open_late, this)},
+                              request_, listed);
+            reloader_->watch();
+        }
         io_.run();
         for (const auto& deployment : deployments_) deployment->begin_to_finish();
         for (const auto& deployment : deployments_) deployment->close_journal(end_by_);
@@ -128,16 +137,32 @@ private:
         return failure((name.empty() ? "" : name + ": ") + error.message);
     }
 
+    [[nodiscard]] ServedDeployment::Parts parts() {
+        return {io_,    zmq_context(), studies_,
+                texts_, *access_,      [this] { return http_ ? http_->too_slow() : 0; }};
+    }
+
+    Result<std::unique_ptr<ServedDeployment>> open_late(const LoadedConfig& loaded, RestoredPlanner restored,
+                                                        const GraphFacts& facts) {
+        auto deployment = std::make_unique<ServedDeployment>(name_of(loaded), loaded, parts());
+        auto opened = deployment->open(std::move(restored), facts);
+        if (opened) opened = deployment->open_sources();
+        if (!opened) return tl::unexpected{opened.error()};
+        open_updates(*deployment);
+        deployment->listen_at(http_->address());
+        return deployment;
+    }
+
     void open_updates(ServedDeployment& deployment) {
-        const HttpConfig& http = deployment.config().http;
+        const HttpConfig& http = first().config.http;
         if (!http.enable_runtime_reconfiguration) return;
         if (!traces_) traces_.emplace(1);
         using Done = std::function<void(runtime::ConfigUpdates::Windows)>;
         deployment.api().enable_updates(
-            [this, folder = http.runtime_warmup_trace_dir](const std::string& path,
-                                                           const PlannerConfig& config, const Done& done) {
-                boost::asio::post(*traces_, [this, folder, path, config, done] {
-                    boost::asio::post(io_, [this, done, windows = read_runtime_trace(folder, path, config)] {
+            [this, post = deployment.poster(), folder = http.runtime_warmup_trace_dir](
+                const std::string& path, const PlannerConfig& config, const Done& done) {
+                boost::asio::post(*traces_, [this, post, folder, path, config, done] {
+                    post([this, done, windows = read_runtime_trace(folder, path, config)] {
                         if (!stopping_) done(windows);
                     });
                 });
@@ -149,7 +174,7 @@ private:
         if (loaded_.several()) {
             budget_.emplace(io_, deployments_);
             if (auto opened = budget_->open(loaded_); !opened) return opened;
-            routes_.emplace(io_, texts_, deployments_, *budget_, *access_);
+            routes_.emplace(io_, texts_, deployments_, *budget_, refused_, *access_);
             handles = routes_->handles();
         } else {
             runtime::Api* const api = &deployments_.front()->api();
@@ -180,37 +205,12 @@ private:
     }
 
     void reload() {
-        LoadedDeployments loaded = load_deployments(request_);
+        if (reloader_) return reloader_->reload_all();
+        const LoadedDeployments loaded = load_deployments(request_);
         for (const std::string& problem : loaded.problems) spdlog::error("configuration: {}", problem);
-        bool same = loaded.list.size() == deployments_.size();
-        for (std::size_t i = 0; same && i < deployments_.size(); ++i)
-            same = (loaded.list[i].share ? loaded.list[i].share->name : "") == deployments_[i]->name();
-        if (loaded.ok() && !same)
-            spdlog::error("configuration: changing the list of deployments requires a restart");
-        if (!loaded.ok() || !same) {
-            spdlog::error("reload failed; keeping previous config");
-            return;
-        }
-        for (std::size_t i = 0; i < deployments_.size(); ++i) {
-            deployments_[i]->complete(loaded.list[i]);
-            if (loaded.list[i].config.scrape.targets != deployments_[i]->config().scrape.targets)
-                spdlog::warn(
-                    "configuration: changing scrape.targets requires a restart; a target file does not");
-            else if (loaded.list[i].config.pools != deployments_[i]->config().pools)
-                spdlog::warn(
-                    "configuration: of pools, only price, min_replicas and max_replicas change without a "
-                    "restart");
-            PlannerConfig& wanted = loaded.list[i].config.planner;
-            // Where a budget is shared, this is what the deployment has of it now.
-            if (budget_) wanted.max_gpu_budget = deployments_[i]->service().planner().config().max_gpu_budget;
-            const plan::Planner& planner = deployments_[i]->service().planner();
-            const PlannerConfig before = planner.config();
-            deployments_[i]->reconfigure(wanted);
-            deployments_[i]->set_schedules(loaded.list[i].config.schedules);
-            if (!changes_between(before, planner.config()).empty())
-                deployments_[i]->api().control().next_revision();
-        }
-        if (budget_) budget_->reconfigure(*loaded.list.front().share);
+        if (loaded.ok() && !loaded.several()) return deployments_.front()->reload(loaded.list.front());
+        if (loaded.ok()) spdlog::error("configuration: adding `deployments` requires a restart");
+        spdlog::error("reload failed; keeping previous config");
     }
 
     // Sources first, then the clients, then the stores, which finish what is under way.
@@ -219,10 +219,12 @@ private:
         stopping_ = true;
         end_by_ = std::chrono::steady_clock::now() + stop_bound;
         end_at_the_latest(end_by());
+        if (reloader_) reloader_->quiet();
         if (budget_) budget_->quiet();
         for (const auto& deployment : deployments_) deployment->prepare_to_end();
         for (const auto& deployment : deployments_) deployment->quiet();
         http_->stop(http_stop_bound, [this] {
+            if (deployments_.empty()) io_.stop();
             const auto left = std::make_shared<std::size_t>(deployments_.size());
             for (const auto& deployment : deployments_) {
                 deployment->stop_store([this, left] {
@@ -234,6 +236,7 @@ private:
 
     const LoadedDeployments& loaded_;
     ConfigRequest request_;
+    Refusals refused_;
     boost::asio::io_context io_{1};
     std::optional<net::Access> access_;
     std::vector<std::unique_ptr<ServedDeployment>> deployments_;
@@ -245,12 +248,13 @@ private:
     boost::asio::thread_pool studies_{1};  // a study takes up to half a second
     boost::asio::thread_pool texts_{1};
     std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
+    std::optional<DeploymentReloader> reloader_;      // only where there are several
     boost::asio::signal_set signals_;
 };
 
 }  // namespace
 
-int serve(const LoadedDeployments& given, const ConfigRequest& request) {
+int serve(const LoadedDeployments& given, const ConfigRequest& request, const Refusals& refused) {
     constexpr int wrong_usage = 2;
     // Both would end the program where it only has to note an error of write(): a log that nobody reads any
     // more, and a limit on the size of files, which for journal and store is a full disk like another.
@@ -260,7 +264,6 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request) {
     std::signal(SIGTERM, end_now);
     LoadedDeployments loaded = given;
     log_to_stderr(loaded.list.front().config.log);
-    const auto name_of = [](const LoadedConfig& one) { return one.share ? one.share->name + ": " : ""; };
     std::vector<GraphFacts> facts;
     if (const int code = read_deployments(loaded, request.environment, facts); code != 0) return code;
     for (LoadedConfig& one : loaded.list) drop_unwritable_defaults(one);
@@ -270,17 +273,17 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request) {
     for (const LoadedConfig& one : loaded.list) {
         auto planner = prepare_planner(one.config);
         if (!planner) {
-            spdlog::error("{}{}", name_of(one), planner.error().message);
+            spdlog::error("{}{}", one.share ? one.share->name + ": " : "", planner.error().message);
             return wrong_usage;
         }
         planners.push_back(std::move(*planner));
     }
-    Program program{loaded, request};
+    Program program{loaded, request, refused};
     if (const auto opened = program.open(std::move(planners), facts); !opened) {
         spdlog::error("{}", opened.error().message);
         return 1;
     }
-    program.run();
+    program.run(given.list);
     // All is written.
     end_at_the_latest(std::min(program.end_by(), std::chrono::steady_clock::now() + last_moments));
     return 0;

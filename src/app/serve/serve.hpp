@@ -3,12 +3,13 @@
 #pragma once
 
 #include "app/config/config_deployments.hpp"
+#include "app/serve/deployment_changes.hpp"
 
 namespace dynaplan::app {
 
 // Runs until SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1 where something that is needed cannot be
 // had, 2 where the configuration asks for something that cannot be. `request` is how the configuration was
 // asked for: SIGHUP asks again.
-int serve(const LoadedDeployments& loaded, const ConfigRequest& request);
+int serve(const LoadedDeployments& loaded, const ConfigRequest& request, const Refusals& refused);
 
 }  // namespace dynaplan::app

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <numeric>
 #include <string>
 #include <utility>
 
@@ -29,38 +30,100 @@ std::string header_of(const budget::ArbiterConfig& config) {
     return text;
 }
 
+void log_budget(const runtime::GpuBudgets& budgets) {
+    spdlog::info("shared GPU budget set to {}", budgets.max < 0 ? "unlimited" : std::to_string(budgets.max));
+}
+
+budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list) {
+    budget::ArbiterConfig config;
+    for (const LoadedConfig& one : list) {
+        config.names.push_back(one.share->name);
+        config.minimum.emplace_back(minimum_gpus(one.config.planner));
+        config.most = Gpus{one.share->most_gpus};
+        config.least = Gpus{one.share->least_gpus};
+    }
+    return config;
+}
+
 }  // namespace
 
-Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
-    budget::ArbiterConfig config;
+std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vector<LoadedConfig>& list) {
     std::vector<runtime::SharedBudget::Member> members;
-    for (std::size_t i = 0; i < deployments_.size(); ++i) {
-        const DeploymentShare& share = *loaded.list[i].share;
-        config.names.push_back(share.name);
-        config.minimum.emplace_back(minimum_gpus(loaded.list[i].config.planner));
-        config.most = Gpus{share.most_gpus};
-        config.least = Gpus{share.least_gpus};
-        deployments_[i]->api().control().share_budget();
-        const auto own = share.own_most_gpus;
-        members.push_back(
-            {deployments_[i]->service(), share.weight, own ? std::optional{Gpus{*own}} : std::nullopt});
+    for (const LoadedConfig& one : list) {
+        const auto own = one.share->own_most_gpus;
+        const std::size_t seat = members.size();
+        members.push_back({nullptr, one.share->weight, own ? std::optional{Gpus{*own}} : std::nullopt});
+        const auto served = std::ranges::find(deployments_, one.share->name, &ServedDeployment::name);
+        if (served == deployments_.end()) continue;
+        members.back().service = &(*served)->service();
+        (*served)->api().control().share_budget();
+        (*served)->on_change = [this, seat] { look(seat); };
     }
-    auto arbiter = budget::Arbiter::create(std::move(config));
+    return members;
+}
+
+Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
+    first_ = loaded.list.front();
+    auto arbiter = budget::Arbiter::create(config_of(loaded.list));
     if (!arbiter) return tl::unexpected{arbiter.error()};
     runtime::SharedBudget::Parts parts{
         clock_, [this](std::function<void()> task) { boost::asio::post(io_, std::move(task)); },
         [this](const budget::Call& call, const std::vector<std::string>& lines) {
             if (folder_) folder_->append_call(call.at, budget::bytes_of(call), lines);
         }};
-    shared_.emplace(std::move(*arbiter), std::move(members), std::move(parts));
-    if (auto opened = open_journal(loaded); !opened) return opened;
-    for (std::size_t i = 0; i < deployments_.size(); ++i) deployments_[i]->on_change = [this, i] { look(i); };
+    shared_.emplace(std::move(*arbiter), connect(loaded.list), std::move(parts));
     arm();
-    return {};
+    return open_journal();
 }
 
-Result<void> ServeBudget::open_journal(const LoadedDeployments& loaded) {
-    const LoadedConfig& first = loaded.list.front();
+void ServeBudget::reconfigure(const std::vector<LoadedConfig>& list) {
+    const runtime::GpuBudgets before = budgets();
+    seat(list, config_of(list));
+    if (const runtime::GpuBudgets now = budgets(); now.min != before.min || now.max != before.max)
+        log_budget(now);
+}
+
+void ServeBudget::follow(const std::vector<LoadedConfig>& list) {
+    if (list.empty()) return;  // the last seat stays, without a planner
+    budget::ArbiterConfig config = config_of(list);
+    config.most = shared_->arbiter().config().most;
+    config.least = shared_->arbiter().config().least;
+    seat(list, std::move(config));
+}
+
+void ServeBudget::seat(const std::vector<LoadedConfig>& list, budget::ArbiterConfig config) {
+    const budget::ArbiterConfig& now = shared_->arbiter().config();
+    if (config.most < Gpus{0}) config.most = budget::unlimited_gpus;
+    const bool regroups = config.names != now.names || config.minimum != now.minimum;
+    if (!regroups && (config.most != now.most || config.least != now.least)) {
+        if (const auto changed = shared_->change(config.most, config.least); !changed)
+            spdlog::error("{}; keeping previous budget", changed.error().message);
+    } else if (regroups) {
+        finish();
+        folder_.reset();
+        // A change over HTTP may have come between the review of the list and this call.
+        if (const auto taken = shared_->regroup(config); !taken) {
+            spdlog::error("{}; using the minimums as the budget", taken.error().message);
+            config.most = std::accumulate(config.minimum.begin(), config.minimum.end(), Gpus{0});
+            config.least = std::min(config.least, config.most);
+            (void)shared_->regroup(config);
+        }
+        if (const auto opened = open_journal(); !opened) spdlog::error("{}", opened.error().message);
+    }
+    shared_->set_members(connect(list));
+    if (regroups) shared_->review();
+    arm();
+}
+
+std::optional<std::size_t> ServeBudget::seat_of(std::string_view name) const {
+    const std::vector<std::string>& names = shared_->arbiter().config().names;
+    const auto found = std::ranges::find(names, name);
+    if (found == names.end()) return std::nullopt;
+    return static_cast<std::size_t>(found - names.begin());
+}
+
+Result<void> ServeBudget::open_journal() {
+    const LoadedConfig& first = first_;
     if (!first.share->journal_dir) return {};
     constexpr unsigned mb = 20;
     observe::JournalFolderOptions options;
@@ -87,14 +150,7 @@ const port::Journal& ServeBudget::journal() const {
 }
 
 void ServeBudget::look(std::size_t deployment) {
-    if (stopping_) return;
-    shared_->look(deployment);
-    arm();
-}
-
-void ServeBudget::reconfigure(const DeploymentShare& share) {
-    if (const auto changed = change({share.least_gpus, share.most_gpus}); !changed)
-        spdlog::error("{}; keeping previous budget", changed.error().message);
+    if (!stopping_ && shared_->look(deployment)) arm();
 }
 
 runtime::GpuBudgets ServeBudget::budgets() const {
@@ -107,9 +163,7 @@ Result<void> ServeBudget::change(const runtime::GpuBudgets& wanted) {
     const Gpus most = wanted.max < 0 ? budget::unlimited_gpus : Gpus{wanted.max};
     if (most == now.most && Gpus{wanted.min} == now.least) return {};
     auto changed = shared_->change(most, Gpus{wanted.min});
-    if (changed)
-        spdlog::info("shared GPU budget set to {}",
-                     wanted.max < 0 ? "unlimited" : std::to_string(wanted.max));
+    if (changed) log_budget(wanted);
     arm();
     return changed;
 }

@@ -1,6 +1,6 @@
 // The budget that the deployments of one process share, with its journal and its timer.
 //
-// The loop's thread. The deployments must outlive this object, and be started after it was opened.
+// The loop's thread. A deployment is started after it was given its seat, and destroyed after it has lost it.
 #pragma once
 
 #include <memory>
@@ -28,8 +28,12 @@ public:
     Result<void> open(const LoadedDeployments&);
     // After a deployment's planner did something.
     void look(std::size_t deployment);
-    // The budget as the configuration has it now; what cannot be is told in the log.
-    void reconfigure(const DeploymentShare&);
+    // After a reload: the deployments of the list, running or not, and its budget.
+    void reconfigure(const std::vector<LoadedConfig>&);
+    // After one of them has started or failed to. The budget stays.
+    void follow(const std::vector<LoadedConfig>&);
+    // The deployment's number in shared().
+    [[nodiscard]] std::optional<std::size_t> seat_of(std::string_view name) const;
     [[nodiscard]] runtime::GpuBudgets budgets() const;
     Result<void> change(const runtime::GpuBudgets&);
     void quiet();
@@ -39,11 +43,14 @@ public:
     [[nodiscard]] const port::Journal& journal() const;
 
 private:
-    Result<void> open_journal(const LoadedDeployments&);
+    std::vector<runtime::SharedBudget::Member> connect(const std::vector<LoadedConfig>&);
+    void seat(const std::vector<LoadedConfig>&, budget::ArbiterConfig);
+    Result<void> open_journal();
     void arm();
 
     boost::asio::io_context& io_;
     std::vector<std::unique_ptr<ServedDeployment>>& deployments_;
+    LoadedConfig first_;  // says where the journal is
     ServeClock clock_;
     std::optional<runtime::SharedBudget> shared_;
     port::NullJournal no_journal_;

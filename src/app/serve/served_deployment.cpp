@@ -60,7 +60,11 @@ void ServedDeployment::say(spdlog::level::level_enum level, std::string_view tex
 }
 
 std::function<void(std::function<void()>)> ServedDeployment::poster() {
-    return [&io = parts_.io](std::function<void()> task) { boost::asio::post(io, std::move(task)); };
+    return [&io = parts_.io, alive = std::weak_ptr{alive_}](std::function<void()> task) {
+        boost::asio::post(io, [alive, task = std::move(task)] {
+            if (!alive.expired()) task();
+        });
+    };
 }
 
 port::Journal& ServedDeployment::journal() {
@@ -197,9 +201,9 @@ void ServedDeployment::metrics(std::function<void(RunWatch::Text)> done) {
     const TimePoint begun = clock_->now();
     const auto values = std::make_shared<Metrics>();
     values->add("", metric_sources());
-    boost::asio::post(parts_.texts, [this, done = std::move(done), values] {
+    boost::asio::post(parts_.texts, [this, post = poster(), done = std::move(done), values] {
         const auto text = std::make_shared<const std::string>(values->text());
-        boost::asio::post(parts_.io, [this, done, text] {
+        post([this, done, text] {
             const TimePoint made = clock_->now();
             done(text);
             scrapes_.add(clock_->now() - made);
@@ -219,19 +223,19 @@ void ServedDeployment::lead(bool leads) {
 // One at a time of each series: what is asked for meanwhile is asked for again by the next tick.
 void ServedDeployment::study(Series series, std::string state) {
     if (!studied_.insert(series).second) return;
-    boost::asio::post(
-        parts_.studies, [this, series, state = std::move(state), config = service_->planner().config()] {
-            Result<std::string> result = plan::study(config, state);
-            boost::asio::post(parts_.io, [this, series, state, result = std::move(result)]() mutable {
-                studied_.erase(series);
-                if (result) {
-                    service_->studied(series, state, std::move(*result));
-                } else {
-                    say(spdlog::level::warn,
-                        "forecast of " + std::string{to_string(series)} + ": " + result.error().message);
-                }
-            });
+    boost::asio::post(parts_.studies, [this, post = poster(), series, state = std::move(state),
+                                       config = service_->planner().config()] {
+        Result<std::string> result = plan::study(config, state);
+        post([this, series, state, result = std::move(result)]() mutable {
+            studied_.erase(series);
+            if (result) {
+                service_->studied(series, state, std::move(*result));
+            } else {
+                say(spdlog::level::warn,
+                    "forecast of " + std::string{to_string(series)} + ": " + result.error().message);
+            }
         });
+    });
 }
 
 void ServedDeployment::after_change() {
@@ -252,6 +256,7 @@ void ServedDeployment::after_change() {
 
 // One timer for the core's wake-ups, the coordinator's deadlines and the clients that wait.
 void ServedDeployment::arm() {
+    if (stopping_) return;
     std::optional<TimePoint> next = service_->next_wake();
     if (const auto expiry = api_->next_expiry()) next = next ? std::min(*next, *expiry) : expiry;
     if (!next || (armed_ && *armed_ == *next)) return;
@@ -265,6 +270,21 @@ void ServedDeployment::arm() {
         if (const auto due = service_->next_wake(); due && *due <= clock_->now()) service_->wake();
         arm();
     });
+}
+
+void ServedDeployment::reload(LoadedConfig loaded) {
+    if (facts_) facts_->give_to(loaded);
+    if (loaded.config.scrape.targets != config_.scrape.targets)
+        spdlog::warn("configuration: changing scrape.targets requires a restart; a target file does not");
+    else if (loaded.config.pools != config_.pools)
+        spdlog::warn(
+            "configuration: of pools, only price, min_replicas and max_replicas change without a restart");
+    const PlannerConfig before = service_->planner().config();
+    // Where a budget is shared, this is what the deployment has of it now.
+    if (loaded.share) loaded.config.planner.max_gpu_budget = before.max_gpu_budget;
+    reconfigure(loaded.config.planner);
+    set_schedules(loaded.config.schedules);
+    if (!changes_between(before, service_->planner().config()).empty()) api_->control().next_revision();
 }
 
 void ServedDeployment::reconfigure(const PlannerConfig& wanted) {

@@ -63,13 +63,12 @@ public:
     // After each call that fed the core. Empty: nobody asks.
     std::function<void()> on_change;
 
-    // Adds to a configuration that was read again what the graph says.
-    void complete(LoadedConfig& loaded) const {
-        if (facts_) facts_->give_to(loaded);
-    }
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
-    void reconfigure(const PlannerConfig& wanted);
-    void set_schedules(const std::vector<schedule::Entry>&);
+    void reload(LoadedConfig);
+    // Runs a task on the loop, from any thread, unless this object is gone by then.
+    [[nodiscard]] std::function<void(std::function<void()>)> poster();
+    // It was added to a running process, and has not been ready yet.
+    bool added_late = false;
 
     void prepare_to_end() {
         if (sources_) sources_->prepare_to_end();
@@ -81,10 +80,13 @@ public:
     void begin_to_finish() { watch_->begin_to_finish(); }
     // Waits for what is written.
     void close_journal(std::chrono::steady_clock::time_point until);
+    // So that a successor can open it. The loop waits for one sync.
+    void release_journal() { close_journal(std::chrono::steady_clock::now() + std::chrono::seconds{1}); }
     void finish_report(std::chrono::steady_clock::time_point until) { watch_->finish(until); }
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const AppConfig& config() const { return config_; }
+    [[nodiscard]] const GraphFacts& facts() const { return facts_; }
     [[nodiscard]] runtime::Service& service() { return *service_; }
     [[nodiscard]] runtime::Api& api() { return *api_; }
     // Valid until the loop's next task.
@@ -102,7 +104,8 @@ private:
     void after_change();
     void arm();
     void say(spdlog::level::level_enum level, std::string_view text) const;
-    [[nodiscard]] std::function<void(std::function<void()>)> poster();
+    void reconfigure(const PlannerConfig& wanted);
+    void set_schedules(const std::vector<schedule::Entry>&);
 
     // Members stand in the order in which they start; they end in the reverse order.
     std::string name_;
@@ -134,6 +137,7 @@ private:
     bool leads_ = false;
     bool running_ = false;
     bool stopping_ = false;
+    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 // The state of the last life, or a new planner that knows the traffic of the past.

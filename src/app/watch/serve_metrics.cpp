@@ -338,8 +338,10 @@ void Metrics::add_budget(const std::string& deployment, const BudgetPart& part) 
     if (part.wanted) out_.sample(number(part.wanted->count()), {{"what", "wanted"}});
 }
 
-void Metrics::add_arbiter(const runtime::SharedBudget& budget) {
+void Metrics::add_arbiter(const runtime::SharedBudget& budget, std::size_t refused_deployments) {
     out_.label_all("deployment", "");
+    out_.gauge("dynaplan_deployments_refused", "Entries of deployments that are not in force.");
+    out_.sample(static_cast<double>(refused_deployments));
     out_.counter("dynaplan_shared_budget_refused_total",
                  "Proposals rejected by the shared budget, by reason.");
     for (const auto& [reason, n] : budget.refused()) out_.sample(number(n), {{"reason", reason}});

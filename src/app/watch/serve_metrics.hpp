@@ -51,7 +51,7 @@ public:
         std::optional<Gpus> wanted;
     };
     void add_budget(const std::string& deployment, const BudgetPart&);
-    void add_arbiter(const runtime::SharedBudget&);
+    void add_arbiter(const runtime::SharedBudget&, std::size_t refused_deployments);
     [[nodiscard]] std::string text();
 
 private:

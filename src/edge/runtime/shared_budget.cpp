@@ -42,14 +42,68 @@ std::optional<Replicas> units_of(const plan::Planner& planner, Role role, const 
     return role == Role::prefill ? order.prefill : order.decode;
 }
 
+void refuse_proposals(Service* service) {
+    if (service != nullptr) service->may_propose = [](const ScaleTo&) { return false; };
+}
+
 }  // namespace
 
 SharedBudget::SharedBudget(budget::Arbiter arbiter, std::vector<Member> members, Parts parts)
     : arbiter_{std::move(arbiter)}, parts_{std::move(parts)}, now_{parts_.clock.now()} {
     arbiter_.start(now_);
     for (const Member& member : members) seats_.emplace_back(member);
-    for (std::size_t i = 0; i < seats_.size(); ++i)
-        seats_[i].member.service.may_propose = [this, i](const ScaleTo& scale) { return permits(i, scale); };
+    set_members(members);
+}
+
+void SharedBudget::set_members(const std::vector<Member>& members) {
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        Seat& seat = seats_[i];
+        Service* const service = members.at(i).service;
+        if (service != seat.member.service) {
+            refuse_proposals(seat.member.service);
+            seat.learns_until = now() + arbiter_.config().settle;
+            seat.has_predecessor = seat.ask.has_value();
+            if (!arbiter_.settled() && !seat.has_predecessor) seat.learns_until.reset();
+        }
+        seat.member = members[i];
+        if (service != nullptr)
+            service->may_propose = [this, i](const ScaleTo& scale) { return permits(i, scale); };
+    }
+    if (arbiter_.settled()) hand_on_soon();
+}
+
+Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
+    const std::vector<std::string> before = arbiter_.config().names;
+    std::vector<std::size_t> removed;
+    for (std::size_t i = 0; i < before.size(); ++i) {
+        if (std::ranges::count(config.names, before[i]) == 0) removed.push_back(i);
+    }
+    std::vector<std::optional<std::size_t>> from;
+    std::size_t reused = 0;
+    for (const std::string& name : config.names) {
+        std::optional<std::size_t>& seat = from.emplace_back();
+        if (const auto same = std::ranges::find(before, name); same != before.end()) {
+            seat = static_cast<std::size_t>(same - before.begin());
+        } else if (reused < removed.size()) {
+            seat = removed[reused++];
+        }
+    }
+    if (auto taken = arbiter_.regroup(std::move(config), from); !taken) return taken;
+    for (const std::size_t i : removed) refuse_proposals(std::exchange(seats_[i].member.service, nullptr));
+    std::vector<Seat> seats;
+    for (const auto& seat : from) seats.push_back(seat ? std::move(seats_[*seat]) : Seat{Member{}});
+    seats_ = std::move(seats);
+    return {};
+}
+
+void SharedBudget::review() { call({{}, budget::Reviewed{}}); }
+
+std::optional<TimePoint> SharedBudget::next_wake() const {
+    std::optional<TimePoint> next = arbiter_.next_due();
+    for (const Seat& seat : seats_) {
+        if (seat.learns_until && (!next || *seat.learns_until < *next)) next = seat.learns_until;
+    }
+    return next;
 }
 
 budget::Answer SharedBudget::call(budget::Call call) {
@@ -65,24 +119,31 @@ budget::Answer SharedBudget::call(budget::Call call) {
     return answer;
 }
 
-void SharedBudget::look(std::size_t member) {
+bool SharedBudget::look(std::size_t member) {
     Seat& seat = seats_[member];
-    const Service& service = seat.member.service;
+    if (seat.learns_until && seat.has_predecessor) return false;
+    const Service& service = *seat.member.service;
     const decision::DecisionRecord* newest = service.coordinator().current();
     const auto decided =
         newest != nullptr ? std::optional{std::pair{newest->decision_id, newest->state}} : std::nullopt;
-    if (seat.ticked_at == service.diagnostics_at() && seat.decided == decided) return;
+    if (seat.ticked_at == service.diagnostics_at() && seat.decided == decided) return false;
     seat.ticked_at = service.diagnostics_at();
     seat.decided = decided;
     auto ask = ask_of(seat);
-    if (!ask || (seat.told && ask == seat.ask)) return;
+    if (!ask || (seat.told && ask == seat.ask)) return false;
     seat.ask = std::move(ask);
     seat.told = true;
     call({{}, budget::Asked{static_cast<std::int64_t>(member), *seat.ask}});
+    return true;
 }
 
 void SharedBudget::wake() {
-    if (const auto due = arbiter_.next_due(); due && *due <= now()) call({{}, budget::Reviewed{}});
+    for (Seat& seat : seats_) {
+        if (!seat.learns_until || now() < *seat.learns_until) continue;
+        seat.learns_until.reset();
+        hand_on_soon();
+    }
+    if (const auto due = arbiter_.next_due(); due && *due <= now()) review();
 }
 
 Result<void> SharedBudget::change(Gpus most, Gpus least) {
@@ -93,7 +154,7 @@ Result<void> SharedBudget::change(Gpus most, Gpus least) {
 
 bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     Seat& seat = seats_[member];
-    const plan::Planner& planner = seat.member.service.planner();
+    const plan::Planner& planner = seat.member.service->planner();
     Gpus all{0};
     PerRole<Replicas> targets;
     for (const Role role : all_roles) {
@@ -117,7 +178,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
 
 // While the bus is away, what ran before counts: GPUs are not free because nobody speaks of them.
 std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
-    const Service& service = seat.member.service;
+    const Service& service = *seat.member.service;
     const plan::Planner& planner = service.planner();
     const decision::DecisionRecord* decided = service.coordinator().current();
     const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms());
@@ -177,12 +238,13 @@ void SharedBudget::hand_on() {
     for (const bool lower : {true, false}) {
         for (std::size_t i = 0; i < seats_.size(); ++i) {
             const Member& member = seats_[i].member;
+            if (member.service == nullptr || (seats_[i].learns_until && !seats_[i].has_predecessor)) continue;
             const Gpus limit = std::min(
                 {arbiter_.limit(static_cast<std::int64_t>(i)), member.most.value_or(field_most), field_most});
-            const std::int64_t current = member.service.planner().config().max_gpu_budget;
+            const std::int64_t current = member.service->planner().config().max_gpu_budget;
             const bool sinks = current < 0 || limit.count() < current;
             if (limit.count() == current || sinks != lower) continue;
-            (void)member.service.reconfigure({{"max_gpu_budget", FieldValue{limit.count()}}});
+            (void)member.service->reconfigure({{"max_gpu_budget", FieldValue{limit.count()}}});
         }
     }
 }

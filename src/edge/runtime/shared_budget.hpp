@@ -5,7 +5,7 @@
 // limits that moved are handed on in a task of the loop. A proposal passes permits() first: whatever a
 // planner makes of its limit, the budget holds.
 //
-// The loop's thread. The services must outlive this object.
+// The loop's thread. A service must live as long as it is a member.
 #pragma once
 
 #include <cstddef>
@@ -30,9 +30,9 @@ namespace dynaplan::runtime {
 class SharedBudget {
 public:
     struct Member {
-        Service& service;
-        double weight = 1.0;       // what its lost requests count
-        std::optional<Gpus> most;  // its own maximum
+        Service* service = nullptr;  // null while it starts or restarts
+        double weight = 1.0;         // what its lost requests count
+        std::optional<Gpus> most;    // its own maximum
     };
     struct Parts {
         port::Clock& clock;
@@ -42,12 +42,17 @@ public:
     };
     SharedBudget(budget::Arbiter, std::vector<Member>, Parts);
 
-    // After the member's service changed.
-    void look(std::size_t member);
+    // After the member's service changed. False if nothing came of it.
+    bool look(std::size_t member);
     void wake();
-    [[nodiscard]] std::optional<TimePoint> next_wake() const { return arbiter_.next_due(); }
+    [[nodiscard]] std::optional<TimePoint> next_wake() const;
     // Another budget. An error says why it cannot be.
     Result<void> change(Gpus most, Gpus least);
+    // Another list of deployments. Those that stay keep their GPUs, and a new one takes over those of a
+    // removed one, which may be its old name. Call set_members() and review() next.
+    Result<void> regroup(budget::ArbiterConfig);
+    void set_members(const std::vector<Member>&);
+    void review();
 
     [[nodiscard]] budget::Arbiter& arbiter() { return arbiter_; }
     [[nodiscard]] const budget::Arbiter& arbiter() const { return arbiter_; }
@@ -74,6 +79,10 @@ private:
         // Reports come by the thousand: only ticks and decisions change where a planner stands.
         std::optional<TimePoint> ticked_at;
         std::optional<std::pair<DecisionId, DecisionState>> decided;
+        // A planner that starts late does not know its replicas at once. Until then its predecessor's ask
+        // stays in force. Without a predecessor it gets no limit, which could make it scale down.
+        std::optional<TimePoint> learns_until;
+        bool has_predecessor = false;
     };
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool permits(std::size_t member, const ScaleTo&);

@@ -69,10 +69,29 @@ bool Arbiter::settle(TimePoint now) {
     const auto silent = [](const Seat& seat) { return !seat.asked; };
     if (now < settles_at_ || std::ranges::any_of(seats_, silent)) return false;
     for (std::size_t i = 0; i < seats_.size(); ++i) seats_[i].limit = std::max(minimum(i), seats_[i].held);
+    divide_free();
+    return settled_ = true;
+}
+
+void Arbiter::divide_free() {
     const Gpus free = std::max(config_.most - committed(), Gpus{0});
     const Gpus part{free.count() / static_cast<std::int64_t>(seats_.size())};
     for (Seat& seat : seats_) seat.limit = seat.limit + part;
-    return settled_ = true;
+}
+
+Result<void> Arbiter::regroup(ArbiterConfig config, const std::vector<std::optional<std::size_t>>& from) {
+    DYNAPLAN_ASSERT(from.size() == config.names.size());
+    auto next = create(std::move(config));
+    if (!next) return tl::unexpected{next.error()};
+    for (std::size_t i = 0; i < from.size(); ++i) {
+        if (!from[i]) continue;
+        Seat& seat = next->seats_[i] = seats_.at(*from[i]);
+        seat.limit = std::min(seat.limit, std::max(seat.held, wanted_of(seat.ask)));
+    }
+    config_ = std::move(next->config_);
+    seats_ = std::move(next->seats_);
+    if (settled_) divide_free();
+    return {};
 }
 
 Gpus Arbiter::minimum(std::size_t i) const {

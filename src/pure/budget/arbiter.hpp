@@ -94,6 +94,10 @@ public:
     // Another budget, as the operator now wants it; refused like a wrong one at the start. What is held above
     // a smaller one is asked back.
     [[nodiscard]] Result<Grants> change(Gpus most, Gpus least, TimePoint now);
+    // Another list of deployments, refused like a wrong one at the start. `from` has the previous number of
+    // each that stays. The room that nobody asks for is divided anew. This is no call of a journal, so the
+    // journal must continue with a checkpoint after a gap.
+    [[nodiscard]] Result<void> regroup(ArbiterConfig, const std::vector<std::optional<std::size_t>>& from);
     // Asks and waits are looked at again; nothing happens by itself before next_due().
     [[nodiscard]] Grants review(TimePoint now);
     [[nodiscard]] std::optional<TimePoint> next_due() const { return due_; }
@@ -145,6 +149,7 @@ private:
     [[nodiscard]] Gpus minimum(std::size_t i) const;
     [[nodiscard]] Gpus rest() const;
     bool settle(TimePoint now);
+    void divide_free();
     void note_times(TimePoint now);
     [[nodiscard]] bool starves(std::size_t i, Gpus rest, TimePoint now) const;
     [[nodiscard]] Plan plan(TimePoint now) const;

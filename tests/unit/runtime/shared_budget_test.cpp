@@ -18,7 +18,8 @@ using namespace dynaplan::runtime;
 namespace {
 
 struct Deployment {
-    Deployment(std::string n, const std::vector<PoolConfig>& pools) : name{std::move(n)}, rig{config(pools)} {}
+    Deployment(std::string n, const std::vector<PoolConfig>& pools)
+        : name{std::move(n)}, rig{config(pools)} {}
     static PlannerConfig config(const std::vector<PoolConfig>& pools) {
         PlannerConfig c = decode_config();
         c.max_gpu_budget = 6;
@@ -50,10 +51,11 @@ struct Pool {
         budget::ArbiterConfig config;
         std::vector<SharedBudget::Member> members;
         for (const char* name : {"a", "b"}) {
-            all.push_back(std::make_unique<Deployment>(name, all.empty() ? pools_of_a : std::vector<PoolConfig>{}));
+            all.push_back(
+                std::make_unique<Deployment>(name, all.empty() ? pools_of_a : std::vector<PoolConfig>{}));
             config.names.emplace_back(name);
             config.minimum.emplace_back(1);
-            members.push_back({all.back()->rig.service, 1.0, std::nullopt});
+            members.push_back({&all.back()->rig.service, 1.0, std::nullopt});
         }
         config.most = Gpus{most};
         SharedBudget::Parts parts{clock,
@@ -104,7 +106,7 @@ TEST_SUITE("unit") {
         pool.run(400.0, 500'000);
         CHECK(pool.all[0]->target() >= 2);
         CHECK(3 * pool.all[0]->target() + pool.all[1]->target() <= 12);
-        CHECK(pool.shared->arbiter().limit(0).count() >= 3 * pool.all[0]->target());
+        CHECK(pool.shared->arbiter().held(0).count() == 3 * pool.all[0]->target());
     }
 
     TEST_CASE("shared budget: planners grow into it, and never above") {

@@ -76,6 +76,7 @@ void JournalWorker::run() {
         woken_ = false;
         work();
     }
+    folder_ = {};  // a successor in this process may open it
     end_.set_value();
 }
 

@@ -1,0 +1,230 @@
+#include "app/serve/deployment_reloader.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+#include <boost/algorithm/string/join.hpp>
+#include <boost/asio/post.hpp>
+
+#include "app/adapters/watched_file.hpp"
+#include "app/config/config_workloads.hpp"
+#include "app/serve/serve_folders.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+// A refused entry may only wait for its workload, a permission or a mounted file.
+constexpr std::chrono::seconds retry_interval{5};
+// A stopped deployment writes its last report meanwhile.
+constexpr std::chrono::seconds linger_time{2};
+
+auto find_served(std::vector<std::unique_ptr<ServedDeployment>>& deployments, const std::string& name) {
+    return std::ranges::find(deployments, name, &ServedDeployment::name);
+}
+
+LoadedConfig completed(LoadedConfig loaded, const GraphFacts& facts) {
+    if (facts) facts->give_to(loaded);
+    drop_unwritable_defaults(loaded);
+    return loaded;
+}
+
+void warn_of_process_settings(const LoadedConfig& before, const LoadedConfig& after) {
+    const std::string names = boost::algorithm::join(changed_settings(before, after).of_process, ", ");
+    if (!names.empty()) spdlog::warn("configuration: changing {} requires a restart", names);
+}
+
+void warn_of_rename(const LoadedConfig& removed, const std::vector<LoadedConfig>& list) {
+    const std::vector<std::string> fleets = scaled_objects(removed.config);
+    for (const LoadedConfig& other : list) {
+        const std::vector<std::string> taken = scaled_objects(other.config);
+        const auto same = std::ranges::find_first_of(taken, fleets);
+        const std::optional<std::string>& journal = removed.config.journal.dir;
+        if (same == taken.end() || !journal || journal == other.config.journal.dir) continue;
+        spdlog::warn(
+            "{}: takes over {} from {} with its replicas, but not with what was learned; if it was renamed, "
+            "set its journal.dir to {}",
+            name_of(other), *same, name_of(removed), *journal);
+    }
+}
+
+}  // namespace
+
+DeploymentReloader::DeploymentReloader(Parts parts, ConfigRequest request, std::vector<LoadedConfig> listed)
+    : parts_{std::move(parts)},
+      request_{std::move(request)},
+      listed_{std::move(listed)},
+      file_budget_{listed_.front().share},
+      retry_{parts_.io} {}
+
+void DeploymentReloader::watch() {
+    if (!request_.config || !read_watched_file(*request_.config)) return;  // inline JSON, or a pipe
+    watch_ = watch_file(parts_.io, *request_.config, [this](const Result<std::string>&) {
+        failed_.clear();
+        reload();
+    });
+}
+
+void DeploymentReloader::reload_all() {
+    all_ = true;
+    failed_.clear();
+    problems_.clear();
+    reload();
+}
+
+void DeploymentReloader::quiet() {
+    stopping_ = true;
+    watch_.reset();
+    retry_.cancel();
+}
+
+void DeploymentReloader::reload() {
+    again_ = steps_ > 0;
+    if (again_ || stopping_) return;
+    ++steps_;
+    const bool all = std::exchange(all_, false);
+    ReviewRequest request{request_, listed_, all ? std::nullopt : file_budget_, failed_, false};
+    const runtime::GpuBudgets in_force = parts_.budget.budgets();
+    for (LoadedConfig& one : request.running) {
+        if (!one.share) continue;
+        one.share->most_gpus = in_force.max;
+        one.share->least_gpus = in_force.min;
+    }
+    boost::asio::post(worker_, [this, all, request = std::move(request)] {
+        boost::asio::post(parts_.io, [this, all, review = review_deployments(request)]() mutable {
+            if (stopping_) return;
+            apply(std::move(review), all);
+            finish_step();
+        });
+    });
+}
+
+void DeploymentReloader::report(const AcceptedDeployments& accepted) {
+    if (std::exchange(problems_, accepted.problems) != accepted.problems) {
+        for (const std::string& problem : problems_) spdlog::error("configuration: {}", problem);
+    }
+    const Refusals before = std::exchange(parts_.refused, accepted.refused);
+    for (const auto& [name, cause] : accepted.refused) {
+        if (const auto known = before.find(name); known != before.end() && known->second == cause) continue;
+        const bool runs = find_deployment(accepted.list, name) != nullptr;
+        spdlog::error("configuration: refused {}: {}{}", name, cause,
+                      runs ? "; keeping its previous config" : "");
+    }
+}
+
+void DeploymentReloader::apply(DeploymentReview review, bool all) {
+    report(review.accepted);
+    if (review.file_budget) file_budget_ = review.file_budget;
+    const std::vector<LoadedConfig> before = std::exchange(listed_, std::move(review.accepted.list));
+    std::vector<std::unique_ptr<ServedDeployment>> stopping;
+    for (const LoadedConfig& old : before) {
+        if (find_deployment(listed_, name_of(old)) != nullptr) continue;
+        spdlog::info("{}: removed; it keeps its replicas and its stored data, and leaves the shared budget",
+                     name_of(old));
+        warn_of_rename(old, listed_);
+        stop(name_of(old), stopping);
+    }
+    for (const LoadedConfig& one : listed_) {
+        const std::string name = name_of(one);
+        const LoadedConfig* old = find_deployment(before, name);
+        const auto found = review.to_start.find(name);
+        if (found == review.to_start.end()) {
+            if (old != nullptr) update(*old, one, all && !parts_.refused.contains(name));
+            continue;
+        }
+        Start& next = starts_.emplace_back(Start{{one, found->second}, {}});
+        if (old == nullptr) continue;
+        spdlog::info("{}: restarting its planner for {}", name,
+                     boost::algorithm::join(changed_settings(*old, one).of_deployment, ", "));
+        next.previous = Version{*old, (*find_served(parts_.deployments, name))->facts()};
+        stop(name, stopping);
+    }
+    if (!before.empty() && !listed_.empty()) warn_of_process_settings(before.front(), listed_.front());
+    if (!listed_.empty()) parts_.budget.reconfigure(listed_);
+    for (auto& deployment : stopping) release(std::move(deployment));
+}
+
+void DeploymentReloader::update(const LoadedConfig& before, const LoadedConfig& after, bool all) {
+    if (!all && changed_settings(before, after).while_running.empty()) return;
+    (*find_served(parts_.deployments, name_of(after)))->reload(after);
+}
+
+void DeploymentReloader::stop(const std::string& name,
+                              std::vector<std::unique_ptr<ServedDeployment>>& stopping) {
+    const auto found = find_served(parts_.deployments, name);
+    (*found)->on_change = nullptr;
+    (*found)->quiet();
+    stopping.push_back(std::move(*found));
+    parts_.deployments.erase(found);
+}
+
+void DeploymentReloader::release(std::unique_ptr<ServedDeployment> deployment) {
+    ++steps_;
+    const auto stopped =
+        stopped_.insert(stopped_.end(), Stopped{std::move(deployment), boost::asio::steady_timer{parts_.io}});
+    stopped->deployment->stop_store([this, stopped] {
+        stopped->deployment->begin_to_finish();
+        stopped->deployment->release_journal();
+        stopped->linger.expires_after(linger_time);
+        stopped->linger.async_wait([this, stopped](const boost::system::error_code& error) {
+            if (error) return;
+            stopped->deployment->finish_report(std::chrono::steady_clock::now());
+            stopped_.erase(stopped);
+        });
+        finish_step();
+    });
+}
+
+void DeploymentReloader::prepare(Start next) {
+    ++steps_;
+    boost::asio::post(worker_, [this, next = std::move(next)] {
+        const auto planner = std::make_shared<Result<RestoredPlanner>>(
+            prepare_planner(completed(next.wanted.given, next.wanted.facts).config));
+        boost::asio::post(parts_.io, [this, next, planner] {
+            if (stopping_) return;
+            start(next, std::move(*planner));
+            finish_step();
+        });
+    });
+}
+
+void DeploymentReloader::start(const Start& next, Result<RestoredPlanner> planner) {
+    const auto& [given, facts] = next.wanted;
+    const std::string name = name_of(given);
+    auto opened = planner ? parts_.open(completed(given, facts), std::move(*planner), facts)
+                          : tl::unexpected{planner.error()};
+    if (opened) {
+        ServedDeployment& deployment = *parts_.deployments.emplace_back(std::move(*opened));
+        deployment.added_late = true;
+        parts_.budget.follow(listed_);
+        std::ranges::sort(parts_.deployments, {},
+                          [this](const auto& d) { return parts_.budget.seat_of(d->name()); });
+        spdlog::info("{}: started", name);
+        return deployment.start();
+    }
+    spdlog::error("configuration: refused {}: {}", name, opened.error().message);
+    parts_.refused[name] = failed_[name] = opened.error().message;
+    const auto listed = std::ranges::find(listed_, name, name_of);
+    if (next.previous) {
+        *listed = next.previous->given;
+        prepare({*next.previous, {}});
+    } else {
+        listed_.erase(listed);
+    }
+    parts_.budget.follow(listed_);
+}
+
+void DeploymentReloader::finish_step() {
+    if (--steps_ > 0 || stopping_) return;
+    for (Start& next : std::exchange(starts_, {})) prepare(std::move(next));
+    if (steps_ > 0) return;
+    if (again_) return reload();
+    if (parts_.refused.size() <= failed_.size()) return;
+    retry_.expires_after(retry_interval);
+    retry_.async_wait([this](const boost::system::error_code& error) {
+        if (!error) reload();
+    });
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,84 @@
+#include "app/serve/deployment_review.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "app/serve/config_preflight.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+struct CheckedEntry {
+    GraphFacts facts;
+    std::vector<std::string> warnings;
+};
+
+// Adds to the entry's problems. At the start, an API server that does not answer is no fault of the entry:
+// `serve` waits for it, because the budget needs to know what the deployment holds.
+CheckedEntry check_entry(LoadedConfig& entry, const Environment& environment, bool at_start) {
+    const Preflight found = preflight({{entry}, {}, {}}, environment, PreflightMode::strict);
+    CheckedEntry checked{{}, found.warnings};
+    entry.problems = found.problems;
+    if (!entry.ok() || entry.config.deployment.environment != DeployedBy::kubernetes) return checked;
+    LoadedConfig completed = entry;
+    if (!at_start) completed.config.kubernetes.start_timeout = Seconds{0.0};
+    DeploymentRead read = read_deployment(completed, environment);
+    if (read.facts) read.facts->give_to(completed);
+    if (read.facts || read.wrong || !at_start)
+        entry.problems = read.facts ? completed.problems : read.problems;
+    for (const std::string& remark : read.remarks)
+        checked.warnings.push_back(name_of(entry) + ": kubernetes: " + remark);
+    checked.facts = std::move(read.facts);
+    return checked;
+}
+
+void keep_budget_in_force(const ReviewRequest& request, std::vector<LoadedConfig>& file) {
+    if (!request.previous_budget || request.running.empty()) return;
+    const DeploymentShare in_force = request.running.front().share.value_or(DeploymentShare{});
+    for (LoadedConfig& entry : file) {
+        if (!entry.share) continue;
+        DeploymentShare& share = *entry.share;
+        if (share.most_gpus == request.previous_budget->most_gpus) share.most_gpus = in_force.most_gpus;
+        if (share.least_gpus == request.previous_budget->least_gpus) share.least_gpus = in_force.least_gpus;
+    }
+}
+
+}  // namespace
+
+DeploymentReview review_deployments(const ReviewRequest& request) {
+    LoadedDeployments file = load_deployments(request.config);
+    DeploymentReview review{{request.running, {}, file.problems}, {}, request.previous_budget};
+    const auto named = [](const LoadedConfig& entry) { return entry.share.has_value(); };
+    if (file.list.empty() || !std::ranges::all_of(file.list, named)) {
+        if (file.ok()) review.accepted.problems.emplace_back("removing `deployments` requires a restart");
+        review.accepted.problems.emplace_back("reload failed; keeping previous config");
+        return review;
+    }
+    const std::optional<DeploymentShare> file_budget = file.list.front().share;
+    keep_budget_in_force(request, file.list);
+    const bool at_start = request.at_start;
+    std::map<std::string, CheckedEntry> checked;
+    for (LoadedConfig& entry : file.list) {
+        const std::string name = name_of(entry);
+        if (const auto known = request.known.find(name); known != request.known.end())
+            entry.problems.push_back(known->second);
+        const LoadedConfig* before = find_deployment(request.running, name);
+        if (entry.ok() && (before == nullptr || !changed_settings(*before, entry).of_deployment.empty()))
+            checked[name] = check_entry(entry, request.config.environment, at_start);
+    }
+    review.accepted = accept_deployments(request.running, file.list);
+    if (review.accepted.problems.empty() && std::ranges::any_of(file.list, &LoadedConfig::ok))
+        review.file_budget = file_budget;
+    for (auto& [name, entry] : checked) {
+        if (review.accepted.refused.contains(name)) continue;
+        review.to_start[name] = std::move(entry.facts);
+        if (at_start) continue;  // `serve` logs them
+        for (const std::string& line : find_deployment(file.list, name)->warnings) spdlog::warn("{}", line);
+        for (const std::string& line : entry.warnings) spdlog::warn("{}", line);
+    }
+    return review;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,32 @@
+// Reads the configuration of a process with `deployments`, and checks each new or changed entry as `serve`
+// does at its start. This reads files and asks the API server, so it must not run on the loop's thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/adapters/kube/kube_start.hpp"
+#include "app/serve/deployment_changes.hpp"
+
+namespace dynaplan::app {
+
+struct ReviewRequest {
+    ConfigRequest config;
+    std::vector<LoadedConfig> running;  // as the file gave them, but with the budget in force
+    // The file's previous budget. If it has not changed, the one in force stays.
+    std::optional<DeploymentShare> previous_budget;
+    Refusals known;  // entries that failed to start, and are not tried again
+    bool at_start = false;
+};
+
+struct DeploymentReview {
+    AcceptedDeployments accepted;
+    std::map<std::string, GraphFacts, std::less<>> to_start;  // the new deployments, and those to restart
+    std::optional<DeploymentShare> file_budget;
+};
+
+[[nodiscard]] DeploymentReview review_deployments(const ReviewRequest&);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+"""Deployments are added, changed and removed while the process runs.
+Usage: deployment_reload_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
+
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+
+ROOT = pathlib.Path(sys.argv[3])
+sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
+
+import case_runner  # noqa: E402
+from live_programs import BOUND_S, LiveCase, Planner, Program, until  # noqa: E402
+
+LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
+sys.argv = sys.argv[:1]
+
+
+class Serve(Planner):
+    def __init__(self, dynaplan, config, *more):
+        Program.__init__(self, dynaplan, "serve", "--config", str(config), *more)
+        self.url = self.err.until(r"(http://[0-9.]+:[0-9]+)/v1/deployments")
+
+    def overview(self):
+        return self.call("GET", "/v1/deployments")[1]
+
+    def names(self):
+        return [one["name"] for one in self.overview()["deployments"]]
+
+    def refused(self):
+        return {one["name"]: one["cause"] for one in self.overview()["refused"]}
+
+    def minimum(self, name):
+        return self.call("GET", f"/deployments/{name}/v1/min-endpoints")[1].get("decode_min_endpoint")
+
+    def newest(self, name):
+        return (self.call("GET", f"/deployments/{name}/v1/decisions")[1].get("decisions") or [{}])[-1]
+
+
+class Reload(LiveCase):
+    def setUp(self):
+        super().setUp()
+        self.path = self.folder / "planner.yaml"
+        self.idle = f"ipc://{self.folder}/no-engine"
+
+    def text(self, entries, budget=8):
+        top = {"mode": "decode", "itl": 40, "decode_engine_num_gpu": 1, "max_gpu_budget": budget, "load_adjustment_interval": 1,
+               "capabilities": {"decode": {"max_kv_tokens": 1000000}}, "http": {"listen": "127.0.0.1:0"},
+               "bus": {"endpoints": [{"url": self.idle, "role": "decode"}]}, "report_output_dir": f"{self.folder}/reports",
+               "decisions": {"path": f"{self.folder}/decisions"}, "journal": {"dir": f"{self.folder}/journal"}}
+        lines = [f"{key}: {json.dumps(value)}" for key, value in top.items()] + ["deployments:"]
+        for name, own in entries.items():
+            lines += [f"  - name: {name}"] + [f"    {key}: {json.dumps(value)}" for key, value in own.items()]
+        return "\n".join(lines) + "\n"
+
+    def write(self, entries, **top):
+        self.replace(self.text(entries, **top))
+
+    def replace(self, text):
+        (self.folder / "next").write_text(text)
+        (self.folder / "next").replace(self.path)
+
+    def serve(self, entries, *more, **top):
+        self.write(entries, **top)
+        return self.start(Serve(self.dynaplan, self.path, *more))
+
+    def busy(self):
+        return {"bus": {"endpoints": [{"url": self.engines(), "role": "decode"}]}}
+
+    def assert_replays(self, *names):
+        for name in names:
+            segments = sorted(str(path) for path in (self.folder / "journal" / name).glob("*.journal"))
+            done = subprocess.run([self.dynaplan, "replay", *segments], capture_output=True, text=True, timeout=BOUND_S)
+            self.assertEqual(done.returncode, 0, name + done.stderr)
+
+    def test_the_others_go_on_while_one_is_added_restarted_and_removed(self):
+        planner = self.serve({"chat": {}})
+        self.assertEqual(planner.call("PATCH", "/deployments/chat/v1/min-endpoints", {"decode_min_endpoint": 2})[0], 200)
+        self.write({"code": {}, "chat": {}})
+        until(lambda: planner.names() == ["code", "chat"], "code is added")
+        self.write({"code": {"min_endpoint": 3}, "chat": {}})
+        until(lambda: planner.minimum("code") == 3, "the minimum applies")
+        self.assertNotIn("restarting", planner.err.text)
+        self.write({"code": {"min_endpoint": 3} | self.busy(), "chat": {}})
+        planner.err.until("code: restarting its planner for bus.endpoints")
+        until(lambda: "decode" in json.dumps(planner.call("GET", "/deployments/code/v1/state")[1].get("engines", "")), "code hears engines")
+        planner.err.until("resuming from .*/journal/code/")
+        self.write({"chat": {}})
+        until(lambda: planner.names() == ["chat"], "code is removed")
+        self.assertEqual(planner.call("GET", "/deployments/code/v1/state")[0], 404)
+        self.assertEqual(planner.minimum("chat"), 2)
+        planner.process.send_signal(signal.SIGHUP)
+        until(lambda: planner.minimum("chat") == 1, "SIGHUP restores the file's minimum")
+        self.assertEqual(planner.stop(), 0)
+        self.assertEqual(len(list((self.folder / "journal" / "chat").glob("*.journal"))), 1)
+        self.assertNotIn(" error ", planner.err.text)
+        self.assert_replays("chat", "code", "_budget")
+
+    def test_the_budget_holds_through_additions_removals_and_a_kill(self):
+        chat, code = self.busy(), self.busy()
+        planner = self.serve({"chat": chat}, budget=6)
+
+        def within_budget(*names):
+            targets = [planner.newest(name).get("decode", 0) for name in names]
+            self.assertLessEqual(sum(one["limit"] or 0 for one in planner.overview()["deployments"]), 6)
+            self.assertLessEqual(sum(targets), 6)
+            return all(targets)
+
+        until(lambda: planner.overview()["budget"]["settled"], "the budget is divided")
+        self.write({"chat": chat, "code": code}, budget=6)
+        until(lambda: within_budget("chat", "code"), "both have scaled")
+        decided = planner.newest("code")["decode"]
+        planner.stop(signal.SIGKILL)
+        planner = self.serve({"chat": chat, "code": code}, budget=6)
+        until(lambda: within_budget("chat", "code") and planner.overview()["budget"]["settled"], "the budget is divided again")
+        self.write({"code": code}, budget=6)
+        until(lambda: [one["limit"] for one in planner.overview()["deployments"]] == [6], "code has the whole budget")
+        self.assertGreaterEqual(planner.newest("code")["decode"], decided)
+        self.assertEqual(planner.stop(), 0)
+        self.assert_replays("chat", "code", "_budget")
+
+    def test_an_invalid_entry_is_refused_and_the_rest_applies(self):
+        planner = self.serve({"chat": {}, "code": {}})
+        self.write({"chat": {"itl": -1}, "code": {"min_endpoint": 2}, "big": {"min_endpoint": 7}, "new": {},
+                    "twin": {"journal": {"dir": f"{self.folder}/journal/code"}}})
+        until(lambda: planner.names() == ["chat", "code", "new"], "the valid entry is added")
+        refused = planner.refused()
+        self.assertEqual(set(refused), {"chat", "big", "twin"})
+        self.assertRegex(refused["chat"], r"planner.yaml:\d+: itl")
+        self.assertIn("1 (chat) + 2 (code) + 7 (big) = 10 GPUs, budget 8", refused["big"])
+        self.assertIn("code and twin would both write to journal.dir", refused["twin"])
+        self.assertEqual((planner.minimum("code"), planner.metric("dynaplan_deployments_refused")), (2, 3))
+        self.write({"chat": {}, "code": {}, "big": {"min_endpoint": 7}}, budget=9)
+        until(lambda: planner.names() == ["chat", "code", "big"], "a larger budget takes it")
+        self.assertEqual(planner.refused(), {})
+
+    def test_a_broken_file_changes_nothing(self):
+        entries = {"chat": {}, "code": {"itl": 30}, "last": {}}
+        planner = self.serve(entries)
+        whole = self.text(entries)
+        for text, message in ((whole[:whole.index("itl: 30") + 2], "reload failed|refused code"), ("", "is empty"),
+                              (whole[:whole.index("itl: 30")] + "itl: -", "refused code|reload failed"),
+                              (whole[:whole.index("deployments")], "removing `deployments` requires a restart"),
+                              (self.text(entries, budget=2), "= 3 GPUs, budget 2; keeping previous budget")):
+            planner.err.lines.clear()
+            self.replace(text)
+            planner.err.until(message)
+            self.assertEqual((planner.names(), planner.overview()["budget"]["max_gpu_budget"]), (list(entries), 8), text)
+
+    def test_a_change_that_cannot_start_is_rolled_back(self):
+        planner = self.serve({"chat": {}})
+        (self.folder / "file").write_text("")
+        self.write({"chat": {"journal": {"dir": f"{self.folder}/file/journal"}}})
+        planner.err.until("chat: started")
+        self.assertIn("journal.dir", planner.refused()["chat"])
+        self.assertEqual(planner.call("GET", "/deployments/chat/v1/state")[0], 200)
+        self.assertEqual(planner.stop(), 0)
+
+    def test_the_flag_starts_the_valid_entries(self):
+        entries = {"bad": {"itl": -1}, "chat": {}}
+        self.write(entries)
+        self.assertEqual(self.start(Program(self.dynaplan, "serve", "--config", self.path)).wait(), 2)
+        planner = self.serve(entries, "--skip-invalid-deployments")
+        self.assertEqual((planner.names(), list(planner.refused())), (["chat"], ["bad"]))
+        self.write({"bad": {}, "chat": {}})
+        until(lambda: planner.names() == ["bad", "chat"], "the corrected entry starts")
+
+
+if __name__ == "__main__":
+    case_runner.run()
