@@ -53,6 +53,8 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
         context.load_verify_file(authority, error);
     }
     if (error) return fail("certificate authority", options.certificate_authority);
+    // As in curl and Go, an authority need not be a root. Some clusters give out only an intermediate.
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(context.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
     if (options.client_certificate.empty() != options.client_key.empty())
         return failure("TLS: a client certificate and its key must be set together");
     if (const std::string& certificate = options.client_certificate; is_pem(certificate)) {

@@ -96,6 +96,19 @@ TEST_CASE("TLS: a certificate of a known authority for this address is trusted, 
     CHECK(server.handshakes == 1);
 }
 
+TEST_CASE("TLS: an intermediate authority is trusted without its root, and its sibling is not") {
+    asio::io_context loop;
+    const Identity root = make_authority("root");
+    const Identity intermediate = make_authority("cluster", &root);
+    Identity identity = make_identity("IP:127.0.0.1", &intermediate);
+    identity.certificate += intermediate.certificate;
+    TlsServer server{loop, identity};
+    const std::string url = "https://127.0.0.1:" + server.port();
+    CHECK(ask(loop, url, {root.certificate, "", "", false}));
+    CHECK(ask(loop, url, {intermediate.certificate, "", "", false}));
+    CHECK_FALSE(ask(loop, url, {make_authority("other cluster", &root).certificate, "", "", false}));
+}
+
 TEST_CASE("TLS: an unknown authority and another's certificate are refused, unless nobody looks") {
     asio::io_context loop;
     const Identity elsewhere = make_identity("DNS:elsewhere.example");
