@@ -9,6 +9,7 @@ net_units = custom_target(command: unify, output: units.format('net').split(),
     'kube/kube_watch.cpp', 'kube/kubeconfig.cpp')])
 net_lib = static_library('net', net_units,
   include_directories: edge, implicit_include_directories: false,
+  cpp_args: '-DDYNAPLAN_VERSION="' + meson.project_version() + '"',
   dependencies: [core_dep, wire_dep, port_dep, boost_dep, json_dep, yaml_dep, openssl_dep, curl_dep])
 net_dep = declare_dependency(link_with: net_lib, include_directories: edge,
   dependencies: [core_dep, boost_dep, openssl_dep])

@@ -28,7 +28,8 @@ class Kubeconfig(LeaseCase):
         cluster = {"tls-server-name": SERVER_NAME, "extensions": [{"name": "client.authentication.k8s.io/exec", "extension": extension}]}
         self.leader(env=self.plugin_env({"token": self.token()}, cluster))
         self.assertIn("dynaplan", [entry["manager"] for entry in self.graph()["metadata"]["managedFields"]])
-        self.assertEqual({event["userAgent"] for event in self.audit()}, {"dynaplan"})
+        (agent,) = {event["userAgent"] for event in self.audit()}
+        self.assertRegex(agent, r"^dynaplan/\d+\.\d+\.\d+$")
         self.assertEqual(json.loads((self.folder / "inputs").read_text().splitlines()[0])["spec"], {"interactive": False, "cluster": {
             "server": self.cluster.url, "tls-server-name": SERVER_NAME, "config": extension,
             "certificate-authority-data": base64.b64encode(self.cluster.ca_file.read_bytes()).decode()}})

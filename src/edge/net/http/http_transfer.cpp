@@ -115,6 +115,8 @@ void Transfer::set_route(const std::string& target) {
 void Transfer::set_request(const ClientRequest& request) {
     const std::string& method = request.method;
     set(CURLOPT_CUSTOMREQUEST, method.c_str());
+    // Firewalls block requests without one, and Kubernetes names the field manager after it.
+    set(CURLOPT_USERAGENT, "dynaplan/" DYNAPLAN_VERSION);
     if (method == "HEAD") set(CURLOPT_NOBODY, 1L);
     if (!request.body.empty() || method == "POST" || method == "PUT") {
         set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));

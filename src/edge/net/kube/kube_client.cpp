@@ -184,7 +184,6 @@ Result<KubeClient> KubeClient::create(boost::asio::io_context& loop, KubeAccess 
     http.base_url = access.server;
     http.tls = access.tls;
     if (!access.proxy_url.empty()) http.proxy = access.proxy_url;
-    http.headers.push_back({"User-Agent", "dynaplan"});  // the API server takes it as the field manager
     http.request_timeout = options.request_timeout;
     http.connect_timeout = std::min(http.connect_timeout, options.request_timeout);
     http.response_max = answer_bytes_max;

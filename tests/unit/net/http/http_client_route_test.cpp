@@ -125,7 +125,7 @@ TEST_CASE("route: each address of a name is tried") {
     CHECK(connect_failure(refused.error().message) == ConnectFailure::refused);
 }
 
-TEST_CASE("route: a redirect is an answer, and only the caller's headers are sent") {
+TEST_CASE("route: a redirect is an answer, and only the user agent joins the caller's headers") {
     Route r;
     r.reply = "HTTP/1.1 302 Found\r\nLocation: " + r.server.url() + "/other\r\nContent-Length: 0\r\n\r\n";
     const auto answer =
@@ -134,6 +134,7 @@ TEST_CASE("route: a redirect is an answer, and only the caller's headers are sen
     CHECK(answer->status == 302);
     REQUIRE(r.server.peers.size() == 1);
     CHECK(r.server.peers[0]->received == "GET /a/../b?c=d HTTP/1.1\r\nHost: 127.0.0.1:" + r.port +
+                                             "\r\nUser-Agent: dynaplan/" DYNAPLAN_VERSION
                                              "\r\nAuthorization: Bearer t0ken\r\nEmpty:\r\n\r\n");
 }
 

@@ -107,7 +107,7 @@ TEST_CASE_FIXTURE(Session, "Kubernetes session: a write is not retried after lea
     next_status = 503;
     CHECK(contains(outcome(client, "PATCH"), "not sent"));
     CHECK(host.count("PATCH") == 1);
-    CHECK(contains(outcome(client), "User-Agent: dynaplan"));
+    CHECK(contains(outcome(client), "User-Agent: dynaplan/"));
 }
 
 }  // namespace
