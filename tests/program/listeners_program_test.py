@@ -2,6 +2,7 @@
 """What each listener of `dynaplan serve` answers. Usage: listeners_program_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
 
 import pathlib
+import socket
 import sys
 
 ROOT = pathlib.Path(sys.argv[3])
@@ -31,6 +32,17 @@ class Listeners(ListenerCase):
                 self.assert_probes_pass(client)
             self.assertEqual(api.call("GET", "/readyz")[0], 503)
             self.assertEqual(planner.stop(), 0)
+
+    def test_the_metrics_port_answers_on_ipv6(self) -> None:
+        try:
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+        except OSError:
+            self.skipTest("this machine has no IPv6 loopback address")
+        port = self.reserve_port()
+        self.serve(metric_reporting_prometheus_port=port)
+        for host in ("[::1]", POD_IP):
+            self.assert_probes_pass(Client(port, host))
+            self.assertEqual(Client(port, host).call("GET", "/metrics")[0], 200)
 
     def test_probes_pass_on_a_standby(self) -> None:
         _, leader = self.serve()

@@ -123,7 +123,7 @@ Result<void> LiveHttp::open_others(boost::asio::io_context& loop, const AppConfi
                                    const std::string& host, Handles& handles) {
     if (config.metrics.reporting_port > 0) {
         net::HttpServerOptions options;
-        options.host = "0.0.0.0";
+        options.host = "";  // IPv4 and IPv6: probes come to the pod's address
         options.port = static_cast<std::uint16_t>(config.metrics.reporting_port);
         options.setting = "metric_reporting_prometheus_port";
         if (auto started = listen(loop, metrics_, options, std::move(handles.health)); !started)
