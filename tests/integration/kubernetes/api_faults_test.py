@@ -48,6 +48,16 @@ class ApiFaults(ClusterCase):
         self.assertEqual(planner.settled(0), "acknowledged")
         self.assertEqual((writes, self.replicas("Decode")), ([], 2))
 
+    def test_the_first_failure_at_the_start_is_logged_at_once_and_only_once(self):
+        requests = itertools.count()
+        self.proxy.choose = lambda method, path: Fault(status=503) if next(requests) < 7 else None
+        planner = self.planner(ALONE, env=self.proxied)
+        planner.err.until(r"warning kubernetes: .*503.*retrying for up to 120 s")
+        self.assertEqual(planner.err.text.count("retrying for up to"), 1)
+        refusing = {"KUBECONFIG": self.kubeconfig(cluster={"server": f"https://127.0.0.1:{self.port()}"})}
+        waiting = self.planner({"kubernetes.start_timeout_s": 600}, env=refusing, wait=False)
+        waiting.err.until(r"warning kubernetes: .*Connection refused; retrying for up to 600 s")
+
     def test_an_expired_watch_is_replaced(self):
         watches = itertools.count()
 

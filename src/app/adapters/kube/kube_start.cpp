@@ -37,8 +37,9 @@ class StartReader {
 public:
     StartReader(net::KubeClient client, wire::GraphAddress address,
                 const connector::WorkloadOptions& workloads, steady_clock::duration patience,
-                boost::asio::io_context& io)
+                boost::asio::io_context& io, std::function<void(const std::string&)> on_retry)
         : io_{io},
+          on_retry_{std::move(on_retry)},
           client_{std::move(client)},
           source_{connector::make_pool_source(client_, std::move(address), workloads)},
           lists_workers_{!workloads.any()},
@@ -60,6 +61,7 @@ private:
             graph = std::move(read);
             if (graph) return lists_workers_ ? list_workers() : io_.stop();
             if (!may_pass(graph.error().status) || steady_clock::now() + again > until_) return io_.stop();
+            on_retry_(graph.error().message);
             timer_.expires_after(again);
             timer_.async_wait([this](const boost::system::error_code&) { look(); });
         });
@@ -84,6 +86,7 @@ private:
     }
 
     boost::asio::io_context& io_;
+    std::function<void(const std::string&)> on_retry_;
     net::KubeClient client_;
     std::unique_ptr<connector::PoolSource> source_;
     bool lists_workers_;
@@ -425,12 +428,21 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     const auto access = kube_access(given.config.kubernetes, environment);
     if (!access) return refused(access.error().message, true);
     boost::asio::io_context io{1};
-    auto client = net::KubeClient::create(io, *access, kube_client_options(given.config.kubernetes));
+    net::KubeClientOptions options = kube_client_options(given.config.kubernetes);
+    bool logged = false;
+    options.on_retry = [&given, &logged](const std::string& why) {
+        if (std::exchange(logged, true)) return;
+        spdlog::warn("{}kubernetes: {}; retrying for up to {:g} s (kubernetes.start_timeout_s)",
+                     given.share ? given.share->name + ": " : "", why,
+                     given.config.kubernetes.start_timeout.count());
+    };
+    auto client = net::KubeClient::create(io, *access, options);
     if (!client) return refused("kubernetes: " + client.error().message, true);
     const wire::GraphAddress address = graph_address(given.config, *access);
     const auto patience =
         std::chrono::duration_cast<steady_clock::duration>(given.config.kubernetes.start_timeout);
-    StartReader reader{std::move(*client), address, {workload_names(given.config)}, patience, io};
+    StartReader reader{std::move(*client), address, {workload_names(given.config)},
+                       patience,           io,      options.on_retry};
     reader.run();
     if (!reader.graph) {
         const net::KubeFailure& failed = reader.graph.error();

@@ -140,10 +140,14 @@ private:
     void answered(const std::shared_ptr<Call>& call, Result<HttpResponse> answer) {
         count(answer);
         if (answer && answer->status / 100 == 2) return call->done(std::string{answer->content()});
+        const unsigned status = answer ? answer->status : 0;
+        std::string text =
+            answer ? refusal_text(call->call, status, answer->content()) : answer.error().message;
         if (may_repeat(*call, answer)) {
             if (auto delay = call->backoff.next()) {
                 if (answer) delay = std::max(*delay, asked_to_wait(*answer));
                 ++counts.repeated;
+                if (options_.on_retry) options_.on_retry(text);
                 call->timer.expires_after(*delay);
                 call->timer.async_wait(
                     [weak = weak_from_this(), call](const boost::system::error_code& error) {
@@ -153,9 +157,6 @@ private:
                 return;
             }
         }
-        const unsigned status = answer ? answer->status : 0;
-        std::string text =
-            answer ? refusal_text(call->call, status, answer->content()) : answer.error().message;
         call->done(tl::unexpected{KubeFailure{status, std::move(text)}});
     }
 

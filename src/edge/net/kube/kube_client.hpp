@@ -43,6 +43,8 @@ struct KubeClientOptions {
     // Checked before every attempt of a request other than GET. On false the request fails unsent, so a
     // former leader does not retry its writes. Empty: always true.
     std::function<bool()> may_write{};
+    // Gets the failure of each attempt that will be repeated. It must not destroy the client.
+    std::function<void(const std::string&)> on_retry{};
 };
 
 struct KubeCounts {
