@@ -15,14 +15,15 @@ struct CronField {
     const char* name;
     std::size_t first;
     std::size_t last;
+    std::size_t count;       // of distinct values: the weekday 7 repeats 0
     std::string_view words;  // three letters for each value
     Cron::Values Cron::*values;
 };
 constexpr std::array cron_fields{
-    CronField{"minute", 0, 59, "", &Cron::minutes}, CronField{"hour", 0, 23, "", &Cron::hours},
-    CronField{"day of month", 1, 31, "", &Cron::days},
-    CronField{"month", 1, 12, "janfebmaraprmayjunjulaugsepoctnovdec", &Cron::months},
-    CronField{"day of week", 0, 7, "sunmontuewedthufrisat", &Cron::weekdays}};
+    CronField{"minute", 0, 59, 60, "", &Cron::minutes}, CronField{"hour", 0, 23, 24, "", &Cron::hours},
+    CronField{"day of month", 1, 31, 31, "", &Cron::days},
+    CronField{"month", 1, 12, 12, "janfebmaraprmayjunjulaugsepoctnovdec", &Cron::months},
+    CronField{"day of week", 0, 7, 7, "sunmontuewedthufrisat", &Cron::weekdays}};
 
 std::vector<std::string_view> split_at(std::string_view text, std::string_view separators) {
     std::vector<std::string_view> parts;
@@ -46,21 +47,23 @@ std::optional<std::size_t> cron_value(std::string_view text, const CronField& fi
     return number_within(text, field.first, field.last);
 }
 
-// One item of a list: *, N or N-M, with an optional /STEP.
+bool is_open(std::string_view field) { return field.starts_with('*') || field.starts_with('?'); }
+
+// One item of a list: *, ?, N or N-M, with an optional /STEP.
 Result<void> add_item(std::string_view item, const CronField& field, Cron::Values& values) {
     const auto parts = split_at(item, "/");
     const auto bounds = split_at(parts.front(), "-");
-    const bool all = parts.front() == "*";
+    const bool all = parts.front() == "*" || parts.front() == "?";
     const auto first = all ? field.first : cron_value(bounds.front(), field);
     auto last = all ? field.last : cron_value(bounds.back(), field);
     const std::string range = std::to_string(field.first) + " to " + std::to_string(field.last);
     if (!first || !last || bounds.size() > 2 || parts.size() > 2)
         return failure("must be *, or a list of values and ranges from " + range);
-    if (parts.size() == 2 && bounds.size() == 1) last = field.last;
+    if (parts.size() == 2 && bounds.size() == 1) last = std::max(*first, field.first + field.count - 1);
     if (field.values == &Cron::weekdays && *first > 0 && *last == 0) last = field.last;  // fri-sun
     if (*last < *first) return failure("has a range that runs backwards; list two ranges instead");
-    const auto step = parts.size() == 2 ? number_within(parts.back(), 1, field.last) : 1;
-    if (!step) return failure("needs a step from 1 to " + std::to_string(field.last));
+    const auto step = parts.size() == 2 ? number_within(parts.back(), 1, field.count) : 1;
+    if (!step) return failure("needs a step from 1 to " + std::to_string(field.count));
     for (std::size_t value = *first; value <= *last; value += *step) values.set(value);
     return {};
 }
@@ -94,7 +97,7 @@ Result<Cron> parse_cron(std::string_view text) {
         }
     }
     if (cron.weekdays[7]) cron.weekdays.set(0);
-    cron.either_day = !words[2].starts_with('*') && !words[4].starts_with('*');
+    cron.either_day = !is_open(words[2]) && !is_open(words[4]);
     if (!has_a_date(cron)) return failure("never matches: the months do not have that day");
     return cron;
 }

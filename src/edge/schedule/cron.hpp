@@ -16,7 +16,7 @@ struct Cron {
     Values days;              // from 1
     Values months;            // from 1
     Values weekdays;          // 0 is Sunday
-    bool either_day = false;  // neither day field starts with '*', so one of them is enough
+    bool either_day = false;  // neither day field starts with * or ?, so one of them is enough
 
     [[nodiscard]] bool matches_day(std::size_t month, std::size_t day, std::size_t weekday) const {
         return months[month] &&

@@ -51,6 +51,19 @@ TEST_CASE("cron: lists, ranges, steps and names") {
               Texts{"03-02T00:00", "03-03T00:00"});
 }
 
+TEST_CASE(
+    "cron: a question mark, a step as long as its field, and an open range of weekdays are as in KEDA") {
+    const auto week = [](const char* cron) {
+        return begins(recurring(cron), "2030-03-01T00:00", "2030-03-08T00:00");
+    };
+    CHECK(week("0 9 ? * mon") == Texts{"03-04T09:00"});
+    CHECK(week("0 9 5 * ?") == Texts{"03-05T09:00"});
+    CHECK(week("*/60 */24 5 * *") == Texts{"03-05T00:00"});
+    CHECK(week("0 0 * * 1/2") == Texts{"03-01T00:00", "03-04T00:00", "03-06T00:00"});
+    CHECK(week("0 0 * * 7/2") == Texts{"03-03T00:00"});
+    CHECK_FALSE(parse_cron("*/61 * * * *"));
+}
+
 TEST_CASE("cron: one of two restricted day fields is enough") {
     CHECK(begins(recurring("0 0 5 * mon"), "2030-03-01T00:00", "2030-03-12T00:00") ==
           Texts{"03-04T00:00", "03-05T00:00", "03-11T00:00"});
