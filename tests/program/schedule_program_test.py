@@ -117,6 +117,14 @@ class Schedules(LiveCase):
                              *setting({"name": "a", "begin": begin, "duration_s": 60, "min_endpoint": 60}))
         self.assertEqual(next((t, reason) for t, count, reason in orders if count >= 60), (400 - 130, "schedule_applied"))
 
+    def test_a_fleet_without_a_gateway_goes_to_zero_between_ranges_only_if_told(self):
+        steps = self.folder / "steps.jsonl"
+        idle = ({"t": t, "event": "fpm", "role": "decode", "fpm": {"version": 1, "worker_id": "a", "counter_id": t}} for t in range(1, 1800))
+        steps.write_text("".join(json.dumps(line) + "\n" for line in idle))
+        words = (steps, "--set", "mode=decode", "--set", "min_endpoint=0", *setting({**ALWAYS, "cron": "0 18 * * *"}))
+        self.assertEqual(self.orders(*words), [])
+        self.assertEqual(self.orders(*words, "--set", "policy.scale_to_zero=always")[0][1], 0)
+
     def test_simulate_needs_a_date_and_follows_the_schedule(self):
         words = ("simulate", "step", "--minutes", "15", "--rate", "4", "--peak", "16", "--seeds", "1", "--no-baselines",
                  "--set", "mode=agg", "--policy", "none=schedules=[]",
