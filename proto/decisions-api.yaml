@@ -503,7 +503,7 @@ components:
                     time_zone: {type: string}
                     state: {type: string, enum: [upcoming, active, ended]}
                     begin: {type: string, format: date-time}
-                    end: {type: string, format: date-time}
+                    end: {type: string, format: date-time, description: Absent if a cron range goes on for more than 32 days.}
                     min_endpoint: {type: integer, description: In mode agg.}
                     prefill_min_endpoint: {type: integer}
                     decode_min_endpoint: {type: integer}

@@ -16,6 +16,7 @@ namespace {
 using Instant = cctz::time_point<cctz::seconds>;
 
 constexpr double year_3000_s = 32'503'680'000.0;
+constexpr Seconds end_search{32 * 86'400.0};  // longer than any duration_s
 
 Instant instant_of(TimePoint time) {
     const double seconds = std::floor(std::fmin(std::fmax(seconds_of(time), 0.0), year_3000_s));
@@ -37,6 +38,12 @@ std::vector<TimePoint> cron_times(const Cron& cron, const cctz::time_zone& zone,
                                   TimePoint to) {
     constexpr std::size_t hours = 24;
     constexpr std::size_t minutes = 60;
+    constexpr std::int64_t last_minute = hours * minutes - 1;
+    std::vector<std::int64_t> of_day;
+    for (std::size_t minute = 0; minute < hours * minutes; ++minute) {
+        if (cron.hours[minute / minutes] && cron.minutes[minute % minutes])
+            of_day.push_back(static_cast<std::int64_t>(minute));
+    }
     std::vector<TimePoint> times;
     const cctz::civil_day last = cctz::civil_day{cctz::convert(instant_of(to), zone)} + 1;
     for (auto day = cctz::civil_day{cctz::convert(instant_of(from), zone)} - 1; day <= last; ++day) {
@@ -44,16 +51,23 @@ std::vector<TimePoint> cron_times(const Cron& cron, const cctz::time_zone& zone,
         if (!cron.matches_day(static_cast<std::size_t>(day.month()), static_cast<std::size_t>(day.day()),
                               weekday))
             continue;
-        for (std::size_t minute = 0; minute < hours * minutes; ++minute) {
-            if (!cron.hours[minute / minutes] || !cron.minutes[minute % minutes]) continue;
-            const auto found = zone.lookup(cctz::civil_minute{day} + static_cast<std::int64_t>(minute));
+        // Lookups are slow, and a day without a change of the clocks needs only two.
+        const Instant midnight = zone.lookup(day).pre;
+        const Instant late = zone.lookup(cctz::civil_minute{day} + last_minute).post;
+        const bool regular = late - midnight == std::chrono::minutes{last_minute};
+        for (const std::int64_t minute : of_day) {
+            if (regular) {
+                times.push_back(time_of(midnight + std::chrono::minutes{minute}));
+                continue;
+            }
+            const auto found = zone.lookup(cctz::civil_minute{day} + minute);
             using Lookup = cctz::time_zone::civil_lookup;
             times.push_back(time_of(found.kind == Lookup::SKIPPED ? found.trans : found.pre));
             if (found.kind == Lookup::REPEATED && cron.hours.count() == hours)
                 times.push_back(time_of(found.post));
         }
     }
-    std::ranges::sort(times);
+    if (!std::ranges::is_sorted(times)) std::ranges::sort(times);
     return times;
 }
 
@@ -126,7 +140,14 @@ std::optional<ScheduleRange> next_range(const Entry& entry, TimePoint now) {
     for (int i = 1; i <= doublings; ++i) {
         const TimePoint to = entry.cron ? now + Seconds{std::ldexp(86'400.0, i)} : at_seconds(year_3000_s);
         auto ranges = ranges_between({&entry, 1}, now, to);
-        if (!ranges.empty()) return std::move(ranges.front());
+        if (ranges.empty()) continue;
+        ScheduleRange range = std::move(ranges.front());
+        if (!entry.cron || range.end < to) return range;
+        // Starts after the end of the search may extend it.
+        const TimePoint horizon = std::max(now, range.begin) + end_search;
+        range.end = ranges_between({&entry, 1}, now, horizon).front().end;
+        if (range.end >= horizon) range.end = unknown_end;
+        return range;
     }
     return std::nullopt;
 }

@@ -30,7 +30,8 @@ inline constexpr const char* time_format_help =
 // where they touch. A local time that the clocks skip begins at the change. One that they repeat counts once,
 // unless the expression matches every hour.
 [[nodiscard]] std::vector<ScheduleRange> ranges_between(std::span<const Entry>, TimePoint from, TimePoint to);
-// The range in progress, or else the next one.
+// The range in progress, or else the next one. One that lasts for more than a month has no known end.
+inline constexpr TimePoint unknown_end = TimePoint::max();
 [[nodiscard]] std::optional<ScheduleRange> next_range(const Entry&, TimePoint now);
 
 // The one-off ranges of `set`, and the ranges of `entries` within the lookahead, sorted by begin. `now` is a

@@ -115,6 +115,16 @@ TEST_CASE(
     CHECK(format_time(shift.value().end, "Europe/Berlin") == "2030-03-31T07:00:00+02:00");
 }
 
+TEST_CASE("calendar: the next range has its true end, or none") {
+    const auto end = [](const char* cron, double days) {
+        return next_range(recurring(cron, days * 86'400.0), utc("2030-03-04T10:00")).value().end;
+    };
+    CHECK(end("0 9 * * mon-fri", 1) == utc("2030-03-09T09:00"));
+    CHECK(end("0 0 1 5 *", 31) == utc("2030-06-01T00:00"));
+    CHECK(end("0 9 * * *", 1) == unknown_end);
+    CHECK(end("* * * * *", 31) == unknown_end);
+}
+
 TEST_CASE("calendar: ranges of one entry merge, and the next one may be years away") {
     const Entry hours = recurring("0 9-11 * * *", 3600.0);
     const auto ranges = ranges_between({&hours, 1}, utc("2030-03-01T09:30"), utc("2030-03-02T00:00"));

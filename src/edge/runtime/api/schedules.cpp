@@ -33,7 +33,7 @@ void write_range(wire::JsonWriter& w, const ScheduleRange& range, const std::opt
                  Mode mode, TimePoint now) {
     w.member("state", range.begin <= now ? "active" : "upcoming");
     w.member("begin", schedule::format_time(range.begin, zone));
-    w.member("end", schedule::format_time(range.end, zone));
+    if (range.end != schedule::unknown_end) w.member("end", schedule::format_time(range.end, zone));
     for (const Role role : all_roles) {
         const std::string prefix = mode == Mode::agg ? "" : std::string{to_string(role)} + "_";
         if (has_role(mode, role)) w.member_if(prefix + "min_endpoint", wire::count_of(range.minimum[role]));
@@ -67,6 +67,7 @@ bool Schedules::is_configured(const std::string& name) const {
 
 void Schedules::configure(std::vector<schedule::Entry> entries, bool journaled) {
     entries_ = std::move(entries);
+    found_.assign(entries_.size(), {});
     journaled_ = journaled;
     send(service_.planner().schedule());
 }
@@ -87,16 +88,27 @@ void Schedules::send(ScheduleSet set) {
     if (set != before && !(set.ranges.empty() && before.ranges.empty())) service_.take(std::move(set));
 }
 
-net::HttpResponse Schedules::list() const {
+const std::optional<ScheduleRange>& Schedules::next_range(std::size_t entry, TimePoint now) {
+    constexpr Seconds kept_for{86'400.0};  // an unknown end may have come into view by then
+    Found& found = found_[entry];
+    if (now < found.at || now >= found.valid_until) {
+        found = {schedule::next_range(entries_[entry], now), now, now + kept_for};
+        if (found.range) found.valid_until = std::min(found.valid_until, found.range->end);
+    }
+    return found.range;
+}
+
+net::HttpResponse Schedules::list() {
     const PlannerConfig& config = service_.planner().config();
     const TimePoint now = wall();
     net::HttpResponse response;
     wire::JsonWriter w{response.body};
     w.begin_object().key("schedules").begin_array();
-    for (const schedule::Entry& entry : entries_) {
+    for (std::size_t i = 0; i < entries_.size(); ++i) {
+        const schedule::Entry& entry = entries_[i];
         w.begin_object().member("name", entry.name).member("source", "config");
         w.member_if("cron", entry.cron).member_if("time_zone", entry.time_zone);
-        if (const auto range = schedule::next_range(entry, now)) {
+        if (const auto& range = next_range(i, now)) {
             write_range(w, *range, entry.time_zone, config.mode, now);
         } else {
             w.member("state", "ended");

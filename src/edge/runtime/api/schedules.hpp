@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,11 +31,19 @@ public:
     // Call about once a second, so that a step of the wall clock is noticed.
     void refresh();
 
-    [[nodiscard]] net::HttpResponse list() const;
+    [[nodiscard]] net::HttpResponse list();
     [[nodiscard]] net::HttpResponse put(const std::string& name, const std::string& body);
     [[nodiscard]] net::HttpResponse remove(const std::string& name);
 
 private:
+    struct Found {
+        std::optional<ScheduleRange> range;
+        TimePoint at{};
+        TimePoint valid_until{};
+    };
+
+    // Searching can take long, so each result is kept.
+    [[nodiscard]] const std::optional<ScheduleRange>& next_range(std::size_t entry, TimePoint now);
     [[nodiscard]] TimePoint wall() const;
     [[nodiscard]] bool is_configured(const std::string& name) const;
     [[nodiscard]] Result<ScheduleRange> read_event(const std::string& name, const std::string& body) const;
@@ -44,6 +53,7 @@ private:
     const Control& control_;
     std::function<void(const std::string&)> told_;
     std::vector<schedule::Entry> entries_;
+    std::vector<Found> found_;  // by entry
     bool journaled_ = false;
     TimePoint refreshed_at_{};
     Seconds clock_offset_{0.0};

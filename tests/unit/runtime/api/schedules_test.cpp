@@ -88,6 +88,26 @@ TEST_CASE("schedules: one-off events are replaced by name, bounded, and kept by 
     CHECK(rig.service.planner().schedule().ranges.size() == schedule::max_entries - 1);
 }
 
+TEST_CASE("schedules: the list keeps a range until it ends, and omits an unknown end") {
+    ScheduledRig rig;
+    const auto lists = [&](const char* part) {
+        return rig.schedules.list().body.find(part) != std::string::npos;
+    };
+    rig.schedules.configure({daily_at("* *")}, true);
+    CHECK(lists(R"("state":"active","begin":"1970-01-12T13:37:00Z")"));
+    CHECK_FALSE(lists(R"("end")"));
+    rig.clock.stepped = Seconds{600.0};
+    CHECK(lists("13:37:00Z"));  // a new search would begin later
+    rig.schedules.configure({daily_at("0 14")}, true);
+    CHECK(lists(R"("state":"upcoming","begin":"1970-01-12T14:00:00Z","end":"1970-01-12T14:10:00Z")"));
+    rig.clock.stepped = Seconds{900.0};
+    CHECK(lists(R"("state":"active")"));
+    rig.clock.stepped = Seconds{1500.0};
+    CHECK(lists("1970-01-13T14:00:00Z"));
+    rig.clock.stepped = Seconds{0.0};
+    CHECK(lists("1970-01-12T14:00:00Z"));
+}
+
 TEST_CASE("schedules: an event that cannot apply is refused") {
     ScheduledRig rig;
     for (const char* body : {"", "[]", R"({"duration_s": 60, "min_endpoint": 9})",
