@@ -132,7 +132,7 @@ void Planner::note_breach(Role role, const EngineObservation& engine) {
                (now_ - e->advanced_at >= config().policy.engine_stuck && has_queued_work(e->pass));
     };
     if (left_out(&engine)) return;
-    if (breach.witness && *breach.witness != engine.engine &&
+    if (!breach.everywhere && breach.witness && *breach.witness != engine.engine &&
         !left_out(tracker_.report_of(role, *breach.witness)))
         return;
     if (!policy_->in_breach(role, engine, now_)) {
@@ -205,7 +205,23 @@ void Planner::take(const ScheduleSet& e) {
 
 void Planner::take(const TickDue&) { run_due(now_, true); }
 
-void Planner::take(const DecisionOutcome& e) { guard_.outcome(e, now_); }
+// A failed decision leaves a breach unanswered, so it gets another tick at once. That happens once in a row,
+// or a scheduler that fails everything would be flooded. A breach of all engines has no use for a witness,
+// so having one marks the retry.
+void Planner::take(const DecisionOutcome& e) {
+    guard_.outcome(e, now_);
+    if (!pipeline_ || config().policy.trigger != Trigger::event) return;
+    for (const Role role : all_roles) {
+        Breach& breach = breach_[role];
+        if (!breach.everywhere) continue;
+        if (e.outcome == OutcomeKind::acknowledged) breach.witness.reset();
+        if (e.outcome != OutcomeKind::failed || breach.witness || tracker_.reported(role).empty()) continue;
+        breach.witness = tracker_.reported(role).front().engine;
+        agenda_.pull_load(now_);
+        announce_wake(now_);
+    }
+}
+
 void Planner::take(const DecisionPublished& e) { guard_.published(e, now_); }
 void Planner::take(const DecisionRefused& e) { guard_.refused(e, now_); }
 void Planner::take(const DecisionRestored& e) { guard_.restored(e, now_); }

@@ -259,6 +259,23 @@ TEST_SUITE("unit") {
     }
 }
 
+TEST_CASE("service: a breach that outlasts a failed decision is answered at once, but not again and again") {
+    Rig rig;
+    const auto fail_and_run = [&](DecisionId id, double until) {
+        rig.service.fail(id, [](const decision::Settlement&) {});
+        rig.run(until, {"1", "2"}, 600'000);
+        return rig.service.coordinator().current()->decision_id;
+    };
+    rig.service.start(true);
+    rig.run(20.5, {"1", "2"}, 280'000);
+    rig.run(21.0, {"1", "2"}, 600'000);
+    REQUIRE(rig.service.coordinator().open() != nullptr);
+    CHECK(fail_and_run(0, 21.2) == 1);
+    CHECK(fail_and_run(1, 24.5) == 1);
+    rig.run(25.5, {"1", "2"}, 600'000);  // the regular tick
+    CHECK(rig.service.coordinator().current()->decision_id == 2);
+}
+
 TEST_CASE("service: a burst of FPMs notifies once, and a breach within it notifies at once") {
     Rig rig;
     rig.service.start(true);
