@@ -262,7 +262,7 @@ paths:
       summary: Add or replace a one-off event
       description: |
         The body has the fields of an entry of `schedules` in the configuration, without `name` and `cron`. `begin` defaults to now.
-        At most 100 events are kept, in the journal. 409 means that the name is in the configuration. See docs/guides/schedules.md.
+        At most 100 events are kept, in the journal and the store. 409 means that the name is in the configuration. See docs/guides/schedules.md.
       security: [{}, {token: []}]
       parameters: &schedule_name
         - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9][a-z0-9_-]{0,62}$'}}

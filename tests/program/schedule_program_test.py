@@ -11,10 +11,11 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(sys.argv[3]).resolve()
-sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
+sys.path[:0] = [str(ROOT / "tests" / "lint"), str(ROOT / "tests" / "live"), str(pathlib.Path(__file__).parent)]
 
 import case_runner  # noqa: E402
 from live_programs import BOUND_S, LiveCase, until  # noqa: E402
+from live_servers import Etcd, need  # noqa: E402
 
 LiveCase.dynaplan, LiveCase.recorder = (str(pathlib.Path(path).resolve()) for path in sys.argv[1:3])
 sys.argv = sys.argv[:1]
@@ -69,6 +70,36 @@ class Schedules(LiveCase):
             planner = self.serve(*more)
             self.assertEqual(self.control(planner, "--schedules"), listed)
 
+    def assert_a_standby_learns_events(self, *store):
+        def names(planner):
+            return [entry["name"] for entry in planner.call("GET", "/v1/schedules")[1]["schedules"]]
+        leader = self.serve(*store)
+        until(lambda: "store" not in leader.call("GET", "/readyz")[1]["missing"], "the leader has read the store")
+        self.control(leader, "--add-schedule", "early", "begin=2990-03-01T18:00", "duration_s=60", "min_endpoint=2")
+        standby = self.planner(f"ipc://{self.folder}/engines", *store, "--set", f"journal.dir={self.folder}/standby")
+        until(lambda: names(standby) == ["early"], "the standby learns an event from before its start")
+        self.control(leader, "--remove-schedule", "early")
+        self.control(leader, "--add-schedule", "sale", "begin=2990-04-01T18:00", "duration_s=60", "min_endpoint=5")
+        until(lambda: names(standby) == ["sale"], "the standby follows the changes")
+        listed = self.control(leader, "--schedules")
+        self.assertEqual(self.control(standby, "--schedules"), listed)
+        leader.stop(signal.SIGKILL)
+        until(lambda: standby.call("GET", "/v1/state")[1]["leader"], "the takeover")
+        self.assertEqual(self.control(standby, "--schedules"), listed)
+        self.assertEqual(standby.stop(), 0)
+        self.run_program("replay", "standby")
+
+    def test_a_standby_learns_events_through_the_file_store(self):
+        self.assert_a_standby_learns_events()
+
+    def test_a_standby_learns_events_through_etcd(self):
+        need("etcd")
+        etcd = Etcd(self.folder)
+        self.addCleanup(etcd.stop)
+        etcd.start()
+        self.assert_a_standby_learns_events("--set", "decisions.store=etcd", "--set", f"etcd.endpoints={etcd.url}",
+                                            "--set", "etcd.lease_ttl_s=2")
+
     def test_sighup_reloads_schedules_and_the_maximum_caps_them(self):
         config = self.folder / "planner.json"
         config.write_text("{}")
@@ -119,7 +150,8 @@ class Schedules(LiveCase):
 
     def test_a_fleet_without_a_gateway_goes_to_zero_between_ranges_only_if_told(self):
         steps = self.folder / "steps.jsonl"
-        idle = ({"t": t, "event": "fpm", "role": "decode", "fpm": {"version": 1, "worker_id": "a", "counter_id": t}} for t in range(1, 1800))
+        idle = ({"t": t, "event": "fpm", "role": "decode", "fpm": {"version": 1, "worker_id": "a", "counter_id": t}}
+                for t in range(1, 1800))
         steps.write_text("".join(json.dumps(line) + "\n" for line in idle))
         words = (steps, "--set", "mode=decode", "--set", "min_endpoint=0", *setting({**ALWAYS, "cron": "0 18 * * *"}))
         self.assertEqual(self.orders(*words), [])

@@ -45,6 +45,7 @@ public:
     [[nodiscard]] std::uint64_t acknowledged_ahead() const override {
         return store_.future_acknowledgements();
     }
+    void share_schedules(const std::string& text) override { store_.put_schedules(text); }
     void start(StoreCallbacks callbacks) override {
         callbacks_ = std::move(callbacks);
         store_.start();
@@ -88,6 +89,7 @@ private:
         connector::EtcdStore::Callbacks callbacks;
         callbacks.on_read = [this](const decision::ReadAnswer& answer) {
             remark();
+            callbacks_.on_schedules(store_.schedules());
             callbacks_.on_read(answer);
         };
         callbacks.on_commit = [this](const decision::CommitAnswer& answer) {
@@ -96,6 +98,7 @@ private:
         };
         callbacks.on_observed = [this](const decision::StoredState& state) {
             remark();
+            callbacks_.on_schedules(store_.schedules());
             callbacks_.on_seen(state);
         };
         callbacks.on_watch = [this](const std::string& why) {

@@ -62,6 +62,7 @@ public:
         passed.on_commit = [this](const decision::CommitAnswer& answer) { store_->committed(answer); };
         behind_->start(std::move(passed));
     }
+    void share_schedules(const std::string& text) override { behind_->share_schedules(text); }
     void stop(std::function<void()> done) override { behind_->stop(std::move(done)); }
 
 private:

@@ -47,6 +47,7 @@ public:
     }
     [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return another_leads_; }
+    void share_schedules(const std::string& text) override { store_.put_schedules(text); }
     void start(StoreCallbacks callbacks) override {
         callbacks_ = std::move(callbacks);
         strive();
@@ -90,6 +91,7 @@ private:
             leads_ = false;
             callbacks_.on_lead(false);
         }
+        callbacks_.on_schedules(look.schedules);
         if (look.taken) {
             spdlog::info("storing decisions in {}", store_.path());
             leads_ = true;

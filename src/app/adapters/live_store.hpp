@@ -28,6 +28,9 @@ struct StoreCallbacks {
     std::function<void(const decision::CommitAnswer&)> on_commit;
     // What others wrote.
     std::function<void(const decision::StoredState&)> on_seen;
+    // The store's copy of the one-off schedules; empty if it has none. It may repeat, and a new leader gets
+    // it before its first read is answered.
+    std::function<void(const std::string&)> on_schedules;
     // The fleet has been told of this decision; nobody else will acknowledge it.
     std::function<void(DecisionId)> on_carried_out;
     // The last forecast, for whoever shares the GPUs.
@@ -60,6 +63,8 @@ public:
     [[nodiscard]] virtual std::uint64_t acknowledged_ahead() const { return 0; }
     // Answers of the global planner by what they meant; empty without one.
     [[nodiscard]] virtual std::map<std::string, std::uint64_t, std::less<>> consents() const { return {}; }
+    // Stores the leader's one-off schedules for standbys. `on_schedules` shows whether that has worked.
+    virtual void share_schedules(const std::string& /*text*/) {}
     // Strives for the right to write from now on; `on_lead` may be called before this returns.
     virtual void start(StoreCallbacks) = 0;
     // Lets the next process write. `done` is called when that is known to all, or after some moments.

@@ -158,6 +158,8 @@ void ServedDeployment::start() {
         if (!change.empty()) say(spdlog::level::warn, "decisions: " + change);
         service_->store_seen(seen);
     };
+    callbacks.on_schedules = [this](const std::string& text) { api_->schedules().learn(text); };
+    api_->schedules().share = [this](const std::string& text) { store_->share_schedules(text); };
     callbacks.on_carried_out = [this](DecisionId id) {
         service_->complete(id, [](const decision::Settlement&) {});
     };

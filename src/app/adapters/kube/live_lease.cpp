@@ -75,6 +75,12 @@ public:
         return status_ == Status::standby && (local_->another_leads() || !election_.other_holder().empty());
     }
 
+    void share_schedules(const std::string& text) override {
+        if (status_ == Status::alone) return local_->share_schedules(text);
+        election_.share_schedules(text);
+        schedule();
+    }
+
     void start(StoreCallbacks callbacks) override {
         if (!denial_.empty())
             spdlog::warn("running without leader election, so run only 1 replica: {}", denial_);
@@ -87,6 +93,9 @@ public:
         inner.on_read = [this](const ReadAnswer& answer) { callbacks_.on_read(merged(answer)); };
         inner.on_commit = [this](const CommitAnswer& answer) { local_committed(answer); };
         inner.on_seen = [this](const StoredState& seen) { local_state_ = seen; };
+        inner.on_schedules = [this](const std::string& text) {
+            if (has_local_schedules()) callbacks_.on_schedules(text);
+        };
         local_->start(std::move(inner));
         step();
     }
@@ -107,6 +116,12 @@ private:
     enum class Status : std::uint8_t { standby, alone, elected };
 
     [[nodiscard]] bool advisory() const { return callbacks_.advisory && callbacks_.advisory(); }
+
+    // Where a Lease is in use, only its copy counts, because the local one may be old.
+    [[nodiscard]] bool has_local_schedules() const {
+        return status_ == Status::alone ||
+               (status_ == Status::standby && !denial_.empty() && election_.schedules().empty());
+    }
 
     [[nodiscard]] Status current_status() const {
         if (!has_lock_) return Status::standby;
@@ -167,6 +182,7 @@ private:
     void step() {
         election_.set_candidate(has_lock_ && !advisory() && (!stopping_ || next_state_.has_value()));
         if (auto call = election_.poll(boot_time(), wall_ms())) send(std::move(*call));
+        if (!has_local_schedules() && !stopping_) callbacks_.on_schedules(election_.schedules());
         update_status();
         finish_publication();
         if (another_leads() && !stopping_)

@@ -1,8 +1,8 @@
 // The names under which a namespace's decisions are kept in etcd.
 //
 // Those under v1/{namespace}/planner/ are the contract with existing clients, who know keys by how they end.
-// Our own stand beside that root, where those clients do not look: a record for each decision, and the
-// leader.
+// Our own stand beside that root, where those clients do not look: a record for each decision, the
+// leader, and its one-off schedules.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,8 @@ struct EtcdKeys {
           current{planner + "decision_id"},
           acknowledged{planner + "scaled_decision_id"},
           records{all + "dynaplan/decisions/"},
-          leader{all + "dynaplan/leader"} {}
+          leader{all + "dynaplan/leader"},
+          schedules{all + "dynaplan/schedules"} {}
 
     // Numbers of one length, so that keys sort as they do: nothing but a decision's id, from 0 on.
     [[nodiscard]] std::string record(DecisionId id) const {
@@ -39,6 +40,7 @@ struct EtcdKeys {
     std::string acknowledged;
     std::string records;
     std::string leader;
+    std::string schedules;
 };
 
 }  // namespace dynaplan::connector

@@ -55,7 +55,7 @@ std::optional<DecisionRecord> parse_etcd_record(std::string_view value) {
 
 bool EtcdPicture::is_plain(const std::string& key) const {
     return key == keys_.prefill || key == keys_.decode || key == keys_.current || key == keys_.acknowledged ||
-           key == keys_.leader;
+           key == keys_.leader || key == keys_.schedules;
 }
 
 void EtcdPicture::replace(const net::EtcdListing& listing) {
@@ -85,7 +85,7 @@ void EtcdPicture::put(const EtcdPair& pair) {
     if (pair.key.starts_with(keys_.records)) return put_record(pair);
     if (!is_plain(pair.key)) return;
     plain_[pair.key] = pair;
-    if (pair.key == keys_.leader) return;
+    if (pair.key == keys_.leader || pair.key == keys_.schedules) return;
     // A client that starts may acknowledge "-1", which stands for nothing.
     const bool nothing = pair.key == keys_.acknowledged && pair.value == "-1";
     if (!nothing && !parse_etcd_number(pair.value))
@@ -137,6 +137,11 @@ std::int64_t EtcdPicture::leader_since() const {
 }
 
 std::optional<DecisionId> EtcdPicture::acknowledged() const { return number(keys_.acknowledged); }
+
+std::string EtcdPicture::schedules() const {
+    const auto found = plain_.find(keys_.schedules);
+    return found == plain_.end() ? "" : found->second.value;
+}
 
 std::vector<EtcdPair> EtcdPicture::hanging_elsewhere(std::int64_t lease) const {
     std::vector<EtcdPair> out;

@@ -36,6 +36,7 @@ public:
     // The revision at which the leader key was made; 0: nobody leads.
     [[nodiscard]] std::int64_t leader_since() const;
     [[nodiscard]] std::optional<DecisionId> acknowledged() const;
+    [[nodiscard]] std::string schedules() const;
     // The coordinator's keys that do not hang on this lease (0: that hang on any), as they are.
     [[nodiscard]] std::vector<net::EtcdPair> hanging_elsewhere(std::int64_t lease) const;
     // What an ended lease has taken: the coordinator's keys that are not there, as the newest record has

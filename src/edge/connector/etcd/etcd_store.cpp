@@ -51,6 +51,17 @@ public:
         return attempt(t, 0);
     }
 
+    void put_schedules(const std::string& text) {
+        const auto fence = own_fence();
+        if (!may_write(fence) || std::exchange(putting_schedules_, true)) return;
+        net::EtcdTransaction put;
+        if (fence) put.compare.push_back(*fence);
+        put.success.emplace_back(net::EtcdPut{keys_.schedules, text});
+        client_.transact(put, [weak = weak_from_this()](const EtcdResult<EtcdTransactionAnswer>&) {
+            if (const auto self = weak.lock()) self->putting_schedules_ = false;
+        });
+    }
+
     std::uint64_t future_acknowledgements = 0;
     std::string trouble;
     bool closed = false;  // its owner is gone
@@ -269,6 +280,7 @@ private:
     }
 
     bool under_way_ = false;
+    bool putting_schedules_ = false;
     bool unseen_ = false;           // the watch has told what was not handed over yet
     std::int64_t answered_at_ = 0;  // the revision of the last answer
     std::uint64_t answers_ = 0;
@@ -293,6 +305,8 @@ std::optional<ReadAnswer> EtcdStore::read() { return impl_->read(); }
 std::optional<CommitAnswer> EtcdStore::commit(const Transaction& t) { return impl_->commit(t); }
 
 StoredState EtcdStore::seen() const { return impl_->picture.state(); }
+std::string EtcdStore::schedules() const { return impl_->picture.schedules(); }
+void EtcdStore::put_schedules(const std::string& text) { impl_->put_schedules(text); }
 const std::string& EtcdStore::trouble() const { return impl_->trouble; }
 
 std::vector<std::string> EtcdStore::take_remarks() {

@@ -72,6 +72,11 @@ public:
 
     // The newest state that an answer or the watch has brought: for a process that stands by.
     [[nodiscard]] port::StoredState seen() const;
+    // The one-off schedules as last seen; empty if there are none.
+    [[nodiscard]] std::string schedules() const;
+    // A fenced write beside the decisions, skipped while the last one has no answer. The watch shows the
+    // result.
+    void put_schedules(const std::string& text);
     [[nodiscard]] const std::string& trouble() const;
     // What is to be logged since the last call, one line each.
     [[nodiscard]] std::vector<std::string> take_remarks();

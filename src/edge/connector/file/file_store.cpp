@@ -209,6 +209,28 @@ std::optional<port::CommitAnswer> FileStore::commit(const port::Transaction& t) 
     return port::CommitAnswer{CommitResult::ok, state_.revision, std::nullopt};
 }
 
+std::string FileStore::schedules() const {
+    constexpr std::uint64_t bytes_max = std::uint64_t{1} << 20U;
+    std::string text;
+    if (port::read_file(options_.folder + "/schedules", bytes_max, text) != 0) text.clear();
+    return text;
+}
+
+void FileStore::put_schedules(const std::string& text) {
+    if (!held()) return;
+    const std::string path = options_.folder + "/schedules";
+    port::FileDescriptor fresh;
+    port::Disk& disk = *options_.disk;
+    int error = disk.create(path + ".new", fresh);
+    if (error == 0) error = disk.write_all(fresh.get(), text);
+    if (error == 0) error = disk.sync(fresh.get());
+    if (error == 0) error = disk.rename(path + ".new", path);
+    if (error == 0) error = disk.sync_folder(options_.folder);
+    if (!std::exchange(schedules_failed_, error != 0) && error != 0)
+        remarks_.push_back(path + ": " + port::reason_of(error) +
+                           "; the next leader may lose one-off schedules");
+}
+
 // After a failure it is tried again as much later.
 void FileStore::tidy() {
     if (held() && sound_size_ > rewrite_at_ && !rewrite()) rewrite_at_ = sound_size_ + options_.rewrite_above;

@@ -1,5 +1,5 @@
 // Decisions kept in a folder: the store of a planner that stands alone. The folder holds `decisions`, a text
-// file (proto/decisions-file.md), and `lock`.
+// file (proto/decisions-file.md), `lock`, and `schedules` once there are one-off schedules.
 //
 // Promises. A commit that was answered ok is on the disk: it is appended as one checksummed line, followed by
 // fdatasync. The file is rewritten as one state when it has outgrown `rewrite_above` and twice that state;
@@ -64,6 +64,11 @@ public:
     // Without the lock: failed.
     [[nodiscard]] std::optional<port::CommitAnswer> commit(const port::Transaction&) override;
 
+    // The file `schedules`; empty if it cannot be read.
+    [[nodiscard]] std::string schedules() const;
+    // Replaces it in one step, if the lock is held. A failure is remarked on once, and holds up no decision.
+    void put_schedules(const std::string& text);
+
     // Writes the file anew where it has outgrown itself, which takes as long as some commits. To be called
     // after a commit, when its answer is on its way.
     void tidy();
@@ -92,6 +97,7 @@ private:
     std::uint64_t rewrite_at_ = 0;  // the size at which it is rewritten
     bool tail_doubtful_ = false;    // something may stand behind sound_size_
     bool folder_doubtful_ = false;  // the file's new name may not be on the disk
+    bool schedules_failed_ = false;
     std::string trouble_;
     std::vector<std::string> remarks_;
 };

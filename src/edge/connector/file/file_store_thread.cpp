@@ -75,8 +75,23 @@ void FileStoreThread::ask(Work work, Done done, std::chrono::milliseconds patien
 }
 
 void FileStoreThread::look(std::function<void(const Look&)> done) {
+    const auto work = [](FileStore& store) {
+        Look look = look_at(store);
+        look.schedules = store.schedules();  // after the lock, so that a new leader gets the last version
+        return look;
+    };
     ask(
-        look_at, [done = std::move(done)](const Look& look, bool) { done(look); }, patience_, [] {});
+        work, [done = std::move(done)](const Look& look, bool) { done(look); }, patience_, [] {});
+}
+
+void FileStoreThread::put_schedules(std::string text) {
+    if (hangs()) return;
+    const auto work = [text = std::move(text)](FileStore& store) {
+        store.put_schedules(text);
+        return true;
+    };
+    ask(
+        work, [](bool, bool) {}, patience_, [] {});
 }
 
 void FileStoreThread::release(std::chrono::milliseconds bound, std::function<void()> done) {

@@ -42,6 +42,7 @@ public:
         std::string reason;                     // why not: who has it, or what is wrong
         std::string lost;                       // why it is no longer ours, where it was before
         std::optional<port::StoredState> seen;  // what a holder elsewhere has written
+        std::string schedules;
     };
 
     FileStoreThread(boost::asio::io_context& loop, FileStoreOptions options, Callbacks callbacks,
@@ -51,6 +52,8 @@ public:
     // Whether the lock is still ours; if it is not, asks for it. `done` is called when the disk has answered,
     // however long that takes.
     void look(std::function<void(const Look&)> done);
+    // Does nothing while a call hangs. The next look() shows the result.
+    void put_schedules(std::string text);
     // Lets the next process write, after what is under way. `done` is called then, or after `bound`.
     void release(std::chrono::milliseconds bound, std::function<void()> done);
 

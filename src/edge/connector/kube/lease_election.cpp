@@ -45,7 +45,7 @@ std::optional<wire::KubeCall> LeaseElection::poll(TimePoint now, std::int64_t wa
     request_ = Request{now, should_write(now), publishing()};
     if (!request_->writes) return get_lease(options_.address);
     const LeaseClaim claim{candidate_ ? options_.identity : "", options_.duration, wall_ms,
-                           pending_ ? pending_ : newest_};
+                           pending_ ? pending_ : newest_, schedules_};
     std::string body = lease_json(options_.address, lease_.value_or(LeaseRecord{}), claim);
     // An update also creates a missing Lease and then needs both verbs, so it proves that the denial is over.
     if (lease_ || options_.denied) return update_lease(options_.address, std::move(body));
@@ -91,7 +91,10 @@ void LeaseElection::observe(TimePoint now, LeaseRecord lease) {
     remember(lease.decision);
     lease_ = std::move(lease);
     up_to_date_ = true;
-    if (!names_us()) step_down();
+    if (!names_us()) {
+        step_down();
+        schedules_.clear();
+    }
     if (!other_holder().empty()) options_.denied = false;
 }
 
@@ -139,6 +142,10 @@ void LeaseElection::publish(port::DecisionRecord record) {
     DYNAPLAN_ASSERT(lead_until_.has_value() && !publishing());
     pending_ = std::move(record);
     due_ = {};
+}
+
+void LeaseElection::share_schedules(std::string text) {
+    if (lead_until_ && std::exchange(schedules_, std::move(text)) != schedules_) due_ = {};
 }
 
 void LeaseElection::remember(const std::optional<port::DecisionRecord>& record) {

@@ -44,6 +44,11 @@ public:
     // The newest stored decision that this process has seen. It outlives a deleted Lease.
     [[nodiscard]] const std::optional<port::DecisionRecord>& newest() const { return newest_; }
 
+    // The leader writes these one-off schedules at once, and with each renewal of its term.
+    void share_schedules(std::string text);
+    // Those in the Lease as last seen.
+    [[nodiscard]] std::string schedules() const { return lease_ ? lease_->schedules : ""; }
+
     [[nodiscard]] bool leads(TimePoint now) const { return lead_until_ && now < *lead_until_; }
     // Increases whenever leadership begins.
     [[nodiscard]] std::uint64_t term() const { return term_; }
@@ -86,6 +91,7 @@ private:
     std::optional<Request> request_;
     std::optional<port::DecisionRecord> newest_;
     std::optional<port::DecisionRecord> pending_;
+    std::string schedules_;  // to write; only while the Lease names this process
     std::string problem_;
 };
 

@@ -15,6 +15,7 @@ namespace {
 using nlohmann::json;
 
 constexpr const char* annotation_key = "dynaplan/decision";
+constexpr const char* schedules_key = "dynaplan/schedules";
 constexpr std::int64_t annotation_version = 1;
 constexpr std::size_t why_bytes_max = 8192;  // every renewal writes the annotation
 constexpr DecisionId decision_id_max = DecisionId{1} << 53U;
@@ -100,6 +101,7 @@ Result<LeaseRecord> parse_lease(std::string_view text) {
     lease.object = text;
     lease.holder = spec.text("holderIdentity");
     lease.renew_time = spec.text("renewTime");
+    lease.schedules = annotations.text(schedules_key);
     lease.transitions =
         std::clamp<std::int64_t>(spec.number("leaseTransitions").value_or(0), 0, int32_max - 1);
     if (const std::int64_t seconds = spec.number("leaseDurationSeconds").value_or(0); seconds > 0)
@@ -127,6 +129,7 @@ std::string lease_json(const LeaseAddress& address, const LeaseRecord& before, c
     metadata["name"] = address.name;
     metadata.erase("managedFields");  // the server keeps them
     if (claim.decision) metadata["annotations"][annotation_key] = annotation_json(*claim.decision);
+    if (!claim.schedules.empty()) metadata["annotations"][schedules_key] = claim.schedules;
     json& spec = object["spec"];
     spec["holderIdentity"] = claim.holder;
     spec["leaseDurationSeconds"] = static_cast<std::int64_t>(std::ceil(claim.duration.count()));

@@ -26,6 +26,7 @@ struct LeaseRecord {
     std::int64_t transitions = 0;
     std::optional<port::DecisionRecord> decision;
     std::string decision_problem;  // why the annotation is unreadable, with the remedy
+    std::string schedules;         // the leader's one-off schedules, in an annotation of their own
     std::string object = "{}";     // the whole Lease; an update keeps its resourceVersion and foreign fields
 };
 
@@ -36,6 +37,7 @@ struct LeaseClaim {
     Seconds duration{};
     std::int64_t wall_ms = 0;
     std::optional<port::DecisionRecord> decision{};
+    std::string schedules{};  // empty: the annotation stays as it is
 };
 
 // The object that replaces `before`.

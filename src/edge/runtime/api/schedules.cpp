@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 
 #include "core/algorithm_choice.hpp"
 #include "net/http/http_status.hpp"
@@ -16,6 +17,26 @@ namespace {
 
 auto one_off_named(const std::string& name) {
     return [&name](const ScheduleRange& range) { return range.one_off && range.name == name; };
+}
+
+// The store's copy is a schedule event of the step protocol.
+std::string stored_text(const ScheduleSet& set) {
+    ScheduleSet one_offs;
+    std::ranges::copy_if(set.ranges, std::back_inserter(one_offs.ranges), &ScheduleRange::one_off);
+    std::string text;
+    wire::append_event_json(text, Event{TimePoint{}, std::move(one_offs)});
+    return text;
+}
+
+Result<std::vector<ScheduleRange>> stored_ranges(const std::string& text) {
+    Event event;
+    if (const auto read = wire::StepLineParser{}.parse(text, event); !read)
+        return tl::unexpected{read.error()};
+    auto* set = std::get_if<ScheduleSet>(&event.body);
+    if (set == nullptr || set->ranges.size() > schedule::max_entries ||
+        !std::ranges::all_of(set->ranges, &ScheduleRange::one_off))
+        return failure("not a list of up to 100 one-off events");
+    return std::move(set->ranges);
 }
 
 // The members of a JSON object, read like those of a config event.
@@ -77,6 +98,32 @@ void Schedules::refresh() {
     if (now - refreshed_at_ >= schedule::refresh_interval ||
         std::chrono::abs(wall() - now - clock_offset_) >= Seconds{1.0})
         send(service_.planner().schedule());
+    if (!is_stored()) store();
+}
+
+// Until it has read the store, a new leader may lack the last change of the previous one.
+bool Schedules::leads() const { return service_.leading() && service_.coordinator().restored(); }
+
+bool Schedules::is_stored() const {
+    const ScheduleSet& set = service_.planner().schedule();
+    return stored_.empty() ? std::ranges::none_of(set.ranges, &ScheduleRange::one_off)
+                           : stored_ == stored_text(set);
+}
+
+void Schedules::store() {
+    if (share && leads()) share(stored_text(service_.planner().schedule()));
+}
+
+void Schedules::learn(const std::string& stored) {
+    if (std::exchange(stored_, stored) == stored || stored.empty() || leads() || is_stored()) return;
+    const auto ranges = stored_ranges(stored);
+    if (!ranges) {
+        if (told_) told_("ignoring the stored one-off schedules: " + ranges.error().message);
+        return;
+    }
+    ScheduleSet set = service_.planner().schedule();
+    set.ranges = *ranges;
+    send(std::move(set));  // which adds the configured ranges again
 }
 
 void Schedules::send(ScheduleSet set) {
@@ -124,10 +171,10 @@ net::HttpResponse Schedules::list() {
         w.end_object();
     }
     w.end_array().key("warnings").begin_array();
-    if (one_offs && (!journaled_ || service_.journal().state().degraded))
+    if (one_offs && !is_stored() && (!journaled_ || service_.journal().state().degraded))
         w.value("the journal is off or failing, so a restart loses one-off events");
-    if (one_offs && !service_.leading())
-        w.value("this planner is not the leader; add one-off events there too");
+    if (!is_stored() && !leads() && one_offs)
+        w.value("this planner is not the leader, whose one-off events replace these; change them there");
     if ((one_offs || !entries_.empty()) && !uses_pipeline(config))
         w.value("schedules have no effect under the classic policy; see policy.algorithm");
     w.end_array().end_object();
@@ -181,6 +228,7 @@ net::HttpResponse Schedules::put(const std::string& name, const std::string& bod
                                    "there are 100 one-off events; remove one first");
     set.ranges.push_back(*range);
     send(std::move(set));
+    store();
     if (told_)
         told_("schedule " + name + " set from " + schedule::format_time(range->begin) + " to " +
               schedule::format_time(range->end));
@@ -196,6 +244,7 @@ net::HttpResponse Schedules::remove(const std::string& name) {
         return net::error_response(net::http_status::not_found, "no one-off event has this name");
     }
     send(std::move(set));
+    store();
     if (told_) told_("schedule " + name + " removed");
     return list();
 }

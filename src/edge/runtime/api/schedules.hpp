@@ -1,5 +1,6 @@
 // Keeps the planner's ranges in step with the configured schedules and the wall clock, and serves one-off
 // events over HTTP. Those live in the planner's state, so the journal carries them across a restart.
+// The leader also keeps a copy in the decision store, which standbys and the next leader adopt.
 //
 //     GET    /v1/schedules         every schedule with its current or next range
 //     PUT    /v1/schedules/NAME    {"begin": "2030-03-01T18:00Z", "duration_s": 3600, "min_endpoint": 8}
@@ -31,6 +32,11 @@ public:
     // Call about once a second, so that a step of the wall clock is noticed.
     void refresh();
 
+    // Takes the store's copy of the one-off events, which is empty if there is none.
+    void learn(const std::string& stored);
+    // Writes that copy. refresh() calls it again until learn() has the same text. It may be empty.
+    std::function<void(const std::string&)> share;
+
     [[nodiscard]] net::HttpResponse list();
     [[nodiscard]] net::HttpResponse put(const std::string& name, const std::string& body);
     [[nodiscard]] net::HttpResponse remove(const std::string& name);
@@ -48,12 +54,16 @@ private:
     [[nodiscard]] bool is_configured(const std::string& name) const;
     [[nodiscard]] Result<ScheduleRange> read_event(const std::string& name, const std::string& body) const;
     void send(ScheduleSet);
+    [[nodiscard]] bool leads() const;
+    [[nodiscard]] bool is_stored() const;
+    void store();
 
     Service& service_;
     const Control& control_;
     std::function<void(const std::string&)> told_;
     std::vector<schedule::Entry> entries_;
     std::vector<Found> found_;  // by entry
+    std::string stored_;
     bool journaled_ = false;
     TimePoint refreshed_at_{};
     Seconds clock_offset_{0.0};

@@ -22,8 +22,8 @@ std::string page() {
 
 TEST_CASE("decisions in etcd: the page names every key") {
     const EtcdKeys keys{"{namespace}"};
-    for (const std::string& key :
-         {keys.prefill, keys.decode, keys.current, keys.acknowledged, keys.records + "{id}", keys.leader})
+    for (const std::string& key : {keys.prefill, keys.decode, keys.current, keys.acknowledged,
+                                   keys.records + "{id}", keys.leader, keys.schedules})
         CHECK_MESSAGE(page().find("| `" + key + "` |") != std::string::npos, key);
     CHECK(keys.record(7) == "v1/{namespace}/dynaplan/decisions/0000000000000000007");
     CHECK(keys.record(9223372036854775806) == "v1/{namespace}/dynaplan/decisions/9223372036854775806");

@@ -108,6 +108,39 @@ TEST_CASE("schedules: the list keeps a range until it ends, and omits an unknown
     CHECK(lists("1970-01-12T14:00:00Z"));
 }
 
+TEST_CASE("schedules: the leader writes until the store has its events, and only a standby adopts them") {
+    ScheduledRig leader;
+    std::vector<std::string> writes;
+    leader.schedules.share = [&](const std::string& text) { writes.push_back(text); };
+    leader.wait(2);
+    CHECK(writes.empty());
+    REQUIRE(leader.schedules.put("sale", R"({"duration_s": 600, "min_endpoint": 2})").status == 200);
+    leader.wait(1);
+    REQUIRE(writes.size() == 2);
+    leader.schedules.learn(writes[0]);
+    leader.wait(2);
+    CHECK(writes.size() == 2);
+
+    ScheduledRig standby;
+    standby.service.lead(false);
+    standby.schedules.share = [](const std::string&) { FAIL("a standby writes"); };
+    standby.schedules.configure({daily_at("0 14")}, false);
+    const auto& ranges = standby.service.planner().schedule().ranges;
+    standby.schedules.learn(writes[0]);
+    CHECK(standby.schedules.list().body.find(R"("warnings":[])") != std::string::npos);
+    for (const char* unusable : {"", "{", R"({"t":0,"event":"tick"})"}) standby.schedules.learn(unusable);
+    standby.wait(2);
+    CHECK(ranges.size() == 2);
+
+    REQUIRE(leader.schedules.remove("sale").status == 200);
+    standby.schedules.learn(writes.back());
+    REQUIRE(ranges.size() == 1);
+    CHECK(ranges[0].name == "daily");
+    leader.schedules.learn(writes.back());
+    leader.schedules.learn(writes[0]);  // a write that came late
+    CHECK(leader.service.planner().schedule().ranges.empty());
+}
+
 TEST_CASE("schedules: an event that cannot apply is refused") {
     ScheduledRig rig;
     for (const char* body : {"", "[]", R"({"duration_s": 60, "min_endpoint": 9})",
