@@ -82,6 +82,20 @@ class Limits(unittest.TestCase):
         self.assertIn("10000 decode", self.run_within(200, "replay", "input").stdout)
         self.assertIn("replay: out of memory; raise", self.run_within(16, "replay", "input", code=1).stderr)
 
+    def test_engines_beyond_the_limit_are_skipped_with_a_clear_message(self) -> None:
+        workers = list(fpms(range(1), range(16_384 + 7)))
+        skipped = r"\b7  too_many_engines\n.*at most 16384 engines; check that each engine keeps its worker ID"
+        self.input.write_text("".join(trace_line(*fpm) for fpm in workers))
+        self.assertRegex(self.run_command(PROGRAM, "replay", "input").stdout, skipped)
+        steps = "".join(step_line(0, fpm) for _, fpm in workers[:-1])
+        steps += '{"t":0,"event":"engine_joined","role":"decode","worker_id":"new"}\n'
+        steps += step_line(1, workers[0][1])  # A known engine is still heard.
+        self.input.write_text(CONFIG + steps)
+        self.assertRegex(self.run_command(PROGRAM, "replay", "input").stdout, skipped)
+        done = subprocess.run([PROGRAM, "step", "--set", "mode=decode"], input=steps, capture_output=True, text=True, timeout=100)
+        self.assertRegex(done.stderr, skipped)
+        self.assertEqual(done.stdout.count('"effect":"error"'), 7)
+
     @measures_memory
     def test_oversized_input_is_refused(self) -> None:
         for text in ("x" * 50_000_000, '{"a":' + "[" * 200_000 + "]" * 200_000 + "}"):

@@ -9,6 +9,7 @@
 #include "core/algorithm_choice.hpp"
 #include "plan/classic/patience.hpp"
 #include "plan/demand/forecast_span.hpp"
+#include "plan/engine_limit.hpp"
 #include "runtime/findings.hpp"
 #include "wire/step/explanation.hpp"
 
@@ -134,12 +135,12 @@ void News::look_at_refusals(std::vector<NewsLine>& lines) {
             text +=
                 ". If the count keeps rising, set DYN_FPM_WORKER_ID (vLLM) or "
                 "--forward-pass-metrics-worker-id (SGLang)";
-        if (cause == "too_many_engines")
+        if (cause == plan::engine_limit_cause)
             text += fmt::format(
                 ". The planner tracks at most {} engines, and forgets one after an hour of silence. Check "
                 "that "
                 "each engine keeps its worker ID, or divide the fleet among several deployments",
-                Service::max_engines);
+                plan::max_engines);
         if (cause == "ring_full") text += ". NATS messages larger than 1 MiB are dropped";
         lines.push_back({true, std::move(text)});
     }

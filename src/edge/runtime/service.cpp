@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "plan/engine_limit.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::runtime {
@@ -94,15 +95,10 @@ std::vector<Hold> Service::holds() const {
     return holds;
 }
 
-bool Service::exceeds_engine_limit(const Event& event) const {
-    const plan::Tracker& engines = planner_.engines();
-    const auto* arrived = std::get_if<FpmArrived>(&event.body);
-    return arrived != nullptr && engines.known(Role::prefill) + engines.known(Role::decode) >= max_engines &&
-           has_role(planner_.config().mode, arrived->role) && !engines.knows(arrived->role, arrived->fpm);
-}
-
 void Service::take(Event& event) {
-    if (exceeds_engine_limit(event)) return bus_.refuse("too_many_engines");
+    // Discovery has its own limit, and would not repeat a refused engine.
+    if (std::holds_alternative<FpmArrived>(event.body) && plan::exceeds_engine_limit(planner_, event))
+        return bus_.refuse(plan::engine_limit_cause);
     const TimePoint previous = now_;
     arrive();
     // In a burst of FPMs, the arrival time also starts the step's timer, and listeners hear only of changes.

@@ -65,8 +65,6 @@ public:
     };
     // Engines that have said nothing for so long are missing again (DESIGN 6).
     static constexpr Seconds engines_missing_after{60.0};
-    // Each engine has a model of its own, so FPMs of further engines are refused.
-    static constexpr std::size_t max_engines = 16'384;
     // A store that could not be read is asked again after this.
     static constexpr Seconds store_retry_after{1.0};
 
@@ -156,7 +154,6 @@ public:
     std::function<void()> on_change;
 
 private:
-    [[nodiscard]] bool exceeds_engine_limit(const Event&) const;
     void feed(Event&);
     // True if the event had effects. `begun` is the current time.
     bool step(Event&, TimePoint begun);

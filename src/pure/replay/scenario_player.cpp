@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/text.hpp"
+#include "plan/engine_limit.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::replay {
@@ -113,7 +114,8 @@ Result<void> ScenarioPlayer::take_event(std::string_view text, std::uint64_t num
     if (!session_) {
         if (auto begun = begin(event_.at); !begun) return begun;
     }
-    if (const auto fed = session_->run(event_); !fed) refuse("refused", number, fed.error().message);
+    if (const auto fed = session_->run(event_); !fed)
+        refuse(plan::refusal_cause(session_->planner(), event_, "refused"), number, fed.error().message);
     keep_effects();
     return {};
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/engine_limit.hpp"
 #include "replay/run_report.hpp"
 #include "replay/time_gate.hpp"
 
@@ -83,6 +84,10 @@ Result<void> Session::feed(const Event& event, std::vector<Moment>& out) {
     now_ = std::max(now_, event.at);
     if (auto first = std::exchange(first_schedule_, std::nullopt))
         to_core(Event{now_, refreshed(std::move(*first))}, out);
+    // After the ticks that were due, which forget silent engines.
+    if (plan::exceeds_engine_limit(planner_, event))
+        return failure("the planner tracks at most " + std::to_string(plan::max_engines) +
+                       " engines; check that each engine keeps its worker ID");
     if (const auto* outcome = std::get_if<DecisionOutcome>(&event.body)) {
         if (outcome->outcome == OutcomeKind::acknowledged || outcome->outcome == OutcomeKind::failed) {
             decision::Settlement settled = outcome->outcome == OutcomeKind::acknowledged
@@ -142,7 +147,7 @@ void Session::restore(const DecisionRestored& earlier, std::vector<Moment>& out)
 
 bool Session::feed_quietly(const Event& event, std::vector<Moment>& out) {
     if (!started_ || event.at < now_ || next_wake() < event.at ||
-        !std::holds_alternative<FpmArrived>(event.body)) {
+        !std::holds_alternative<FpmArrived>(event.body) || plan::exceeds_engine_limit(planner_, event)) {
         return false;
     }
     now_ = event.at;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/algorithm_choice.hpp"
+#include "plan/engine_limit.hpp"
 
 namespace dynaplan::replay {
 
@@ -145,6 +146,7 @@ public:
 
     // Ignores events about decisions, leadership, inventory and settings.
     void feed(Event& event, int lap) {
+        if (plan::exceeds_engine_limit(planner_, event)) return run(Event{event.at, TickDue{}});
         auto* arrived = std::get_if<FpmArrived>(&event.body);
         if (arrived != nullptr) {
             continue_counter(*arrived, lap);
@@ -153,11 +155,7 @@ public:
                    !std::holds_alternative<TrafficObserved>(event.body)) {
             return;
         }
-        for (const Effect& effect : planner_.step(event)) {
-            if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
-                for (const Role role : all_roles) take_tick(role, *report);
-            }
-        }
+        run(event);
         if (arrived != nullptr && event.at >= scored_from_) work_[arrived->role] += work_of(event);
     }
 
@@ -169,6 +167,14 @@ private:
         std::uint64_t offset = 0;
         std::uint64_t last = 0;
     };
+
+    void run(const Event& event) {
+        for (const Effect& effect : planner_.step(event)) {
+            if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) {
+                for (const Role role : all_roles) take_tick(role, *report);
+            }
+        }
+    }
 
     // Without this, each repetition would look like a restart of the engine.
     void continue_counter(FpmArrived& arrived, int lap) {
@@ -242,6 +248,7 @@ const EngineObservation* ModelScore::find(const plan::Tracker& tracker, const Fp
 void ModelScore::take(const plan::Planner& planner, const Event& event) {
     const auto* arrived = std::get_if<FpmArrived>(&event.body);
     if (arrived == nullptr || !has_role(planner.config().mode, arrived->role)) return;
+    if (plan::exceeds_engine_limit(planner, event)) return;
     const ForwardPass& pass = arrived->fpm.pass;
     const EngineObservation* known = find(planner.engines(), *arrived);
     const bool repeated = known != nullptr && known->pass.counter_id == pass.counter_id;

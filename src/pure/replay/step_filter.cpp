@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "plan/engine_limit.hpp"
 #include "replay/time_gate.hpp"
 #include "wire/step/json_effect.hpp"
 
@@ -73,7 +74,7 @@ void StepFilter::take_line(std::string_view line, std::string& out) {
             out += '\n';
         }
     }
-    if (!fed) refuse("refused", fed.error().message, out);
+    if (!fed) refuse(plan::refusal_cause(session_.planner(), event_, "refused"), fed.error().message, out);
     done(event_.at, out);
 }
 

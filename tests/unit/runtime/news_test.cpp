@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "plan/engine_limit.hpp"
 #include "runtime/fixtures.hpp"
 #include "wire/step/explanation.hpp"
 
@@ -40,11 +41,11 @@ void slow_passes(Rig& rig, int passes, double factor) {
 TEST_CASE("news: engines above the limit are refused, and known ones are still heard") {
     Rig rig;
     News news{rig.service, rig.bus};
-    for (std::size_t i = 0; i < Service::max_engines + 2; ++i) rig.pass(std::to_string(i), 1, calm);
+    for (std::size_t i = 0; i < plan::max_engines + 2; ++i) rig.pass(std::to_string(i), 1, calm);
     rig.pass("0", 2, calm);
-    CHECK(rig.service.planner().engines().known(Role::decode) == Service::max_engines);
+    CHECK(rig.service.planner().engines().known(Role::decode) == plan::max_engines);
     CHECK(rig.bus.refused.at("too_many_engines") == 2);
-    CHECK(rig.journal.events.size() == Service::max_engines + 1);
+    CHECK(rig.journal.events.size() == plan::max_engines + 1);
     CHECK(said(news.look(), "at most 16384 engines", true));
 }
 

@@ -10,6 +10,7 @@
 #include "app/input/mapped_segment.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/plural.hpp"
+#include "plan/engine_limit.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/budget_player.hpp"
 #include "replay/journal_player.hpp"
@@ -145,7 +146,8 @@ public:
                 if (auto* set = std::get_if<ScheduleSet>(&event.body); set != nullptr && replaces_schedules_)
                     std::erase_if(set->ranges, [](const ScheduleRange& range) { return !range.one_off; });
                 if (const auto fed = session_->run(event); !fed)
-                    job_.refusals.add("refused", input.path(), 0, fed.error().message);
+                    job_.refusals.add(plan::refusal_cause(session_->planner(), event, "refused"),
+                                      input.path(), 0, fed.error().message);
             }
         }
         return false;

@@ -9,6 +9,7 @@
 #include "app/input/request_files.hpp"
 #include "app/input/temporary_spool.hpp"
 #include "core/algorithm_choice.hpp"
+#include "plan/engine_limit.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/recording.hpp"
 #include "replay/sizing_run.hpp"
@@ -144,7 +145,8 @@ void run(const replay::Timeline& timeline, replay::Session& session, replay::Mod
         timeline.event(i, event);
         score.take(session.planner(), event);
         if (const auto fed = feed.feed(event); !fed)
-            recording.refusals().add("step_line", "", 0, fed.error().message);
+            recording.refusals().add(plan::refusal_cause(session.planner(), event, "step_line"), "", 0,
+                                     fed.error().message);
     }
     // What is due at the very end belongs to the recording.
     if (const auto fed = feed.finish(); !fed)
