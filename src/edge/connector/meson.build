@@ -1,8 +1,8 @@
-connector_lease_src = files('decision_record_json.cpp', 'kube/lease_record.cpp')
+connector_lease_src = files('decision_record_json.cpp', 'kube/lease_record.cpp', 'kube/object_reference.cpp')
 connector_units = custom_target(command: unify, output: units.format('connector').split(),
   input: [connector_lease_src, files('etcd/etcd_commit.cpp', 'etcd/etcd_leader.cpp', 'etcd/etcd_picture.cpp',
     'etcd/etcd_store.cpp', 'file/decisions_file.cpp', 'file/file_store.cpp', 'file/file_store_thread.cpp', 'file/folder_lock.cpp',
-    'global/global_store.cpp', 'global/graph_book.cpp', 'kube/kube_fleet.cpp', 'kube/kube_graph.cpp', 'kube/kube_graphs.cpp',
+    'global/global_store.cpp', 'global/graph_book.cpp', 'kube/kube_events.cpp', 'kube/kube_fleet.cpp', 'kube/kube_graph.cpp', 'kube/kube_graphs.cpp',
     'kube/kube_workloads.cpp', 'kube/pod_checks.cpp', 'kube/pool_source.cpp', 'kube/lease_election.cpp', 'kube/lease_history.cpp', 'kube/lease_rights.cpp')])
 connector_lib = static_library('connector', connector_units,
   include_directories: edge, implicit_include_directories: false,

@@ -52,6 +52,7 @@ void Service::lead(bool leading) {
     }
     if (!leading) {
         coordinator_.stand_by();
+        last_proposal_.reset();
     } else {
         restore();
     }
@@ -305,6 +306,7 @@ void Service::propose(const ScaleTo& scale) {
     wire::append_why_json(why, scale.why);
     why = with_removals(std::move(why), drains_.choose(scale, now_));
     feed(coordinator_.propose(scale, now_, wall_ms(), std::move(why)));
+    last_proposal_ = scale;
 }
 
 void Service::study(Series series) {

@@ -111,6 +111,8 @@ public:
     // Of the last tick, and when it ran.
     [[nodiscard]] const std::optional<DiagnosticsReport>& diagnostics() const { return diagnostics_; }
     [[nodiscard]] TimePoint diagnostics_at() const { return diagnostics_at_; }
+    // The last one that went to the coordinator since this planner became the leader.
+    [[nodiscard]] const std::optional<ScaleTo>& last_proposal() const { return last_proposal_; }
     // What the ticks have found so far, the latest of each value.
     [[nodiscard]] const TickValues& found() const { return found_; }
     [[nodiscard]] const ServiceCounts& counts() const { return counts_; }
@@ -190,6 +192,7 @@ private:
     bool bus_works_ = false;  // no outage, as the core was told
     std::optional<DiagnosticsReport> diagnostics_;
     TimePoint diagnostics_at_{};
+    std::optional<ScaleTo> last_proposal_;
     std::optional<std::string> config_refused_;
     TickValues found_;
     ServiceCounts counts_;

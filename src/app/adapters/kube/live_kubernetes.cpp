@@ -1,5 +1,6 @@
 #include "app/adapters/kube/live_kubernetes.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -10,7 +11,9 @@
 #include "app/adapters/kube/kube_pools.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/gated_store.hpp"
+#include "connector/kube/kube_events.hpp"
 #include "runtime/fleet_driver.hpp"
+#include "runtime/fleet_events.hpp"
 #include "wire/kube/graph_names.hpp"
 
 namespace dynaplan::app {
@@ -53,6 +56,7 @@ public:
           warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
           place_{graph.name_space + '/' + graph.name},
           client_{std::move(client)},
+          event_writer_{client_, own_pod_, [](const std::string& warning) { log_line(true, warning); }},
           fleet_{io, client_, fleet_options(config, facts.era, graph, workload_options(config)),
                  callbacks(config)},
           store_{store, [this](const decision::Transaction& t) {
@@ -62,6 +66,7 @@ public:
     decision::DecisionStore& store() override { return store_; }
     void start(runtime::Service& service, OnNamespaces on_namespaces) override {
         service_ = &service;
+        events_.emplace(service);
         driver_.emplace(service, fleet_, log_line);
         on_namespaces_ = std::move(on_namespaces);
         fleet_.start();
@@ -72,7 +77,9 @@ public:
         service_ = nullptr;
     }
     void look() override {
-        if (driver_) driver_->reconcile();
+        if (!driver_) return;
+        for (const runtime::FleetEvent& event : events_->look()) record(event);
+        driver_->reconcile();
     }
 
     [[nodiscard]] runtime::FleetView view() const override {
@@ -94,6 +101,9 @@ private:
         KubeFleet::Callbacks callbacks;
         callbacks.on_inventory = [this](const InventoryRead& read) { driver_->observe(read); };
         callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
+        callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
+            record(events_->scaled(change.role, pool, change.from, change.to));
+        };
         if (scales_workloads(config)) return callbacks;
         callbacks.on_graph = [this](const wire::WorkerGraph& graph) {
             const auto names = wire::worker_namespaces(graph, base_name_space_);
@@ -101,6 +111,18 @@ private:
             if (warns_of_planners_) warn_of_planners(graph);
         };
         return callbacks;
+    }
+
+    // Once on each object: the components of a graph share one.
+    void record(const runtime::FleetEvent& event) {
+        std::vector<connector::ObjectReference> done;
+        for (const std::string& pool : event.pools.empty() ? std::vector<std::string>{""} : event.pools) {
+            const connector::ObjectReference object = fleet_.object_of(event.role, pool);
+            if (object.name.empty() || std::ranges::count(done, object) > 0) continue;
+            done.push_back(object);
+            event_writer_.record({object, std::string{event.reason}, event.warning, event.message},
+                                 std::chrono::steady_clock::now(), std::chrono::system_clock::now());
+        }
     }
 
     void warn_of_planners(const wire::WorkerGraph& graph) {
@@ -118,8 +140,10 @@ private:
     bool warns_of_planners_;
     std::string place_;
     net::KubeClient client_;
+    connector::KubeEvents event_writer_;
     KubeFleet fleet_;
     connector::GatedStore store_;
+    std::optional<runtime::FleetEvents> events_;  // from start() on
     std::optional<runtime::FleetDriver> driver_;  // from start() on
     const runtime::Service* service_ = nullptr;   // from start() to stop()
     OnNamespaces on_namespaces_;

@@ -294,6 +294,12 @@ void KubeFleet::note(const wire::PoolChange& change) {
     std::string& report = work_->report;
     report += (report.empty() ? "" : ", ") + change.pool + " from " + std::to_string(change.from.count()) +
               " to " + std::to_string(change.to.count()) + " replicas";
+    if (!callbacks_.on_scaled) return;
+    const auto named = std::ranges::find_if(options_.named_pools, [&](const NamedPool& one) {
+        const wire::GraphPool* pool = wire::find_by_key(*last_, one.key);
+        return pool != nullptr && pool->name == change.pool;
+    });
+    callbacks_.on_scaled(named == options_.named_pools.end() ? "" : named->name, change);
 }
 
 void KubeFleet::finish(FleetOutcome::Kind kind, std::string text) {

@@ -65,6 +65,8 @@ public:
         std::function<void(const wire::WorkerGraph&)>
             on_graph;                                       // after each reading, once the inventory is told
         std::function<void(const std::string&)> on_remark;  // one line for the log
+        // After each write that changed a count. `pool` is empty without named pools.
+        std::function<void(const std::string& pool, const wire::PoolChange&)> on_scaled{};
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);
@@ -82,6 +84,9 @@ public:
 
     // Its version is empty until the graph was read.
     [[nodiscard]] const wire::GraphAddress& address() const { return source_->address(); }
+    [[nodiscard]] ObjectReference object_of(Role role, const std::string& pool) const {
+        return source_->object_of(role, pool);
+    }
     // Empty while all is well.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& outcomes() const {

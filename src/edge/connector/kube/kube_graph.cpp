@@ -64,6 +64,7 @@ void KubeGraph::read_version(const std::string& version, const Read& done) {
         auto graph = wire::parse_worker_graph(*body);
         if (!graph)
             return done(tl::unexpected{net::KubeFailure{0, client_.server() + ": " + graph.error().message}});
+        object_ = reference_to(*body);
         done(std::move(*graph));
     });
 }

@@ -23,12 +23,14 @@ public:
     void read(Read done) override;
     // Its version is empty until the graph was read.
     [[nodiscard]] const wire::GraphAddress& address() const override { return *address_; }
+    [[nodiscard]] ObjectReference object_of(Role, const std::string&) const override { return object_; }
 
 private:
     void read_version(const std::string& version, const Read& done);
 
     net::KubeClient& client_;
     std::shared_ptr<wire::GraphAddress> address_;  // also says to late answers that we are still there
+    ObjectReference object_;
 };
 
 }  // namespace dynaplan::connector

@@ -39,6 +39,12 @@ void KubeWorkloads::send(wire::KubeCall call, std::function<void(const Response&
 
 void KubeWorkloads::read(Read done) { read_next(std::make_shared<Progress>(Progress{std::move(done)})); }
 
+ObjectReference KubeWorkloads::object_of(Role role, const std::string& pool) const {
+    const auto found = std::ranges::find_if(
+        targets_, [&](const Target& target) { return target.role == role && target.pool == pool; });
+    return found == targets_.end() ? ObjectReference{} : found->object;
+}
+
 void KubeWorkloads::read_next(const ProgressPtr& progress) {
     wire::WorkerGraph& graph = progress->graph;
     if (progress->next == targets_.size()) {
@@ -106,6 +112,7 @@ void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& obj
         return fail(progress, {net::http_status::unprocessable, same->name + why});
     }
     target.seen = true;
+    target.object = reference_to(object);
     target.pod_selector = workload->pool.pod_selector;
     workload->pool.alias = target.pool;
     workload->pool.role = to_string(target.role);

@@ -19,6 +19,7 @@ public:
 
     void read(Read done) override;
     [[nodiscard]] const wire::GraphAddress& address() const override { return address_; }
+    [[nodiscard]] ObjectReference object_of(Role, const std::string& pool) const override;
     // Sets pod deletion costs. They are only a preference, so a failure is a warning.
     void prepare_scaling(const std::string& pool, const std::vector<std::string>& remove,
                          const std::function<void()>& done) override;
@@ -33,6 +34,7 @@ private:
         std::string pod_selector{};
         std::vector<std::string> autoscalers{};
         bool seen = false;
+        ObjectReference object{};
     };
     // One read in progress.
     struct Progress {

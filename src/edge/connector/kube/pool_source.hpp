@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "connector/kube/object_reference.hpp"
 #include "net/kube/kube_client.hpp"
 #include "wire/kube/graph_pools.hpp"
 
@@ -24,6 +25,8 @@ public:
 
     virtual void read(Read done) = 0;
     [[nodiscard]] virtual const wire::GraphAddress& address() const = 0;
+    // The object behind a role or its named pool, as last read. It has no name if there is none.
+    [[nodiscard]] virtual ObjectReference object_of(Role, const std::string& pool) const = 0;
     // Called after a read and before a pool's replica count is written, with its role's workers to remove.
     virtual void prepare_scaling(const std::string& /*pool*/, const std::vector<std::string>&,
                                  const std::function<void()>& done) {

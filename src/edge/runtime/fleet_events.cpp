@@ -1,0 +1,117 @@
+#include "runtime/fleet_events.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "core/plural.hpp"
+#include "wire/step/explanation.hpp"
+#include "wire/step/figures.hpp"
+#include "wire/step/pool_text.hpp"
+#include "wire/step/trial_text.hpp"
+
+namespace dynaplan::runtime {
+
+namespace {
+
+// Each event with the key of its episode.
+using KeyedEvents = std::vector<std::pair<std::string, FleetEvent>>;
+
+void add_fallbacks(Role role, const std::vector<PoolResult>& pools, KeyedEvents& found) {
+    for (const PoolResult& pool : pools) {
+        if (pool.reason != PoolReason::fallback) continue;
+        FleetEvent event{"PoolFallback", true, role, {pool.name}, ""};
+        event.message = fmt::format("Pool {} stands in for replicas that have not come, and is set to {}.",
+                                    pool.name, pluralized(pool.replicas.count(), "replica"));
+        for (const PoolResult& other : pools) {
+            if (&other == &pool || (!other.unavailable_since && other.unavailable == Replicas{0})) continue;
+            event.pools.push_back(other.name);
+            event.message += fmt::format(" Pool {} has {} of {} ready; check its stock and pods.", other.name,
+                                         other.ready.count(), other.replicas.count());
+        }
+        found.emplace_back("fallback " + pool.name, std::move(event));
+    }
+}
+
+void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found) {
+    const auto add = [&](std::string_view cause, const std::string& text) {
+        FleetEvent event{"ScalingDoesNotHelp", true, role, {}, fmt::format("{}: {}", to_string(role), text)};
+        if (why.stages) {
+            for (const PoolResult& pool : why.stages->pools) {
+                if (pool.replicas > Replicas{0}) event.pools.push_back(pool.name);
+            }
+        }
+        found.emplace_back(fmt::format("{} {}", to_string(role), cause), std::move(event));
+    };
+    if (why.load_reason == Reason::sla_unreachable && why.best_reachable) {
+        add("target", "Scaling does not help (sla_unreachable): an idle replica already takes " +
+                          wire::brief(*why.best_reachable) +
+                          ". Raise the latency target, or use faster replicas.");
+    }
+    if (!why.stages) return;
+    for (const BaselineResult& baseline : why.stages->baselines)
+        add(to_string(baseline.symptom), wire::baseline_finding(baseline, now));
+}
+
+// Why the role, and then the pool, has its new count.
+std::string cause_of_change(const ScaleTo& proposal, Role role, const std::string& pool, Replicas to) {
+    const std::optional<RoleWhy>& why = proposal.why.role[role];
+    if (!why) return "";
+    const Replicas total = (role == Role::prefill ? proposal.prefill : proposal.decode).value_or(to);
+    std::string text = ": " + wire::change_detail(role, *why, total);
+    if (!why->stages) return text;
+    const std::vector<PoolResult>& pools = why->stages->pools;
+    if (const auto own = std::ranges::find(pools, pool, &PoolResult::name); own != pools.end())
+        text += fmt::format(". Pool {} has this count because {}", pool, wire::pool_cause(*own));
+    return text;
+}
+
+}  // namespace
+
+std::vector<FleetEvent> FleetWarnings::update(const Why& why, TimePoint now) {
+    KeyedEvents found;
+    for (const Role role : all_roles) {
+        const std::optional<RoleWhy>& own = why.role[role];
+        if (own && own->stages) add_fallbacks(role, own->stages->pools, found);
+        if (own) add_limits(role, *own, now, found);
+    }
+    std::vector<FleetEvent> events;
+    for (auto& [key, event] : found) {
+        const auto [entry, fresh] = episodes_.try_emplace(key);
+        Episode& episode = entry->second;
+        episode.seen = now;
+        if (!fresh && now - episode.told < repeat_after) continue;
+        episode.told = now;
+        events.push_back(std::move(event));
+    }
+    std::erase_if(episodes_, [now](const auto& entry) { return now - entry.second.seen > episode_gap; });
+    return events;
+}
+
+std::vector<FleetEvent> FleetEvents::look() {
+    if (!service_.leading() || service_.planner().config().advisory) return {};
+    const decision::DecisionRecord* open = service_.coordinator().open();
+    if (open != nullptr && std::exchange(decision_, open->decision_id) != open->decision_id) {
+        reason_ = open->reason;
+        proposal_ = service_.last_proposal();
+        if (proposal_ && proposal_->proposal != open->proposal) proposal_.reset();
+    }
+    const std::optional<DiagnosticsReport>& tick = service_.diagnostics();
+    const TimePoint at = service_.diagnostics_at();
+    if (!tick || std::exchange(last_tick_, at) == at) return {};
+    return warnings_.update(tick->why, at);
+}
+
+FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from, Replicas to) const {
+    FleetEvent event{"Scaled", false, role, {}, ""};
+    if (!pool.empty()) event.pools.push_back(pool);
+    event.message = fmt::format("Scaled {} from {} to {} (decision {}, {}){}.",
+                                pool.empty() ? std::string{to_string(role)} : "pool " + pool, from.count(),
+                                pluralized(to.count(), "replica"), decision_.value_or(0),
+                                to_string(reason_.value_or(Reason::scale)),
+                                proposal_ ? cause_of_change(*proposal_, role, pool, to) : "");
+    return event;
+}
+
+}  // namespace dynaplan::runtime
