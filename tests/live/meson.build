@@ -43,6 +43,8 @@ if get_option('b_sanitize') == 'none'
     suite: 'long', timeout: 300, is_parallel: false)
   test('scrape load', live_python, args: [files('scrape_load.py'), dynaplan.full_path(), '--seconds', '10'], depends: [dynaplan],
     suite: 'long', timeout: 300, is_parallel: false)
+  test('reload load', live_python, args: [files('reload_load.py'), dynaplan.full_path()], depends: [dynaplan],
+    suite: 'long', timeout: 300, is_parallel: false)
   test('reaction long', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '500'], depends: [dynaplan, live_load],
     suite: 'long', timeout: 600, is_parallel: false)
   test('soak long', live_python, args: soak_args + ['--seconds', '600'], depends: [dynaplan, live_load, bare_reader],

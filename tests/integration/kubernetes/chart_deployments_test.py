@@ -71,6 +71,12 @@ class ChartDeployments(PodCase):
                           for api, name in ((self.api, "chat"), (self.api, "spot"), (other, "chat"))), "each model has its minimum")
         self.assertEqual([event["requestURI"] for event in self.audit() if event["responseStatus"]["code"] == 403], [])
 
+    def test_a_missing_workload_does_not_stop_the_pod(self) -> None:
+        self.create_empty_workload("chat")
+        self.install([model("absent"), model("chat")])
+        self.run_pod(self.planner_pods()[0])
+        until(lambda: self.api.get("deployments", "chat")["spec"]["replicas"] == 1, "the other model has its minimum")
+
     def test_the_pod_scales_a_graph_of_an_entry(self) -> None:
         self.create_graph()
         self.install([{"name": "chat", "kubernetes": {"graph": "my-graph"}}],

@@ -46,6 +46,9 @@ spec:
             - serve
             - --config
             - /etc/dynaplan/planner.yaml
+            {{- if (.Values.config | default dict).deployments }}
+            - --skip-invalid-deployments
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
