@@ -79,7 +79,7 @@ class Reload(LiveCase):
         planner = self.serve({"chat": {}})
         self.assertEqual(planner.call("PATCH", "/deployments/chat/v1/min-endpoints", {"decode_min_endpoint": 2})[0], 200)
         self.write({"code": {}, "chat": {}})
-        until(lambda: planner.names() == ["code", "chat"], "code is added")
+        until(lambda: planner.names() == ["chat", "code"], "code is added")
         self.write({"code": {"min_endpoint": 3}, "chat": {}})
         until(lambda: planner.minimum("code") == 3, "the minimum applies")
         self.assertNotIn("restarting", planner.err.text)
@@ -103,7 +103,11 @@ class Reload(LiveCase):
         planner = self.serve({"chat": chat}, budget=6)
 
         def within_budget(*names):
-            targets = [planner.newest(name).get("decode", 0) for name in names]
+            newest = [planner.newest(name) for name in names]
+            for name, decision in zip(names, newest):
+                if decision.get("state") == "published":
+                    planner.call("POST", f"/deployments/{name}/v1/decisions/{decision['decision_id']}/complete")
+            targets = [decision.get("decode", 0) for decision in newest]
             self.assertLessEqual(sum(one["limit"] or 0 for one in planner.overview()["deployments"]), 6)
             self.assertLessEqual(sum(targets), 6)
             return all(targets)
@@ -165,7 +169,7 @@ class Reload(LiveCase):
         planner = self.serve(entries, "--skip-invalid-deployments")
         self.assertEqual((planner.names(), list(planner.refused())), (["chat"], ["bad"]))
         self.write({"bad": {}, "chat": {}})
-        until(lambda: planner.names() == ["bad", "chat"], "the corrected entry starts")
+        until(lambda: planner.names() == ["chat", "bad"], "the corrected entry starts")
 
 
 if __name__ == "__main__":
