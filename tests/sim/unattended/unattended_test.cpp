@@ -57,6 +57,8 @@ void check(const std::vector<std::uint64_t>& seeds) {
     CHECK_MESSAGE(failed == 0, failed, " of ", seeds.size(), " seeds failed");
 }
 
+constexpr std::uint64_t pool_seeds_per_twin = 2;
+
 // Returns whether the seed keeps all rules.
 bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
     const auto timeline_s = static_cast<double>(setting("UNATTENDED_TIMELINE", 0));
@@ -83,7 +85,7 @@ bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
 TEST_CASE("pools stay within their limits, fall back, recover, and move rarely") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
     const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30);
-    constexpr std::uint64_t pool_seeds_per_twin = 2;
+
     std::uint64_t failed = 0;
     Run twin;
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -92,6 +94,13 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
         failed += check_pools(seed, calm, twin) ? 0U : 1U;
     }
     CHECK_MESSAGE(failed == 0, failed, " of ", seeds, " seeds failed");
+}
+
+TEST_CASE("pools keep the rules on the seeds that once broke them") {
+    for (const std::uint64_t seed : {52U, 72U, 114U, 169U}) {
+        const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
+        CHECK_MESSAGE(check_pools(seed, calm, run(calm, {})), "seed ", seed);
+    }
 }
 
 TEST_CASE("a move is a rise of one pool and a fall of another") {

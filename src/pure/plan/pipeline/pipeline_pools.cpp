@@ -14,8 +14,9 @@ MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
     if (!c.demand.measured) return d;
     d.load = c.demand.load / tick.ranks;
     d.forecast = c.capacity.engines_for(c.demand.forecast) / tick.ranks;
-    if (!tick.fleet.breach && !c.growth.symptom)
-        d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
+    const bool overloaded = tick.fleet.breach || c.growth.symptom;
+    if (!overloaded) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
+    d.surges = overloaded || static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.present);
     return d;
 }
 
@@ -31,11 +32,11 @@ double foreign_workers(const Market& market, const TickInput& in, Role role) {
 
 }  // namespace
 
-PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<LimitInput>& wanted, const TickInput& in) {
+PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<LimitInput>& wanted,
+                                    const TickInput& in) {
     // A decision names every pool, so it must not be made from the engines that were heard first.
-    const bool uncounted = std::ranges::any_of(roles_, [&](Role role) {
-        return in.restraint[role].ready_unknown && !stages[role].tick.expected;
-    });
+    const bool uncounted = std::ranges::any_of(
+        roles_, [&](Role role) { return in.restraint[role].ready_unknown && !stages[role].tick.expected; });
     PerRole<PooledRole> roles;
     for (const Role role : roles_) {
         RoleStages& c = stages[role];
@@ -43,7 +44,10 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<L
         c.market.closed = c.held.frozen || uncounted;
         if (uncounted && !c.held.frozen) c.limited.result = {c.tick.desired(), Reason::engines_missing};
         const auto gpus = static_cast<double>(capabilities_[role].num_gpu.value_or(Gpus{0}).count());
-        roles[role] = {&state(role).mix, &c.market, mix_demand(c, config_), {gpus * foreign_workers(c.market, in, role)}};
+        roles[role] = {&state(role).mix,
+                       &c.market,
+                       mix_demand(c, config_),
+                       {gpus * foreign_workers(c.market, in, role)}};
         state(role).mix.follow(roles[role].demand);
     }
     PerRole<PooledResult> mixed = limit_pools(roles, config_);
@@ -58,27 +62,30 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<L
         const Replicas granted = state(role).mix.commit(c.market, roles[role].demand, result.proposal);
         const Reason reason = result.limited_by.value_or(Reason::budget_capped);
         clamp_to(c.limited, granted, clamp_of(reason), reason);
-        if (result.proposal.lacks_stock && granted == c.tick.desired()) c.limited.result.reason = Reason::pools_unavailable;
+        if (result.proposal.lacks_stock && granted == c.tick.desired())
+            c.limited.result.reason = Reason::pools_unavailable;
     }
     return mixed;
 }
 
-void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<PooledResult>& mixed, const TickInput& in,
-                            TickResult& result) {
+void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<PooledResult>& mixed,
+                            const TickInput& in, TickResult& result) {
     for (const Role role : roles_) {
         RoleState& s = state(role);
         write_pools(stages[role], mixed[role].proposal, s.mix, s.meter, in, config_, result);
-        result.without_budget[role] = Replicas{std::llround(std::min(mixed[role].gpus_without_budget, most_replicas))};
+        result.without_budget[role] =
+            Replicas{std::llround(std::min(mixed[role].gpus_without_budget, most_replicas))};
     }
     write_pool_decision(stages, in, config_, result);
     for (const Role role : roles_) {
         RoleState& s = state(role);
         const Market& market = stages[role].market;
-        const PoolIndex next = MixStage::next_reference(market, mixed[role].proposal.plan, s.meter.pools().reference());
+        const PoolIndex next =
+            MixStage::next_reference(market, mixed[role].proposal.plan, s.meter.pools().reference());
         if (!next || market.closed) continue;
         const double capacity = market.offers[*next].level * market.offers[*next].pace;
+        s.mix.change_unit(capacity, s.meter.pools().reference());
         s.demand.scale(s.meter.set_reference(market.pools[*next].index));
-        s.mix.change_unit(capacity);
         if (capacity == 1.0) continue;
         // These remember counts in the old unit.
         s.stabilize = {};

@@ -13,6 +13,8 @@ constexpr double useless_pace = 0.01;        // of a pool that is too slow
 constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
 constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
 constexpr double max_discount_share = 0.5;
+constexpr Seconds undone_within{600.0};  // a move that lasts no longer was a mistake
+constexpr double given_up_factor = 4.0;  // of the price of that move's pool, until a move could have paid
 constexpr double preference_factor =
     4.0;  // between neighbours in a list without prices; outweighs any discount
 constexpr double last_resort_factor = 1e3;   // times the highest price
@@ -154,6 +156,8 @@ void MixStage::set_prices(Market& market) const {
         Offer& offer = market.offers[i];
         offer.kept_price = offer.price * (1.0 - std::min(max_discount_share,
                                                          least_saving_share + pool.startup_s / payback_s));
+        const std::optional<TimePoint>& given_up_at = records_[pool.index].given_up_at;
+        if (given_up_at && (*now_ - *given_up_at).count() < payback_s) offer.price *= given_up_factor;
         // Nothing moves on a speed that is not measured yet.
         if (measuring || !any_known) offer.price += last_resort;
         if (!pool.known && any_known) offer.price += last_resort;
@@ -224,8 +228,8 @@ void MixStage::set_startup(RoleTick& tick, const Market& market) const {
 }
 
 void MixStage::spend(double misses, double allowed) {
-    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s, least_debt,
-                       most_debt);
+    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s,
+                       least_debt, most_debt);
 }
 
 void MixStage::follow(const MixDemand& demand) {
@@ -275,8 +279,14 @@ PoolIndex MixStage::next_reference(const Market& market, const Counts& plan, Poo
     return !market.pools[*best].too_slow && (market.pools[*best].known || !any_known) ? best : std::nullopt;
 }
 
-void MixStage::change_unit(double capacity) {
+void MixStage::change_unit(double capacity, PoolIndex old_reference) {
     if (capacity == 1.0) return;
+    // Needs are rounded to the unit, so each of two mixtures can look cheaper in the unit of the other.
+    const std::optional<TimePoint> since = std::exchange(unit_since_, now_);
+    if (old_reference && since && *now_ - *since < undone_within) {
+        PoolRecord& old = records_[*old_reference];
+        if (old.planned == 0 && !old.is_short()) old.given_up_at = now_;
+    }
     const double need = wanted_of({*granted_}).unrounded / capacity;
     granted_ = Replicas{static_cast<std::int64_t>(
         std::clamp(std::ceil(need - replica_rounding), need > 0.0 ? 1.0 : 0.0, most_replicas))};

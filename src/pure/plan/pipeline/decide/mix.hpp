@@ -42,6 +42,7 @@ struct MixDemand {
     double forecast = 0.0;  // with headroom, not rounded
     double present = 0.0;   // what must not wait for a slow start
     double load = 0.0;
+    bool surges = false;  // overloaded, or the count is far above the load
     Amounts least{};
 };
 
@@ -75,12 +76,12 @@ public:
     // The pool that should be the reference for the mixture, if that is not the present one.
     [[nodiscard]] static PoolIndex next_reference(const Market&, const Counts& plan, PoolIndex present);
     // A replica of the new reference pool has this capacity in those of the old one.
-    void change_unit(double capacity);
+    void change_unit(double capacity, PoolIndex old_reference);
     [[nodiscard]] const PoolRecord& record(const PoolView& pool) const { return records_[pool.index]; }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_);
+        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_, unit_since_);
         if constexpr (Archive::reading) match_pools(records_, config_);
     }
 
@@ -93,6 +94,7 @@ private:
     [[nodiscard]] Wanted wanted_of(const MixDemand&) const;
     [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open,
                                       const Mixture& covered) const;
+    [[nodiscard]] std::vector<std::size_t> likeliest_stock_first(const Market&) const;
     [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan, bool overloaded) const;
     [[nodiscard]] Counts probes_of(const Market&, const Counts& plan) const;
 
@@ -101,6 +103,7 @@ private:
     std::vector<PoolRecord> records_;  // of all pools; those of the other role stay empty
     std::optional<Replicas> granted_;
     std::optional<TimePoint> now_;
+    std::optional<TimePoint> unit_since_;
     double elapsed_ = 0.0;  // since the last tick
     double debt_ = 0.0;     // misses beyond the error budget; below 0 while some of it is saved
     double recent_need_ = 0.0;

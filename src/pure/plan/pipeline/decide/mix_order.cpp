@@ -13,8 +13,10 @@ constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a searc
 constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
 constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
 constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
-constexpr double cover_premium = 1.1;  // without a debt, a second cheap pool is worth its price, and a dear one is not
-constexpr double half_risk_s = 14400.0;  // a pool that has kept its replicas this long is half as likely to lose them
+constexpr double cover_premium =
+    1.1;  // without a debt, a second cheap pool is worth its price, and a dear one is not
+constexpr double half_risk_s =
+    14400.0;  // a pool that has kept its replicas this long is half as likely to lose them
 constexpr double cover_keep_factor = 1.5;      // so that the cover is not bought and dropped in turn
 constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
 
@@ -124,7 +126,8 @@ std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, co
 
 }  // namespace
 
-// What a cover may add to the price grows with the debt of the error budget, and falls with the time since the last loss.
+// What a cover may add to the price grows with the debt of the error budget, and falls with the time since
+// the last loss.
 bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open,
                               const Mixture& covered) const {
     double youngest_s = HUGE_VAL;
@@ -142,6 +145,19 @@ bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const 
     const double premium = std::max(0.0, ratio(covered_price, open_price, 2.0) - 1.0);
     const double worth = cover_premium * std::exp(debt_) / (1.0 + youngest_s / half_risk_s);
     return covered.missing <= 0.0 && premium < worth * (covers_losses_ ? cover_keep_factor : 1.0);
+}
+
+// Under a short budget, replicas that are only late must not be cancelled for a pool that has long had no
+// stock.
+std::vector<std::size_t> MixStage::likeliest_stock_first(const Market& market) const {
+    std::vector<std::size_t> order(market.pools.size());
+    std::iota(order.begin(), order.end(), 0);
+    if (std::ranges::any_of(market.pools, &PoolView::is_short)) {
+        std::ranges::stable_sort(order, std::greater{}, [&](std::size_t i) {
+            return std::pair{market.pools[i].ready > 0, record(market.pools[i]).short_since.value_or(*now_)};
+        });
+    }
+    return order;
 }
 
 // The pool whose new replicas would be ready well before those of the plan.
@@ -219,6 +235,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         if (p.covers_losses) wanted = safe;
     }
     auto [asks, with_stock] = asks_of(market, wanted, room.limit, p.plan);
+    // Replicas for a surge are not ordered twice: it is over before a move could end.
+    for (std::size_t i = 0; demand.surges && open.missing <= 0.0 && i < asks.size(); ++i)
+        asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
     const Counts kept = kept_ready(market, p.plan, wanted);
     const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0 ? probes_of(market, p.plan)
                                                                                  : Counts(offers.size());
@@ -246,7 +265,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     const Counts bridged = target;
     if (target == staying) make_way(market, p.plan, wanted.capacity, target);
     const bool made_way = target != bridged;
-    if (!made_way) placement.raise(asks);
+    if (!made_way) {
+        for (const std::size_t i : likeliest_stock_first(market)) placement.raise(i, asks[i]);
+    }
     Counts asked = p.plan;
     for (std::size_t i = 0; i < offers.size(); ++i)
         asked[i] = std::max(asked[i], std::min(asks[i], target[i]));
@@ -274,8 +295,10 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     }
     // A scheduler may remove any replica, so each count comes on top of the stuck ones.
     for (std::size_t i = 0; i < offers.size(); ++i) {
-        const std::int64_t most = config_[market.pools[i].index].max_replicas.value_or(INT64_MAX);
-        target[i] = std::min(most, target[i] > 0 ? target[i] + market.pools[i].stuck : 0);
+        const PoolView& pool = market.pools[i];
+        const PoolConfig& own = config_[pool.index];
+        target[i] = std::min(own.max_replicas.value_or(INT64_MAX),
+                             target[i] > 0 ? target[i] + pool.stuck : std::min(own.min_replicas, pool.stuck));
     }
     p.target = std::move(target);
     return p;

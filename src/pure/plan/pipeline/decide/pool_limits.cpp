@@ -14,16 +14,19 @@ Amounts held_by(const Market& market, const Counts* target) {
     Counts counts(market.pools.size());
     for (std::size_t i = 0; i < counts.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        counts[i] = std::max(pool.ready + pool.stuck, target != nullptr ? (*target)[i] : pool.desired + pool.stuck);
+        counts[i] =
+            std::max(pool.ready + pool.stuck, target != nullptr ? (*target)[i] : pool.desired + pool.stuck);
     }
     return amounts_of(market.offers, counts);
 }
 
 // The most of a budget that a role may order. A short one is divided in proportion to the claims.
-double share_of(double budget, double claim, double other_claim, double held, double least, double other_least) {
+double share_of(double budget, double claim, double other_claim, double held, double least,
+                double other_least) {
     if (claim + other_claim <= budget) return budget - other_claim;
     const double share = budget * ratio(claim, claim + other_claim);
-    return std::max(least, std::min(std::max(share, std::min(held, over_share_factor * share)), budget - other_least));
+    return std::max(
+        least, std::min(std::max(share, std::min(held, over_share_factor * share)), budget - other_least));
 }
 
 bool fits(const Amounts& used, const Amounts& room) {
@@ -40,10 +43,36 @@ MixRoom room_of(const Amounts& budget, const Claim& own, const Claim& other, con
     MixRoom room{bounds, bounds};
     for (const Resource r : {gpu_resource, watt_resource}) {
         if (!std::isfinite(budget[r])) continue;
-        room.limit[r] = share_of(budget[r], own.planned[r], other.planned[r], own.held[r], own.least[r], other.least[r]);
+        room.limit[r] =
+            share_of(budget[r], own.planned[r], other.planned[r], own.held[r], own.least[r], other.least[r]);
         room.free[r] = budget[r] - other.held[r];
     }
     return room;
+}
+
+// The least of a resource that gives the capacity of a plan, whatever the price.
+double least_for(const Market& market, const Counts& plan, Resource r) {
+    std::vector<Offer> offers = market.offers;
+    for (Offer& offer : offers) offer.price = offer.kept_price = offer.takes[r];
+    const double capacity = capacity_of(offers, plan);
+    const Mixture lean = cheapest_mixture(offers, {capacity, capacity}, {HUGE_VAL, HUGE_VAL, HUGE_VAL});
+    return std::min(amounts_of(offers, lean.counts)[r], amounts_of(offers, plan)[r]);
+}
+
+// What one role needs comes before what makes the other one cheaper.
+void put_needs_first(PerRole<Claim>& claims, const PerRole<PooledRole>& in, const PerRole<PooledResult>& out,
+                     Resource r, double budget) {
+    const double planned = claims.prefill.planned[r] + claims.decode.planned[r];
+    if (planned <= budget) return;
+    PerRole<double> needs;
+    for (const Role role : all_roles) {
+        const Market& market = *in[role].market;
+        needs[role] = market.closed ? claims[role].planned[r] : least_for(market, out[role].proposal.plan, r);
+    }
+    const double needed = needs.prefill + needs.decode;
+    const double share = std::max(0.0, ratio(budget - needed, planned - needed));
+    for (const Role role : all_roles)
+        claims[role].planned[r] = needs[role] + std::floor(share * (claims[role].planned[r] - needs[role]));
 }
 
 Amounts bounds_of(Role role, const PlannerConfig& config) {
@@ -51,9 +80,11 @@ Amounts bounds_of(Role role, const PlannerConfig& config) {
     return {HUGE_VAL, HUGE_VAL, most ? static_cast<double>(most->count()) : HUGE_VAL};
 }
 
-Reason limit_reason(const Market& market, const MixProposal& unlimited, const MixProposal& limited, const MixRoom& room) {
+Reason limit_reason(const Market& market, const MixProposal& unlimited, const MixProposal& limited,
+                    const MixRoom& room) {
     if (limited.capacity >= unlimited.capacity) return Reason::maximum_applied;
-    const bool by_power = amounts_of(market.offers, unlimited.plan)[watt_resource] > room.limit[watt_resource];
+    const bool by_power =
+        amounts_of(market.offers, unlimited.plan)[watt_resource] > room.limit[watt_resource];
     return by_power ? Reason::power_budget_clamped : Reason::budget_capped;
 }
 
@@ -72,8 +103,10 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         const Amounts bounds = bounds_of(role, config);
         // The last role makes up the lower GPU bound.
         if (role == roles_in(config.mode).back())
-            r.demand.least[gpu_resource] = static_cast<double>(config.min_gpu_budget) - claims.prefill.planned[gpu_resource];
-        const MixProposal& unlimited = out[role].proposal = r.mix->propose(*r.market, r.demand, {bounds, bounds});
+            r.demand.least[gpu_resource] =
+                static_cast<double>(config.min_gpu_budget) - claims.prefill.planned[gpu_resource];
+        const MixProposal& unlimited = out[role].proposal =
+            r.mix->propose(*r.market, r.demand, {bounds, bounds});
         out[role].gpus_without_budget = amounts_of(offers, unlimited.target)[gpu_resource];
         Claim& claim = claims[role];
         claim.held = held_by(*r.market, nullptr);
@@ -84,10 +117,14 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
                 if (offer.most > 0) smallest = std::min(smallest, offer.takes[k]);
                 claim.least[k] += offer.takes[k] * static_cast<double>(offer.least);
             }
-            const double replicas = std::max(r.demand.least[replica_resource], r.demand.wanted > Replicas{0} ? 1.0 : 0.0);
+            const double replicas =
+                std::max(r.demand.least[replica_resource], r.demand.wanted > Replicas{0} ? 1.0 : 0.0);
             if (std::isfinite(smallest)) claim.least[k] = std::max(claim.least[k], replicas * smallest);
             budget[k] -= r.foreign[k];
         }
+    }
+    if (config.mode == Mode::disagg) {
+        for (const Resource r : {gpu_resource, watt_resource}) put_needs_first(claims, in, out, r, budget[r]);
     }
     for (const Role role : roles_in(config.mode)) {
         const PooledRole& r = in[role];
@@ -95,7 +132,8 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         const Claim& other = claims[role == Role::prefill ? Role::decode : Role::prefill];
         const MixRoom room = room_of(budget, claims[role], other, bounds_of(role, config));
         const MixProposal unlimited = result.proposal;
-        if (!fits(amounts_of(r.market->offers, unlimited.target), room.limit) || !fits(held_by(*r.market, &unlimited.target), room.free))
+        if (!fits(amounts_of(r.market->offers, unlimited.target), room.limit) ||
+            !fits(held_by(*r.market, &unlimited.target), room.free))
             result.proposal = r.mix->propose(*r.market, r.demand, room);
         if (result.proposal.capacity < static_cast<double>(r.demand.wanted.count()) - replica_rounding)
             result.limited_by = limit_reason(*r.market, unlimited, result.proposal, room);

@@ -19,7 +19,8 @@ struct PoolRecord {
     // The share of its replicas that the next loss is expected to take; 0 without a recent loss.
     [[nodiscard]] double at_risk() const;
     [[nodiscard]] std::optional<double> losses_per_day() const;
-    // Its engines have run for long enough, and their speed is still unknown. It is then taken to be the usual one.
+    // Its engines have run for long enough, and their speed is still unknown. It is then taken to be the
+    // usual one.
     [[nodiscard]] bool unmeasurable() const;
 
     std::string name;
@@ -36,11 +37,12 @@ struct PoolRecord {
     double lost_share = 0.0;
     double used_s = 0.0;  // decayed time with ready replicas
     double unmeasured_s = 0.0;
+    std::optional<TimePoint> given_up_at;  // a move to it was undone at once
 
     template <class Archive>
     void archive(Archive& a) {
-        a(name, planned, ordered, ready, lost, starting_since, short_since, asked_at, steady_since, stock_outs, losses,
-          lost_share, used_s, unmeasured_s);
+        a(name, planned, ordered, ready, lost, starting_since, short_since, asked_at, steady_since,
+          stock_outs, losses, lost_share, used_s, unmeasured_s, given_up_at);
     }
 };
 
