@@ -12,8 +12,9 @@ std::optional<Replicas> count_of(const PoolCounts& counts, std::string_view name
 }
 
 std::string_view to_string(PoolReason reason) {
-    return enum_name(reason, {"cheapest", "not_needed", "fallback", "unavailable", "leaving", "bridge", "loss_cover",
-                              "loss_limit", "probe", "minimum", "maximum", "budget", "too_slow"});
+    return enum_name(reason,
+                     {"cheapest", "not_needed", "fallback", "unavailable", "leaving", "bridge", "loss_cover",
+                      "loss_limit", "probe", "minimum", "maximum", "budget", "too_slow"});
 }
 
 }  // namespace dynaplan

@@ -146,7 +146,8 @@ struct Stages {
     std::optional<EngineBreach> breach{};  // of one engine, while every engine has one
     std::optional<TrialResult> trial{};
     std::vector<BaselineResult> baselines{};
-    // With pools, the stages up to `hold` count replicas of the reference pool, and `limit` is the sum of all.
+    // With pools, the stages up to `hold` count replicas of the reference pool, and `limit` is the sum of
+    // all.
     std::vector<PoolResult> pools{};
     std::string reference_pool{};
     Replicas without_pool{};  // workers that belong to no pool of the configuration

@@ -129,7 +129,7 @@ using ScalingTarget = PerRole<std::optional<Replicas>>;  // empty: no opinion
 
 struct TickResult : TickFindings {
     std::optional<ScalingTarget> scale_to;
-    PoolCounts pools;  // of scale_to
+    PoolCounts pools;                        // of scale_to
     Reason reason = Reason::no_change;       // of scale_to
     bool cancels = false;                    // scale_to takes back capacity that is still pending
     PerRole<std::optional<Replicas>> asked;  // what each role would get if nothing restrained it

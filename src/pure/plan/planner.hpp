@@ -74,7 +74,8 @@ public:
     // published.
     [[nodiscard]] Replicas ready_at(Role, TimePoint now) const;
     [[nodiscard]] std::optional<Replicas> expected(Role role) const { return guard_.expected(role); }
-    // What the last tick would have asked for if GPUs were unlimited; empty before the first one. With pools, in GPUs.
+    // What the last tick would have asked for if GPUs were unlimited; empty before the first one. With pools,
+    // in GPUs.
     [[nodiscard]] const PerRole<std::optional<Replicas>>& without_budget() const { return without_budget_; }
     // Measured from a published decision to the replica that is ready; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return guard_.startup(role); }

@@ -49,7 +49,8 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
             hold = Reason::budget_capped;
         guard_.limited(role, hold, now_);
         if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
-        if (const auto most = config().maximum(role); most && result.without_budget[role] > most && config().pools.empty())
+        if (const auto most = config().maximum(role);
+            most && result.without_budget[role] > most && config().pools.empty())
             result.without_budget[role] = most;
         if (auto& why = result.why.role[role]) why->maximum = config().maximum(role);
         for (const Role each : all_roles) {  // the other role's lost replicas hold GPUs too

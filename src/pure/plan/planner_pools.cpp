@@ -69,7 +69,8 @@ Gpus Planner::gpus_of(Role role, const PoolCounts& counts) const {
     Gpus sum{0};
     for (std::size_t i = 0; i < config().pools.size(); ++i) {
         const PoolConfig& pool = config().pools[i];
-        if (pool.role == role) sum = sum + std::min(most, count_of(counts, pool.name).value_or(Replicas{0})) * pool_gpus(i);
+        if (pool.role == role)
+            sum = sum + std::min(most, count_of(counts, pool.name).value_or(Replicas{0})) * pool_gpus(i);
     }
     return sum;
 }

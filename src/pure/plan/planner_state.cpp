@@ -123,7 +123,9 @@ Result<PlannerConfig> read_config(StateReader& in, std::vector<std::string>& dif
     in(fields);
     if (!in.ok()) return failure("checkpoint: the configuration is truncated");
     std::erase_if(fields, [&](const NamedValue& field) {
-        if (find_field(field.first) != nullptr || pool_setting(field.first).value_or(PoolSetting{}).field != nullptr) return false;
+        if (find_field(field.first) != nullptr ||
+            pool_setting(field.first).value_or(PoolSetting{}).field != nullptr)
+            return false;
         differences.push_back("unknown setting " + printable(field.first) + " is ignored");
         return true;
     });

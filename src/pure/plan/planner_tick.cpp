@@ -96,14 +96,16 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         }
     }
 
-    const std::vector<PoolFacts> pools = guard_.pools().empty() ? std::vector<PoolFacts>{} : look_at_pools(input);
+    const std::vector<PoolFacts> pools =
+        guard_.pools().empty() ? std::vector<PoolFacts>{} : look_at_pools(input);
     input.pools = pools;
 
     TickResult result = policy_->on_tick(tick, input, plans);
     for (const Role role : all_roles) {
         if (auto& why = result.why.role[role])
             why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
-        if (in_two_pools_[role] > Replicas{0}) result.why.role[role]->stages->in_two_pools = in_two_pools_[role];
+        if (in_two_pools_[role] > Replicas{0})
+            result.why.role[role]->stages->in_two_pools = in_two_pools_[role];
         if (const auto& at = result.hot_engine[role])
             result.why.role[role]->stages->hot_engine = tracker_.key_of(role, *at);
         if (const auto& at = result.slow_engine[role])

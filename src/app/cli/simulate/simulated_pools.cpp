@@ -36,6 +36,7 @@ Result<void> parse_pool_flag(const std::string& text, const std::vector<PoolConf
     const auto pool = std::ranges::max_element(pools, {}, fit);
     if (fit(*pool) == 0) {
         std::vector<std::string> names;
+        names.reserve(pools.size());
         for (const PoolConfig& p : pools) names.push_back(p.name);
         return refused(
             fmt::format("expected NAME=KEY=VALUE,..., where NAME is one of {}", fmt::join(names, ", ")));

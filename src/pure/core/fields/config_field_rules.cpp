@@ -125,7 +125,8 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
 // An unknown GPU count is at least 1: what does not fit even so is refused here, the rest when the count is
 // known.
 void check_budget(const PlannerConfig& c, Problems& out) {
-    if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0 || !c.pools.empty()) return;
+    if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0 || !c.pools.empty())
+        return;
     std::string arithmetic;
     double total = 0.0;
     for (const Role role : roles_in(c.mode)) {

@@ -28,7 +28,8 @@ std::vector<Written> resolve(std::span<const NamedValue> given, std::vector<Prob
         if (pool_setting(name)) continue;
         const Field* field = find_field(name);
         if (name == "pools") {
-            problems.push_back({name, "pools are added, removed and reordered only by a restart; set pools.NAME.FIELD"});
+            problems.push_back(
+                {name, "pools are added, removed and reordered only by a restart; set pools.NAME.FIELD"});
             continue;
         }
         if (field == nullptr) {
@@ -99,13 +100,16 @@ std::vector<Problem> set_fields_with_places(PlannerConfig& config, std::span<con
     }
     for (const NamedValue& setting : given) {
         if (!pool_setting(setting.first)) continue;
-        if (auto problem = set_pool_field(changed, setting, while_running)) problems.push_back(std::move(*problem));
+        if (auto problem = set_pool_field(changed, setting, while_running))
+            problems.push_back(std::move(*problem));
     }
     force_easy_target(changed);
     // With a field left unset the rules would speak of values that nobody wrote.
     for (Problem& p : find_problems(changed)) {
         const bool known = std::ranges::any_of(problems, [&p](const Problem& q) {
-            return pool_setting(q.field) ? q.field == p.field : find_field(q.field) != nullptr && find_field(q.field) == find_field(p.field);
+            return pool_setting(q.field)
+                       ? q.field == p.field
+                       : find_field(q.field) != nullptr && find_field(q.field) == find_field(p.field);
         });
         if (!known) problems.push_back(std::move(p));
     }

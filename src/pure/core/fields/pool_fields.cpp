@@ -21,18 +21,23 @@ std::vector<PoolField> pool_rows() {
     constexpr double most_replicas = 1e6;  // keeps sums far from overflow
     constexpr double highest_price = 1e12;
     return {
-        row_of<P, &P::role>("pools[]", "role", {}, "Role of the pool's engines. Aggregated engines count as decode."),
-        row_of<P, &P::price>("pools[]", "price", {.minimum = 0, .maximum = highest_price, .while_running = true},
-                             "Price of one replica for an hour, in any currency. Set it for all pools of a role, "
-                             "or for none: then earlier pools are preferred."),
-        row_of<P, &P::min_replicas>("pools[]", "min_replicas",
-                                    {.unit = "replicas", .minimum = 0, .maximum = most_replicas, .while_running = true},
-                                    "Replicas that the pool keeps, whatever they cost."),
-        row_of<P, &P::max_replicas>("pools[]", "max_replicas",
-                                    {.unit = "replicas", .minimum = 0, .maximum = most_replicas, .while_running = true},
-                                    "Most replicas of the pool. 0 empties it."),
-        row_of<P, &P::gpus>("pools[]", "gpus", {.unit = "GPUs", .minimum = 1, .maximum = most_replicas},
-                            "GPUs of one replica. Defaults to what the workload requests, or else to the role's count."),
+        row_of<P, &P::role>("pools[]", "role", {},
+                            "Role of the pool's engines. Aggregated engines count as decode."),
+        row_of<P, &P::price>(
+            "pools[]", "price", {.minimum = 0, .maximum = highest_price, .while_running = true},
+            "Price of one replica for an hour, in any currency. Set it for all pools of a role, "
+            "or for none: then earlier pools are preferred."),
+        row_of<P, &P::min_replicas>(
+            "pools[]", "min_replicas",
+            {.unit = "replicas", .minimum = 0, .maximum = most_replicas, .while_running = true},
+            "Replicas that the pool keeps, whatever they cost."),
+        row_of<P, &P::max_replicas>(
+            "pools[]", "max_replicas",
+            {.unit = "replicas", .minimum = 0, .maximum = most_replicas, .while_running = true},
+            "Most replicas of the pool. 0 empties it."),
+        row_of<P, &P::gpus>(
+            "pools[]", "gpus", {.unit = "GPUs", .minimum = 1, .maximum = most_replicas},
+            "GPUs of one replica. Defaults to what the workload requests, or else to the role's count."),
     };
 }
 
@@ -47,8 +52,8 @@ void check_pool(const PoolConfig& pool, const PlannerConfig& c, std::vector<Prob
         out.push_back({pool_setting_name(pool.name, field), std::move(message)});
     };
     if (!has_role(c.mode, pool.role))
-        add("role", "is " + std::string{to_string(pool.role)} + ", which mode " + std::string{to_string(c.mode)} +
-                        " does not scale; change the role or the mode");
+        add("role", "is " + std::string{to_string(pool.role)} + ", which mode " +
+                        std::string{to_string(c.mode)} + " does not scale; change the role or the mode");
     if (pool.max_replicas && *pool.max_replicas < pool.min_replicas)
         add("max_replicas", "is " + std::to_string(*pool.max_replicas) + ", below min_replicas (" +
                                 std::to_string(pool.min_replicas) + "); raise it or lower the minimum");
@@ -129,7 +134,8 @@ std::optional<Problem> set_pool_field(PlannerConfig& c, const NamedValue& given,
 std::vector<NamedValue> pool_values(const PlannerConfig& c) {
     std::vector<NamedValue> values;
     for (const PoolConfig& pool : c.pools) {
-        for (const PoolField& f : pool_fields()) values.emplace_back(pool_setting_name(pool.name, f.name), f.get(pool));
+        for (const PoolField& f : pool_fields())
+            values.emplace_back(pool_setting_name(pool.name, f.name), f.get(pool));
     }
     return values;
 }
@@ -138,14 +144,16 @@ std::vector<Problem> find_pool_problems(const PlannerConfig& c) {
     std::vector<Problem> out;
     if (c.pools.empty()) return out;
     if (!uses_pipeline(c))
-        out.push_back({"pools", "needs the default policy; remove pools, or the settings that select the classic "
-                                "policy (preset, optimization_target, policy)"});
+        out.push_back({"pools",
+                       "needs the default policy; remove pools, or the settings that select the classic "
+                       "policy (preset, optimization_target, policy)"});
     for (const PoolConfig& pool : c.pools) check_pool(pool, c, out);
     double gpus = 0.0;
     for (const Role role : roles_in(c.mode)) gpus += check_role(role, c, out);
     if (c.max_gpu_budget >= 0 && gpus > static_cast<double>(c.max_gpu_budget))
         out.push_back({"pools", "the minimums need " + text_of(gpus) + " GPUs, and max_gpu_budget is " +
-                                    std::to_string(c.max_gpu_budget) + "; lower a min_replicas or raise the budget"});
+                                    std::to_string(c.max_gpu_budget) +
+                                    "; lower a min_replicas or raise the budget"});
     return out;
 }
 

@@ -16,7 +16,8 @@ void Guard::sync_open(TimePoint at) {
     pools_.set_open(open_.empty() ? PoolCounts{} : open_.back().pools, at);
 }
 
-void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint now, const PoolCounts& pools) {
+void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint now,
+                     const PoolCounts& pools) {
     for (const Role role : all_roles) {
         if (!target[role]) continue;
         roles_[role].lower_windows = 0;
@@ -86,7 +87,8 @@ void Guard::outcome(const DecisionOutcome& o, TimePoint now) {
 
 void Guard::restored(const DecisionRestored& d, TimePoint now) {
     settle(now);
-    const OpenDecision decision{std::nullopt, d.decision_id, now - d.age, std::nullopt, {d.prefill, d.decode}, d.pools};
+    const OpenDecision decision{std::nullopt, d.decision_id,         now - d.age,
+                                std::nullopt, {d.prefill, d.decode}, d.pools};
     // A proposal that waits for the store still gets its answer.
     std::erase_if(open_, [](const OpenDecision& open) { return open.decision.has_value(); });
     if (d.state == DecisionState::published) {

@@ -45,8 +45,9 @@ PoolIndex PoolFleets::pool_of(Role role, const std::string& worker_id) const {
 }
 
 Replicas PoolFleets::in_two_pools(Role role) const {
-    return Replicas{std::ranges::count_if(
-        members_, [role](const auto& member) { return member.second.claimed_twice && member.second.role == role; })};
+    return Replicas{std::ranges::count_if(members_, [role](const auto& member) {
+        return member.second.claimed_twice && member.second.role == role;
+    })};
 }
 
 std::optional<InventoryRead> PoolFleets::take(const InventoryRead& read, TimePoint now) {
@@ -90,8 +91,10 @@ void PoolFleets::measure_start(Pool& pool, bool complete, TimePoint now) {
     const Replicas desired = fleet.desired().value_or(fleet.ready());
     if (std::exchange(pool.ordered, desired) != desired)
         pool.starts.ordered(desired, fleet.ready(), fleet.changing_since().value_or(now));
-    const Seconds longest = pool.startup ? std::max(stock_wait_startups * *pool.startup, least_stock_wait) : first_stock_wait;
-    if (fleet.lost() + pool.unschedulable > Replicas{0} || pool.starts.waiting(now) > longest) pool.starts.forget_orders();
+    const Seconds longest =
+        pool.startup ? std::max(stock_wait_startups * *pool.startup, least_stock_wait) : first_stock_wait;
+    if (fleet.lost() + pool.unschedulable > Replicas{0} || pool.starts.waiting(now) > longest)
+        pool.starts.forget_orders();
     if (pool.starts.highest_order() == Replicas{0}) return;
     pool.starts.counted(fleet.ready(), complete, now);
     pool.startup = pool.starts.median();
@@ -101,7 +104,8 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     Pool& pool = pools_[index];
     RoleFleet& fleet = pool.fleet;
     const Seconds usual = pool.startup.value_or(assumed_startup_);
-    fleet.configure({deadline_ > Seconds{0.0} ? deadline_ : overdue_startups * usual + overdue_slack, usual, false});
+    fleet.configure(
+        {deadline_ > Seconds{0.0} ? deadline_ : overdue_startups * usual + overdue_slack, usual, false});
     fleet.drop_stale_inventory(running);
     complete = complete || fleet.inventory().ready;
     fleet.reconcile(fleet.inventory().ready.value_or(running), complete, now);
@@ -113,7 +117,8 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     facts.desired = std::min(most, fleet.desired().value_or(facts.ready));
     const Replicas missing = std::max(Replicas{0}, facts.desired - facts.ready);
     facts.lost = std::min(fleet.lost(), missing);
-    facts.overdue = std::min(std::max(fleet.overdue(now), pool.unschedulable - facts.lost), missing - facts.lost);
+    facts.overdue =
+        std::min(std::max(fleet.overdue(now), pool.unschedulable - facts.lost), missing - facts.lost);
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = config_[index].gpus ? std::optional{Gpus{*config_[index].gpus}} : fleet.gpus();

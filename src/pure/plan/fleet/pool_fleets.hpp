@@ -1,4 +1,5 @@
-// The replicas of each pool, and which pool each worker belongs to. Pools are numbered as in the configuration.
+// The replicas of each pool, and which pool each worker belongs to. Pools are numbered as in the
+// configuration.
 #pragma once
 
 #include <map>
@@ -45,7 +46,8 @@ public:
     void set_open(const PoolCounts&, TimePoint at);
     void conclude(const PoolCounts&, bool applied, TimePoint at);
     void forget_targets(TimePoint now);
-    // `running` workers count as ready unless an inventory says otherwise. `complete` is false while more may run.
+    // `running` workers count as ready unless an inventory says otherwise. `complete` is false while more may
+    // run.
     PoolFacts look(std::size_t pool, Replicas running, bool complete, TimePoint now);
     [[nodiscard]] const RoleFleet& fleet(std::size_t pool) const { return pools_[pool].fleet; }
 

@@ -77,7 +77,9 @@ public:
     // The capabilities of the known engine with the lowest instance id that has any.
     [[nodiscard]] Capabilities lowest_card(Role) const;
     [[nodiscard]] std::size_t known(Role role) const { return roles_[role].table.size(); }
-    [[nodiscard]] bool knows_worker(const std::string& worker_id) const { return workers_.contains(worker_id); }
+    [[nodiscard]] bool knows_worker(const std::string& worker_id) const {
+        return workers_.contains(worker_id);
+    }
     [[nodiscard]] bool knows(Role role, const Fpm& fpm) const {
         return find(roles_[role], fpm.worker_id, fpm.dp_rank).has_value();
     }

@@ -40,7 +40,9 @@ public:
         return state(role).meter.take(mean, now, &totals);
     }
     void forget(Role role, EngineIndex engine) override { state(role).meter.forget(engine); }
-    void assign_pool(Role role, EngineIndex engine, PoolIndex pool) override { state(role).meter.assign_pool(engine, pool); }
+    void assign_pool(Role role, EngineIndex engine, PoolIndex pool) override {
+        state(role).meter.assign_pool(engine, pool);
+    }
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     void observe_latency(const LatencyObserved& e, TimePoint now) override {
         evidence_.take(e, now, config_);
@@ -65,7 +67,9 @@ public:
 private:
     struct RoleState {
         RoleState(const PlannerConfig& config, Role role, double step_s)
-            : meter{config, role}, demand{step_s} { mix.configure(config, role); }
+            : meter{config, role}, demand{step_s} {
+            mix.configure(config, role);
+        }
         Meter meter;
         DemandStage demand;
         CapacityStage capacity;
@@ -97,8 +101,10 @@ private:
     void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<RoleStages>&, TickResult&);
     void finish(const PerRole<RoleStages>&, const ScheduledTick&, TickResult&);
-    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const PerRole<LimitInput>&, const TickInput&);
-    void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&, TickResult&);
+    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const PerRole<LimitInput>&,
+                                            const TickInput&);
+    void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&,
+                      TickResult&);
     void apply_targets();
     template <class Archive>
     void archive(PolicySection, Archive&);

@@ -121,7 +121,8 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         if (c.tick.fleet.held_back) misses.ttft = 1.0;
         state(role).capacity.measure(c.work, growth_.misses_are_baseline() ? Misses{} : misses, c.demand,
                                      c.tick, c.growth.symptom.has_value(), config_);
-        const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} && c.tick.stuck == Replicas{0};
+        const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
+                          c.tick.stuck == Replicas{0};
         const double missed = growth_.misses_are_baseline() ? 0.0 : std::min(1.0, misses.ttft + misses.itl);
         if (!config_.pools.empty()) state(role).mix.spend(down ? 1.0 : missed, allowed_misses(role, config_));
         const Reason reason = c.limited.result.reason;

@@ -126,7 +126,8 @@ std::vector<ForwardPass> Pipeline::samples(Role role) const {
 std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> engine,
                                          const ScheduledRequests& scheduled) const {
     const Meter& meter = state(role).meter;
-    const double seconds = meter.slowdown_of_pool(engine) * meter.model().predict(engine, model::PassShape::of(scheduled));
+    const double seconds =
+        meter.slowdown_of_pool(engine) * meter.model().predict(engine, model::PassShape::of(scheduled));
     return seconds > 0.0 ? std::optional{Seconds{seconds}} : std::nullopt;
 }
 

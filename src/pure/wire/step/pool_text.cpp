@@ -13,7 +13,8 @@ std::string pool_line(const PoolResult& pool) {
     out += ", because " + std::string{pool_cause(pool)} + " (" + std::string{to_string(pool.reason)} + ").";
     if (pool.replica_rps) {
         out += " A replica carries " + brief(*pool.replica_rps) + " requests/s";
-        if (pool.price_per_million_tokens) out += ", at " + brief(*pool.price_per_million_tokens) + " for a million tokens";
+        if (pool.price_per_million_tokens)
+            out += ", at " + brief(*pool.price_per_million_tokens) + " for a million tokens";
         out += ".";
     } else if (pool.reason != PoolReason::too_slow) {
         out += " Its speed is not measured yet.";
@@ -29,14 +30,16 @@ std::string pool_line(const PoolResult& pool) {
 
 std::string_view pool_cause(const PoolResult& pool) {
     switch (pool.reason) {
-        case PoolReason::cheapest: return pool.price ? "that is the cheapest mix" : "no earlier pool has room";
+        case PoolReason::cheapest:
+            return pool.price ? "that is the cheapest mix" : "no earlier pool has room";
         case PoolReason::not_needed: return "other pools carry the load";
         case PoolReason::fallback: return "it stands in for replicas that have not come";
         case PoolReason::unavailable: return "it is wanted, and is asked until its replicas come";
         case PoolReason::leaving: return "they stay until their replacements are ready";
         case PoolReason::bridge: return "it starts sooner than the replicas that will carry the load";
         case PoolReason::loss_cover: return "it covers the next loss of another pool";
-        case PoolReason::loss_limit: return "the error budget allows no more load in a pool that loses replicas";
+        case PoolReason::loss_limit:
+            return "the error budget allows no more load in a pool that loses replicas";
         case PoolReason::probe: return "its speed and start-up time are being measured";
         case PoolReason::minimum: return "that is its minimum";
         case PoolReason::maximum: return "that is its maximum";
@@ -55,7 +58,8 @@ std::vector<std::string> pool_lines(const Stages& s) {
     }
     std::string mix = "Mix: " + pluralized(s.limit.replicas.count(), "replica") + " in all";
     if (s.pools.front().price) mix += ", for " + brief(price) + " an hour";
-    mix += s.reference_pool.empty() ? "." : ". The stages above count replicas of pool " + s.reference_pool + ".";
+    mix += s.reference_pool.empty() ? "."
+                                    : ". The stages above count replicas of pool " + s.reference_pool + ".";
     std::vector<std::string> lines{mix};
     for (const PoolResult& pool : s.pools) lines.push_back(pool_line(pool));
     return lines;
@@ -64,7 +68,8 @@ std::vector<std::string> pool_lines(const Stages& s) {
 std::string pool_detail(const Stages& s) {
     std::string out;
     for (const PoolResult& pool : s.pools) {
-        if (pool.replicas != pool.ready) out += (out.empty() ? "" : ", ") + pool.name + " " + std::string{to_string(pool.reason)};
+        if (pool.replicas != pool.ready)
+            out += (out.empty() ? "" : ", ") + pool.name + " " + std::string{to_string(pool.reason)};
     }
     return out.empty() ? "replicas that had not started are cancelled" : out;
 }

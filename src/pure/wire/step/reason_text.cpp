@@ -21,7 +21,8 @@ ReasonText reason_text(Reason reason) {
         case schedule_applied: return {"a schedule asks for them", "its range is over"};
         case pool_fallback: return {"replicas of one pool do not come, so another pool stands in"};
         case pool_change: return {"the mix of pools changes"};
-        case pools_unavailable: return {"no pool has the replicas that are needed", "one of them starts", true};
+        case pools_unavailable:
+            return {"no pool has the replicas that are needed", "one of them starts", true};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};
         case sla_unreachable: return {"more replicas cannot meet the target", "an idle replica meets it"};

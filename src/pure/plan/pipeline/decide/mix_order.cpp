@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
+#include <tuple>
 
 #include "plan/pipeline/decide/mix.hpp"
 
@@ -91,16 +92,25 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
     return kept;
 }
 
-// An overloaded role whose budget is full of the wrong replicas gives them up one at a time.
-void make_way(const Market& market, const Counts& plan, double wanted, Counts& target) {
-    const double serving = capacity_of(market.offers, target);
-    if (serving >= wanted - 1.0 || capacity_of(market.offers, plan) < better_mixture_factor * serving) return;
+// A role whose budget is full of the wrong replicas gives them up one at a time, or half of them at a time if
+// it cannot serve its load anyway.
+void make_way(const Market& market, const Counts& plan, const Wanted& wanted, double load, Counts& target) {
+    Counts ready(plan.size());
     PoolIndex leaving;
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        if (target[i] != market.pools[i].ready || target[i] != market.pools[i].desired) return;
-        if (target[i] > plan[i]) leaving = i;
+        const PoolView& pool = market.pools[i];
+        ready[i] = std::min(target[i], pool.ready);
+        if (target[i] < pool.ready || (!pool.is_short && pool.desired != pool.ready)) return;
+        if (ready[i] > plan[i]) leaving = i;
     }
-    if (leaving) --target[*leaving];
+    const double serving = capacity_of(market.offers, ready);
+    if (!leaving || serving >= wanted.capacity - 1.0 ||
+        capacity_of(market.offers, plan) < better_mixture_factor * serving)
+        return;
+    const auto spare = static_cast<std::int64_t>(amounts_of(market.offers, ready)[replica_resource] -
+                                                 std::max(1.0, wanted.least[replica_resource]));
+    const std::int64_t step = serving < load ? (ready[*leaving] - plan[*leaving] + 1) / 2 : 1;
+    target[*leaving] -= std::max<std::int64_t>(0, std::min(step, spare));
 }
 
 // What each pool without stock would get if it alone had stock again, and what all would get if all had.
@@ -234,7 +244,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         if (p.covers_losses) p.plan = covered.counts;
         if (p.covers_losses) wanted = safe;
     }
-    auto [asks, with_stock] = asks_of(market, wanted, room.limit, p.plan);
+    Counts asks;
+    Counts with_stock;
+    std::tie(asks, with_stock) = asks_of(market, wanted, room.limit, p.plan);
     // Replicas for a surge are not ordered twice: it is over before a move could end.
     for (std::size_t i = 0; demand.surges && open.missing <= 0.0 && i < asks.size(); ++i)
         asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
@@ -263,7 +275,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
                         std::min(offers[*bridge].most, std::max(count, market.pools[*bridge].desired)));
     }
     const Counts bridged = target;
-    if (target == staying) make_way(market, p.plan, wanted.capacity, target);
+    if (target == staying) make_way(market, p.plan, wanted, demand.load, target);
     const bool made_way = target != bridged;
     if (!made_way) {
         for (const std::size_t i : likeliest_stock_first(market)) placement.raise(i, asks[i]);
@@ -272,6 +284,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     for (std::size_t i = 0; i < offers.size(); ++i)
         asked[i] = std::max(asked[i], std::min(asks[i], target[i]));
     p.capacity = std::max(capacity_of(offers, p.plan), capacity_of(offers, asked));
+    // A mixture that does not fit beside the ready replicas is not on its way.
+    if (!std::ranges::equal(p.plan, target, std::less_equal{}))
+        p.capacity = std::min(p.capacity, capacity_of(offers, target));
     p.lacks_stock = open.missing > 0.0 && asked != p.plan;
     if (!made_way) placement.raise(probes);
 

@@ -1,7 +1,8 @@
 // The cheapest counts of several pools that give a capacity. Capacity is in replicas of the reference pool.
 //
 // A router raises the load of all engines together, and the first one at its limit stops the others. So a mix
-// has the capacity `lowest level in use` times `sum of the paces`, and a slow pool can make fast replicas dearer.
+// has the capacity `lowest level in use` times `sum of the paces`, and a slow pool can make fast replicas
+// dearer.
 #pragma once
 
 #include <array>

@@ -25,8 +25,9 @@ double share_of(double budget, double claim, double other_claim, double held, do
                 double other_least) {
     if (claim + other_claim <= budget) return budget - other_claim;
     const double share = budget * ratio(claim, claim + other_claim);
-    return std::max(
-        least, std::min(std::max(share, std::min(held, over_share_factor * share)), budget - other_least));
+    const double tolerated =
+        std::min(over_share_factor * share, budget - (budget - share) / over_share_factor);
+    return std::max(least, std::min(std::max(share, std::min(held, tolerated)), budget - other_least));
 }
 
 bool fits(const Amounts& used, const Amounts& room) {

@@ -1,4 +1,5 @@
-// The stage limit for pools: divides the GPU and power budgets between the roles, and bounds each role's list.
+// The stage limit for pools: divides the GPU and power budgets between the roles, and bounds each role's
+// list.
 #pragma once
 
 #include "plan/pipeline/decide/mix.hpp"

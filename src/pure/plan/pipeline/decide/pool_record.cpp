@@ -15,7 +15,8 @@ constexpr double measuring_limit_s = 600.0;  // an engine that gets requests is 
 
 }  // namespace
 
-void PoolRecord::observe(const PoolFacts& facts, Replicas stuck, bool speed_known, double elapsed, TimePoint now) {
+void PoolRecord::observe(const PoolFacts& facts, Replicas stuck, bool speed_known, double elapsed,
+                         TimePoint now) {
     const bool rose = facts.ready > ready;
     if (facts.lost > lost) {
         const auto gone = static_cast<double>(facts.lost.count());

@@ -219,7 +219,9 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     // A minimum of 0 says that the first requests after a pause may wait.
     if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
-        d.burst_floor = tick.rules.part(Rule::burst_floor, std::max(0.0, bursts_.load(allowed_misses(tick.role, config)) - tick.warm_engines));
+        d.burst_floor = tick.rules.part(
+            Rule::burst_floor,
+            std::max(0.0, bursts_.load(allowed_misses(tick.role, config)) - tick.warm_engines));
     if ((d.traffic.idle || stopped) && !recurring(0.0) && d.burst_floor <= 0.0 &&
         traffic.predicted_load <= negligible_load) {
         d.rps = 0.0;

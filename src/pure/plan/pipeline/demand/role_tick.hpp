@@ -27,11 +27,11 @@ struct RoleTick {
     Replicas counted_replicas{};  // ready and starting
     Replicas unavailable{};       // lost, overdue or stuck, and to be replaced if needed
     Replicas stuck{};
-    double ranks = 1.0;    // engines per replica
+    double ranks = 1.0;          // engines per replica
     double engine_weight = 1.0;  // of a mean reporting engine, in engines of the reference pool
-    double warm_engines = 0.0;  // that a quick pool can add to a burst
-    double caution = 1.0;  // factor on reserves
-    double gain = 1.0;     // another one, from the error budget
+    double warm_engines = 0.0;   // that a quick pool can add to a burst
+    double caution = 1.0;        // factor on reserves
+    double gain = 1.0;           // another one, from the error budget
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one

@@ -11,7 +11,7 @@ namespace dynaplan::plan::pipeline {
 struct RoleStages {
     RoleTick tick;
     Market market;  // empty without pools
-    Work work;  // of the measuring interval that this tick ended, if any
+    Work work;      // of the measuring interval that this tick ended, if any
     Demand demand;
     Capacity capacity;
     Misses misses;  // of `work`, that more replicas might prevent
@@ -29,7 +29,8 @@ void write_role(const RoleStages&, const Meter&, const Evidence&, double tokens_
 // Call after write_role() for each role of the mode.
 void write_decision(const PerRole<RoleStages>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
 // With pools, call these afterwards, in the same way.
-void write_pools(const RoleStages&, const MixProposal&, const MixStage&, const Meter&, const TickInput&, const PlannerConfig&, TickResult&);
+void write_pools(const RoleStages&, const MixProposal&, const MixStage&, const Meter&, const TickInput&,
+                 const PlannerConfig&, TickResult&);
 void write_pool_decision(const PerRole<RoleStages>&, const TickInput&, const PlannerConfig&, TickResult&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -113,7 +113,8 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     const auto time_of = [&](double tokens) {
         return fit({tokens, tokens * context, mix.decodes / mix.passes, mix.kv / mix.passes});
     };
-    prompt_s = pace * prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
+    prompt_s =
+        pace * prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
     best.ttft = prompt_s + elsewhere;
     per_token = pace * time_of(largest) / largest;
     if (kind != EngineKind::prefill) return;

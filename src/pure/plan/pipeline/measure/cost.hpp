@@ -60,7 +60,7 @@ struct Cost {
     double slowdown = 1.0;   // its pass time over that of a typical engine,
     double share = 1.0;      // and its load over the load of an even share of the requests
     double imbalance = 1.0;  // load over the load behind a router that fills all engines at once
-    double pace = 1.0;  // pass time of the reference pool over that of the model
+    double pace = 1.0;       // pass time of the reference pool over that of the model
     double overhead = 1.0;   // engine time per second of reported pass time
     Targets configured;
     Targets planned;     // relaxed where an idle engine misses the configured target

@@ -127,7 +127,7 @@ private:
         double decodes = 0.0;
         BatchLimits batch;
         EngineLimits card;
-        PoolIndex pool;  // the planner assigns it again after a load
+        PoolIndex pool;         // the planner assigns it again after a load
         bool working = false;   // has run a pass
         bool at_limit = false;  // of slots or KV cache
         double pace = 1.0;      // pass time over that of a typical engine, for about a minute

@@ -33,7 +33,8 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         // An engine that runs prefill in passes of its own pauses the requests that were decoding.
         const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
                               std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
-        e.pass_now = std::min(seconds, pools_.slowdown(e.pool) * model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
+        e.pass_now = std::min(
+            seconds, pools_.slowdown(e.pool) * model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
         if (cost_.kind == EngineKind::decode) e.pass_now = std::max(e.pass_now, lasting);
         const EngineLimits own = e.batch.limits(known_limits(e));
         e.at_limit =
@@ -93,7 +94,8 @@ inline double Meter::wait(const Backlog& queue, const Engine& e) const {
         (queue.requests > 0.0 && e.at_limit) || e.batch.blocked_s() > cost_.planned.ttft / 2.0
             ? queue.prompts + queue.requests - 1.0
             : 0.0;
-    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown * (pools_.slowdown(e.pool) / cost_.pace),
+    return std::max(queue.tokens * cost_.computed_share * cost_.per_token * e.slowdown *
+                        (pools_.slowdown(e.pool) / cost_.pace),
                     for_slots * cost_.per_waiting);
 }
 

@@ -38,7 +38,8 @@ struct PoolSpeed {
 
     template <class Archive>
     void archive(Archive& a) {
-        a(name, slowdown, intervals, limits, slots, running_s, ranks, request_load, too_slow, seconds, predicted);
+        a(name, slowdown, intervals, limits, slots, running_s, ranks, request_load, too_slow, seconds,
+          predicted);
     }
 };
 
