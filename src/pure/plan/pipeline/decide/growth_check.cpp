@@ -10,6 +10,7 @@ constexpr double noise_deviations = 3.0;        // a level is tested at every ti
 constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
 constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front
+constexpr double starved_share = 0.25;          // of the capacity
 constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes the largest trial by then
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
@@ -147,8 +148,16 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
 // the likely cause. The engines' own symptoms name their role, and requests can be late at any role.
 PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try) {
     PerRole<bool> chosen;
+    // A role that is mostly idle beside a nearly full one only waits for that one's requests.
+    const auto nearly_full = [](const GrowthInput& r) {
+        return r.demand->served >= nearly_full_share * r.usable_engines();
+    };
+    const auto starved = [&](const GrowthInput& r) {
+        return symptom != Symptom::late_requests && r.demand->served < starved_share * r.usable_engines() &&
+               std::ranges::any_of(roles, nearly_full);
+    };
     const auto choose = [&](const auto& test) {
-        for (const GrowthInput& r : roles) chosen[r.tick->role] = test(r);
+        for (const GrowthInput& r : roles) chosen[r.tick->role] = test(r) && !starved(r);
         return chosen.prefill || chosen.decode;
     };
     const auto busy = [](double share) {
@@ -169,7 +178,7 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
     const auto named_and_loaded = [&](const GrowthInput& r) {
         // Only a prefill engine idles when it has room.
         if (r.tick->role == Role::prefill) return named(r) && r.demand->busy_share >= busy_enough_share;
-        return named(r) && r.demand->served >= nearly_full_share * r.usable_engines();
+        return named(r) && nearly_full(r);
     };
     if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_loaded)))
         return chosen;

@@ -278,7 +278,11 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     if (target == staying) make_way(market, p.plan, wanted, demand.load, target);
     const bool made_way = target != bridged;
     if (!made_way) {
-        for (const std::size_t i : likeliest_stock_first(market)) placement.raise(i, asks[i]);
+        // One replica for each comes first: it shows when the pool has stock again.
+        const std::vector<std::size_t> order = likeliest_stock_first(market);
+        for (const std::size_t i : order)
+            placement.raise(i, std::min(asks[i], market.pools[i].serving() + 1));
+        for (const std::size_t i : order) placement.raise(i, asks[i]);
     }
     Counts asked = p.plan;
     for (std::size_t i = 0; i < offers.size(); ++i)
