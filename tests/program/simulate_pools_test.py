@@ -72,6 +72,10 @@ class SimulatePools(unittest.TestCase):
         self.assertEqual([row.get("pool") for row in said["rows"]], [None, "a", "b"])
         self.assertAlmostEqual(said["rows"][0]["cost_per_hour"], 3 * said["rows"][0]["gpu_hours"], delta=0.01)
 
+    def test_the_prices_of_one_role_count_if_the_other_has_none(self) -> None:
+        said = self.summary(mode="disagg", pools=[{"name": "p", "role": "prefill"}, *POOLS])
+        self.assertEqual([pool["price"] for pool in said["pools"]["mix"]], [1, 2, 7])
+
     def test_bad_input_names_the_place_and_the_remedy(self) -> None:
         (self.folder / "stock.csv").write_text("0,4\nsoon,2\n")
         for value, says in (("gpu=speed=1", "NAME is one of spot, on-demand"), ("spot=price=1", "are in the configuration"),

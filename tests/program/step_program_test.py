@@ -139,6 +139,10 @@ class Program(unittest.TestCase):
         for message, part in zip(errors, expected):
             self.assertIn(part, message)
 
+    def test_an_inventory_without_its_pool_is_an_error(self) -> None:
+        done = run('{"t":0,"event":"inventory","role":"decode","ready":5}\n', "--config", '{"mode":"agg","pools":[{"name":"a"},{"name":"b"}]}')
+        self.assertIn(b"inventory: pool is missing", done.stdout)
+
     def test_wrong_configuration_is_exit_2_with_the_field(self) -> None:
         done = run("", "--set", "policy.triger=tick")
         self.assertEqual(done.returncode, 2)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -149,20 +150,15 @@ std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& l
 }
 
 std::int64_t minimum_gpus(const PlannerConfig& c) {
+    constexpr double most = 1e15;  // keeps sums far from overflow
     std::int64_t all = 0;
     for (const Role role : all_roles) {
         if (!has_role(c.mode, role)) continue;
         const std::int64_t usual = c.gpus(role).value_or(Gpus{1}).count();
-        std::int64_t missing = c.minimum(role).count();
-        std::optional<std::int64_t> smallest;
-        for (const PoolConfig& pool : c.pools) {
-            if (pool.role != role) continue;
-            const std::int64_t each = pool.gpus.value_or(usual);
-            all += pool.min_replicas * each;
-            missing -= pool.min_replicas;
-            if (pool.max_replicas != 0) smallest = std::min(smallest.value_or(each), each);
-        }
-        all += std::max<std::int64_t>(missing, 0) * smallest.value_or(usual);
+        all +=
+            c.pools.empty()
+                ? c.minimum(role).count() * usual
+                : std::llround(std::min(most, minimum_gpus_of(c.pools, role, c.minimum(role), Gpus{usual})));
     }
     return all;
 }

@@ -210,8 +210,8 @@ void take_pools(Gathered& gathered, AppConfig& config) {
         flags.erase(pool_setting_name(pool.name, pool_targets));
     }
     for (const std::string& flag : flags)
-        gathered.refuse(flag,
-                        "no such pool or field; write pools.NAME.FIELD for a pool of the configuration");
+        gathered.refuse(
+            flag, "no such pool or field; write pools.NAME.FIELD for a pool of the file that --config names");
 }
 
 void add_pool_targets(AppConfig& config) {

@@ -96,6 +96,10 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
         auto& other = of_process(field.path) ? changed.of_process : changed.of_deployment;
         (field.schedules != nullptr ? changed.while_running : other).emplace_back(field.path);
     }
+    // The planner and the program both know the pools.
+    std::ranges::sort(changed.of_deployment);
+    changed.of_deployment.erase(std::ranges::unique(changed.of_deployment).begin(),
+                                changed.of_deployment.end());
     return changed;
 }
 

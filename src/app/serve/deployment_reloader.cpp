@@ -120,7 +120,7 @@ void DeploymentReloader::apply(DeploymentReview review, bool all) {
     std::vector<std::unique_ptr<ServedDeployment>> stopping;
     for (const LoadedConfig& old : before) {
         if (find_deployment(listed_, name_of(old)) != nullptr) continue;
-        spdlog::info("{}: removed; it keeps its replicas and its stored data, and leaves the shared budget",
+        spdlog::warn("{}: removed; it keeps its replicas and its stored data, and leaves the shared budget",
                      name_of(old));
         warn_of_rename(old, listed_);
         stop(name_of(old), stopping);

@@ -21,9 +21,13 @@ struct PoolConfig {
     std::optional<double> price{};  // of one replica for an hour; without prices, earlier pools are preferred
     std::int64_t min_replicas = 0;
     std::optional<std::int64_t> max_replicas{};
-    std::optional<std::int64_t> gpus{};  // per replica; empty: the inventory's count, or else the role's
+    std::optional<std::int64_t> gpus{};  // per replica; empty: as the inventory or the engines say
     bool operator==(const PoolConfig&) const = default;
 };
+
+// The fewest GPUs that give a role its minimum, and each of its pools its own. `usual` is for pools without
+// `gpus`.
+[[nodiscard]] double minimum_gpus_of(std::vector<PoolConfig>, Role, Replicas minimum, Gpus usual);
 
 struct PoolCount {
     std::string name;

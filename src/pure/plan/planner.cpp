@@ -81,7 +81,7 @@ void Planner::take(const EngineJoined& e) {
     constexpr Seconds patience{600.0};
     const bool may_load = guard_.listed() && config().policy.reconcile == Reconcile::tolerant;
     tracker_.join(e.role, e.engine, e.capabilities, may_load ? now_ + patience : now_);
-    guard_.pools().join(e.role, e.engine.worker_id, e.pool);
+    guard_.pools().join(e);
     pools_changed_ = true;
     refresh_capabilities();
 }

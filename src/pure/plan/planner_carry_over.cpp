@@ -170,6 +170,12 @@ CarriedState StoredState::carry_over(Planner& old, const PlannerConfig& config) 
     }
     next.planner.refresh_capabilities();  // the policy section holds the old ones
     next.planner.assign_pools();
+    for (const PoolCount& pool : old.observed_pools()) {
+        if (pool.replicas > Replicas{0} &&
+            std::ranges::count(config.pools, pool.name, &PoolConfig::name) == 0)
+            next.lost.push_back("pool " + pool.name +
+                                " (replicas left running: " + std::to_string(pool.replicas.count()) + ")");
+    }
     return next;
 }
 

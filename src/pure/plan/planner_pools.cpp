@@ -1,5 +1,6 @@
 // Tells the policy which pool each engine belongs to, and what each pool's replicas do.
 #include <algorithm>
+#include <cmath>
 
 #include "plan/planner.hpp"
 
@@ -30,6 +31,9 @@ std::vector<PoolFacts> Planner::look_at_pools(TickInput& input) {
     std::vector<std::int64_t> reported(pools.size());
     std::vector<std::int64_t> running(pools.size());
     for (const Role role : roles_in(config().mode)) {
+        // Workers that have joined are in no pool's count before they report.
+        if (tracker_.reported(role).empty() && tracker_.known(role) > 0)
+            input.restraint[role].ready_unknown = true;
         const bool ranks = std::ssize(tracker_.reported(role)) > tracker_.workers(role);
         std::vector<bool> seen;
         for (const EngineObservation& e : tracker_.reported(role)) {
@@ -58,10 +62,8 @@ std::vector<PoolFacts> Planner::look_at_pools(TickInput& input) {
 
 Gpus Planner::pool_gpus(std::size_t pool) const {
     constexpr Gpus most{1'000'000};  // keeps products far from overflow
-    const PoolConfig& own = config().pools[pool];
-    if (own.gpus) return Gpus{*own.gpus};
-    const Gpus of_role = policy_->capabilities()[own.role].num_gpu.value_or(Gpus{1});
-    return std::min(most, guard_.pools().fleet(pool).gpus().value_or(of_role));
+    const Gpus of_role = policy_->capabilities()[config().pools[pool].role].num_gpu.value_or(Gpus{1});
+    return guard_.pools().gpus(pool).value_or(std::min(most, of_role));
 }
 
 Gpus Planner::gpus_of(Role role, const PoolCounts& counts) const {
@@ -76,17 +78,10 @@ Gpus Planner::gpus_of(Role role, const PoolCounts& counts) const {
 }
 
 Gpus Planner::least_gpus(Role role) const {
-    Gpus sum{0};
-    Gpus smallest{INT64_MAX};
-    Replicas rest = config().minimum(role);
-    for (std::size_t i = 0; i < config().pools.size(); ++i) {
-        const PoolConfig& pool = config().pools[i];
-        if (pool.role != role) continue;
-        sum = sum + Replicas{pool.min_replicas} * pool_gpus(i);
-        rest = rest - Replicas{pool.min_replicas};
-        smallest = std::min(smallest, pool_gpus(i));
-    }
-    return rest > Replicas{0} && smallest < Gpus{INT64_MAX} ? sum + rest * smallest : sum;
+    std::vector<PoolConfig> pools = config().pools;
+    for (std::size_t i = 0; i < pools.size(); ++i) pools[i].gpus = pool_gpus(i).count();
+    constexpr double most = 1e15;
+    return Gpus{std::llround(std::min(most, minimum_gpus_of(pools, role, config().minimum(role), Gpus{1})))};
 }
 
 PoolCounts Planner::ready_pools() const {

@@ -59,11 +59,15 @@ void conclude_costs(ordered_json& pools, const ordered_json& rows) {
             "attainment.",
             100.0 * std::abs(saving), saving < 0.0 ? "more" : "less", best->value("name", ""),
             of(*best, "cost_per_hour"), 100.0 * of(*best, "attainment"));
+        if (of(*safest, "attainment") >
+            std::max(of(mix, "attainment"), of(*best, "attainment")) + comparable_attainment)
+            text += fmt::format(" {} attains {:.1f} %.", safest->value("name", ""),
+                                100.0 * of(*safest, "attainment"));
     } else if (safest != nullptr) {
         text += fmt::format(" No single pool comes close: {} attains {:.1f} %.", safest->value("name", ""),
                             100.0 * of(*safest, "attainment"));
     }
-    if (pools["priced"] == false) text += " Without prices, a GPU-hour costs 1.";
+    if (pools["priced"] == false) text += " Without a price, a GPU-hour costs 1.";
     pools["text"] = text;
 }
 
@@ -75,7 +79,7 @@ void add_pool_costs(ordered_json& summary, const Simulation& simulation, const C
     // Every policy pays the prices of the configuration.
     const auto price = [&](const std::string& name) {
         const PoolConfig& pool = *std::ranges::find(configs, name, &PoolConfig::name);
-        return priced ? pool.price.value_or(0.0) : static_cast<double>(pool.gpus.value_or(1));
+        return pool.price.value_or(static_cast<double>(pool.gpus.value_or(1)));
     };
     ordered_json& rows = summary["rows"];
     for (std::size_t c = 0; c < simulation.contestants.size(); ++c) {

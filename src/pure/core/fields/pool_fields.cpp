@@ -62,22 +62,18 @@ void check_pool(const PoolConfig& pool, const PlannerConfig& c, std::vector<Prob
         add("price", "is missing; give every pool of the role a price, or none");
 }
 
-// Returns the GPUs of the role's minimum, if the cheapest replicas make it up.
+// Returns the GPUs of the role's minimum, if the smallest replicas make it up.
 double check_role(Role role, const PlannerConfig& c, std::vector<Problem>& out) {
     double least = 0.0;
     double most = 0.0;
-    double gpus = 0.0;
-    double smallest = HUGE_VAL;
+
     for (const PoolConfig& pool : c.pools) {
         if (pool.role != role) continue;
-        const auto each = static_cast<double>(pool.gpus.value_or(c.gpus(role).value_or(Gpus{1}).count()));
         least += static_cast<double>(pool.min_replicas);
         most += pool.max_replicas ? static_cast<double>(*pool.max_replicas) : HUGE_VAL;
-        gpus += static_cast<double>(pool.min_replicas) * each;
-        smallest = std::min(smallest, each);
     }
     const std::string name{to_string(role)};
-    if (smallest == HUGE_VAL) {
+    if (std::ranges::count(c.pools, role, &PoolConfig::role) == 0) {
         out.push_back({"pools", "has no pool for " + name + "; add one with role: " + name});
         return 0.0;
     }
@@ -88,7 +84,7 @@ double check_role(Role role, const PlannerConfig& c, std::vector<Problem>& out) 
     if (const auto maximum = c.maximum(role); maximum && least > static_cast<double>(maximum->count()))
         out.push_back({"pools", "the min_replicas of the " + name + " pools add up to " + text_of(least) +
                                     ", above the role's maximum; lower one or raise max_endpoint"});
-    return gpus + std::max(0.0, minimum - least) * smallest;
+    return minimum_gpus_of(c.pools, role, c.minimum(role), c.gpus(role).value_or(Gpus{1}));
 }
 
 }  // namespace

@@ -32,11 +32,21 @@ PoolIndex PoolFleets::find(Role role, const std::string& name) const {
     return std::nullopt;
 }
 
-void PoolFleets::join(Role role, const std::string& worker_id, const std::string& pool) {
-    if (pools_.empty() || pool.empty()) return;
-    Member& member = members_.try_emplace(worker_id, Member{role, pool}).first->second;
-    if (!find(member.role, member.pool)) member = {role, pool};
-    member.claimed_twice = member.claimed_twice || member.pool != pool;
+void PoolFleets::join(const EngineJoined& e) {
+    if (pools_.empty() || e.pool.empty()) return;
+    Member& member = members_.try_emplace(e.engine.worker_id, Member{e.role, e.pool}).first->second;
+    if (!find(member.role, member.pool)) member = {e.role, e.pool};
+    member.claimed_twice = member.claimed_twice || member.pool != e.pool;
+    if (const PoolIndex index = find(member.role, member.pool); index && e.capabilities.num_gpu)
+        pools_[*index].engine_gpus = e.capabilities.num_gpu;
+}
+
+std::optional<Gpus> PoolFleets::gpus(std::size_t pool) const {
+    constexpr Gpus most{1'000'000};  // keeps products far from overflow
+    if (config_[pool].gpus) return Gpus{*config_[pool].gpus};
+    const std::optional<Gpus> stated =
+        pools_[pool].fleet.gpus() ? pools_[pool].fleet.gpus() : pools_[pool].engine_gpus;
+    return std::min(stated, std::optional{most});
 }
 
 PoolIndex PoolFleets::pool_of(Role role, const std::string& worker_id) const {
@@ -121,7 +131,7 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
         std::min(std::max(fleet.overdue(now), pool.unschedulable - facts.lost), missing - facts.lost);
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
-    facts.gpus = config_[index].gpus ? std::optional{Gpus{*config_[index].gpus}} : fleet.gpus();
+    facts.gpus = gpus(index);
     facts.watts = fleet.watts();
     return facts;
 }

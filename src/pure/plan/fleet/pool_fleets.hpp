@@ -32,7 +32,7 @@ public:
     void configure(const PlannerConfig&);
     [[nodiscard]] bool empty() const { return pools_.empty(); }
 
-    void join(Role, const std::string& worker_id, const std::string& pool);
+    void join(const EngineJoined&);
     template <class Test>
     void forget_workers_if(const Test& gone) {
         std::erase_if(members_, [&](const auto& member) { return gone(member.first); });
@@ -40,6 +40,8 @@ public:
     void forget_worker(const std::string& worker_id) { members_.erase(worker_id); }
     [[nodiscard]] PoolIndex pool_of(Role, const std::string& worker_id) const;
     [[nodiscard]] Replicas in_two_pools(Role) const;
+    // Of one replica: the configuration's count, or else the inventory's, or else that of its last engine.
+    [[nodiscard]] std::optional<Gpus> gpus(std::size_t pool) const;
 
     // Returns the sum of the role's pools, or nothing if the event names none of them.
     std::optional<InventoryRead> take(const InventoryRead&, TimePoint now);
@@ -69,9 +71,10 @@ private:
         StartupMeter starts;  // unlike the fleet's own, it goes on measuring an order that is overdue
         Replicas ordered{};
         std::optional<Seconds> startup;
+        std::optional<Gpus> engine_gpus;
         template <class Archive>
         void archive(Archive& a) {
-            a(name, fleet, unschedulable, starts, ordered, startup);
+            a(name, fleet, unschedulable, starts, ordered, startup, engine_gpus);
         }
     };
     struct Member {

@@ -78,6 +78,8 @@ TEST_CASE("pools: each mistake is one problem with its line and remedy") {
                        "4: pools.b.price: is missing; give every pool");
     check_pool_problem("- {name: a, min_replicas: 9}\nmax_gpu_budget: 8\n",
                        "2: pools: the minimums need 9 GPUs, and max_gpu_budget is 8; lower");
+    check_pool_problem("- {name: a, gpus: 1, max_replicas: 1}\n- {name: b, gpus: 8}\nmin_endpoint: 3\n",
+                       "2: pools: the minimums need 17 GPUs");
     check_pool_problem("- {name: a}\npolicy: {algorithm: classic}\n",
                        "2: pools: needs the default policy; remove");
     check_pool_problem("- {name: a, component: w}\n- {name: b, component: w}\n",

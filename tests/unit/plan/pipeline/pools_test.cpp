@@ -251,6 +251,36 @@ TEST_CASE("pools: a pool that misses the ITL target when idle is not used, howev
     CHECK(fleet.most_gpus <= 8);
 }
 
+TEST_CASE("pools: a dear pool is tried if the measured one is too slow, or fills the budget") {
+    for (const double slowdown : {6.0, 2.5}) {
+        CAPTURE(slowdown);
+        PooledFleet fleet{{priced("tiny", 0.1, 6, slowdown), priced("large", 7.0)},
+                          {{"max_gpu_budget", std::int64_t{7}}}};
+        fleet.run(1800);
+        CHECK(fleet.run(1800) == 1.0);
+        CHECK(fleet.most_gpus <= 7);
+    }
+}
+
+TEST_CASE("pools: the budget counts the GPUs that the engines of each pool state") {
+    std::vector pools{priced("small", 1.0, 1), priced("large", 2.0, 1)};
+    pools[0].config.max_replicas = 1;
+    PooledFleet fleet{pools, {{"max_gpu_budget", std::int64_t{20}}}};
+    EngineJoined large{Role::decode, {fleet.pools[1].ready[0], 0}, {}, "large"};
+    large.capabilities.num_gpu = Gpus{8};
+    fleet.feed(large);
+    fleet.run(1200);
+    CHECK(fleet.ready(1) == 2);
+}
+
+TEST_CASE("pools: workers that have joined and are all silent keep their counts") {
+    PooledFleet fleet{{priced("cheap", 1.0, 2), priced("dear", 2.0, 1)}};
+    fleet.feed(DiscoveryChanged{true});
+    for (fleet.t = 5; fleet.t <= 30; fleet.t += 5) fleet.feed(TickDue{});
+    CHECK(fleet.pools[0].desired == 2);
+    CHECK(fleet.pools[1].desired == 1);
+}
+
 TEST_CASE("pools: with no stock anywhere, every pool is asked, and the order stays bounded") {
     PooledFleet fleet = on_cheap_pool();
     fleet.pools[0].stock = 2;
@@ -278,7 +308,9 @@ TEST_CASE("pools: the replicas of a removed pool are left alone, and count again
     PooledFleet fleet = on_cheap_pool();
     const std::int64_t left = fleet.ready(0);
     const PlannerConfig config = PooledFleet::config_of({fleet.pools[1]}, {{"max_gpu_budget", left + 2}});
-    fleet.planner = std::move(StoredState::carry_over(fleet.planner, config).planner);
+    CarriedState carried = StoredState::carry_over(fleet.planner, config);
+    CHECK(carried.lost.back() == "pool cheap (replicas left running: " + std::to_string(left) + ")");
+    fleet.planner = std::move(carried.planner);
     fleet.planner.resume(at_seconds(fleet.t));
     fleet.most_gpus = 0;
     fleet.run(900);

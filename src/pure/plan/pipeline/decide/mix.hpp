@@ -31,9 +31,10 @@ struct PoolView {
 struct Market {
     std::vector<PoolView> pools;
     std::vector<Offer> offers;
-    bool closed = false;      // no count may change
-    bool supersedes = false;  // a change replaces a decision that is not acknowledged
-    bool keeps_all = false;   // engines are missing, so no replica goes for the sake of another
+    bool all_too_slow = false;  // of the pools that are measured
+    bool closed = false;        // no count may change
+    bool supersedes = false;    // a change replaces a decision that is not acknowledged
+    bool keeps_all = false;     // engines are missing, so no replica goes for the sake of another
 };
 
 // Loads are in replicas of the reference pool.
@@ -96,7 +97,7 @@ private:
                                       const Mixture& covered) const;
     [[nodiscard]] std::vector<std::size_t> likeliest_stock_first(const Market&) const;
     [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan, bool overloaded) const;
-    [[nodiscard]] Counts probes_of(const Market&, const Counts& plan) const;
+    [[nodiscard]] Counts probes_of(const Market&, const Counts& plan, bool at_any_price) const;
 
     Role role_{};
     std::vector<PoolConfig> config_;

@@ -40,6 +40,21 @@ public:
     void raise(const Counts& to) {
         for (std::size_t i = 0; i < counts.size(); ++i) raise(i, to[i]);
     }
+    // Keeps room for the replicas of pools with stock until release(), if that leaves at least half.
+    void reserve(const Counts& wanted) {
+        Counts more(counts.size());
+        for (std::size_t i = 0; i < counts.size(); ++i)
+            more[i] = !market_.pools[i].is_short && wanted[i] > counts[i] ? wanted[i] - counts[i] : 0;
+        const Amounts amounts = amounts_of(market_.offers, more);
+        if (!std::ranges::equal(amounts, room_.limit,
+                                [](double a, double limit) { return 2.0 * a <= limit; }))
+            return;
+        reserved_ = amounts;
+        for (std::size_t r = 0; r < resource_count; ++r) room_.limit[r] -= reserved_[r];
+    }
+    void release() {
+        for (std::size_t r = 0; r < resource_count; ++r) room_.limit[r] += std::exchange(reserved_[r], 0.0);
+    }
     void grant(std::size_t i, std::int64_t to) {
         use(room_.limit, i, to - counts[i]);
         use(room_.free, i, std::max<std::int64_t>(0, to - std::max(counts[i], market_.pools[i].ready)));
@@ -55,6 +70,7 @@ private:
     }
     const Market& market_;
     MixRoom room_;
+    Amounts reserved_{};
 };
 
 // The ready replicas that stay until the plan's are ready. The dearest go first.
@@ -200,7 +216,7 @@ PoolIndex MixStage::bridge_of(const Market& market, const Counts& plan, bool ove
 }
 
 // One replica of the cheapest pool that was never measured, and of those that were tried and had no stock.
-Counts MixStage::probes_of(const Market& market, const Counts& plan) const {
+Counts MixStage::probes_of(const Market& market, const Counts& plan, bool at_any_price) const {
     Counts probes(plan.size());
     const auto price = [&](std::size_t i) { return config_[market.pools[i].index].price; };
     PoolIndex dearest;
@@ -217,7 +233,8 @@ Counts MixStage::probes_of(const Market& market, const Counts& plan) const {
         if (pool.known || pool.most <= 0) continue;
         const double size =
             ratio(market.offers[i].takes[gpu_resource], market.offers[*dearest].takes[gpu_resource], 1.0);
-        if (rank(i) >= rank(*dearest) * (price(i) ? probe_price_factor * std::max(1.0, size) : 1.0)) continue;
+        const double worth = rank(*dearest) * (price(i) ? probe_price_factor * std::max(1.0, size) : 1.0);
+        if (rank(i) >= worth && !at_any_price && (pool.desired <= 0 || pool.is_short)) continue;
         if (pool.is_short || pool.desired > 0)
             probes[i] = !pool.is_short || waiting++ < max_asked_pools ? 1 : 0;
         if (pool.is_short) continue;
@@ -251,8 +268,13 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     for (std::size_t i = 0; demand.surges && open.missing <= 0.0 && i < asks.size(); ++i)
         asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
     const Counts kept = kept_ready(market, p.plan, wanted);
-    const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0 ? probes_of(market, p.plan)
-                                                                                 : Counts(offers.size());
+    // The measured pools cannot serve the load, so another one is tried, and gets room in a full budget.
+    const bool stranded =
+        market.all_too_slow ||
+        (open.missing > 0.0 && demand.load > capacity_of(offers, p.plan) - replica_rounding);
+    const Counts probes = demand.load > negligible_load && wanted.capacity > 0.0
+                              ? probes_of(market, p.plan, stranded)
+                              : Counts(offers.size());
 
     Placement placement{market, room};
     Counts& target = placement.counts;
@@ -262,6 +284,11 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         placement.grant(i, std::clamp<std::int64_t>(least, 0, pool.desired));
         asks[i] = std::max(asks[i], least);
     }
+    // A probe that has begun runs to its end.
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        if (!market.pools[i].is_short) placement.raise(i, std::min(probes[i], market.pools[i].desired));
+    }
+    if (stranded) placement.reserve(probes);
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
     const Counts staying = target;
@@ -292,6 +319,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     if (!std::ranges::equal(p.plan, target, std::less_equal{}))
         p.capacity = std::min(p.capacity, capacity_of(offers, target));
     p.lacks_stock = open.missing > 0.0 && asked != p.plan;
+    placement.release();
     if (!made_way) placement.raise(probes);
 
     for (std::size_t i = 0; i < offers.size(); ++i) {
