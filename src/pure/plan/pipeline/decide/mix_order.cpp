@@ -180,7 +180,9 @@ std::vector<std::size_t> MixStage::likeliest_stock_first(const Market& market) c
     std::iota(order.begin(), order.end(), 0);
     if (std::ranges::any_of(market.pools, &PoolView::is_short)) {
         std::ranges::stable_sort(order, std::greater{}, [&](std::size_t i) {
-            return std::pair{market.pools[i].ready > 0, record(market.pools[i]).short_since.value_or(*now_)};
+            const PoolView& pool = market.pools[i];
+            return std::tuple{pool.desired > pool.ready, pool.ready > 0,
+                              record(pool).short_since.value_or(*now_)};
         });
     }
     return order;
