@@ -120,6 +120,10 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     complete = complete || fleet.inventory().ready;
     fleet.reconcile(fleet.inventory().ready.value_or(running), complete, now);
     measure_start(pool, complete, now);
+    if (fleet.ready() > std::exchange(pool.ready, fleet.ready())) pool.rose_at = now;
+    // While replicas keep coming, the late ones are taken to be on their way.
+    const bool delivers =
+        pool.rose_at && now - *pool.rose_at < (overdue_startups - 1.0) * usual + overdue_slack;
 
     constexpr Replicas most{1'000'000};  // keeps absurd counts far from overflow
     PoolFacts facts;
@@ -128,7 +132,8 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     const Replicas missing = std::max(Replicas{0}, facts.desired - facts.ready);
     facts.lost = std::min(fleet.lost(), missing);
     facts.overdue =
-        std::min(std::max(fleet.overdue(now), pool.unschedulable - facts.lost), missing - facts.lost);
+        std::min(std::max(delivers ? Replicas{0} : fleet.overdue(now), pool.unschedulable - facts.lost),
+                 missing - facts.lost);
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = gpus(index);

@@ -72,9 +72,11 @@ private:
         Replicas ordered{};
         std::optional<Seconds> startup;
         std::optional<Gpus> engine_gpus;
+        Replicas ready{};
+        std::optional<TimePoint> rose_at;
         template <class Archive>
         void archive(Archive& a) {
-            a(name, fleet, unschedulable, starts, ordered, startup, engine_gpus);
+            a(name, fleet, unschedulable, starts, ordered, startup, engine_gpus, ready, rose_at);
         }
     };
     struct Member {
