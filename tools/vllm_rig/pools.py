@@ -55,7 +55,8 @@ class PoolDemo:
     def run(self) -> Outcome:
         load = self._deployment.load
         print(HEADER)
-        self._send(self._is_cheaper, MOVE_LIMIT_S)
+        if not self._send(self._is_cheaper, MOVE_LIMIT_S):
+            raise TimeoutError(f"the load did not move to spot within {MOVE_LIMIT_S} s; see dynaplan.log")
         before = self._hold("before")
 
         self._announce("Spot is out of stock: its replicas are killed, and no others start.")

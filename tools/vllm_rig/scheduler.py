@@ -35,7 +35,7 @@ class Pool:
     def write_file(self) -> None:
         if self.file:
             draft = self.file.with_suffix(".new")
-            draft.write_text("".join(f"{url(port)}\n" for port in sorted(self.ports)))
+            draft.write_text("".join(f"{url(port)}\n" for port in sorted(self.ports)) or "[]")
             draft.replace(self.file)
 
 
