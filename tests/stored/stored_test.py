@@ -82,8 +82,11 @@ PACKED = {
     "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
     "v10-pipeline-6-gateway/gateway-agg": Learned(279, 162, 2, {"decode": 177}, {"decode": 6.0}),
     "v10-pipeline-7/trial-agg": Learned(803, 498, 3, {"decode": 153}, {"decode": 7.0}),
+    "v10-pipeline-8/trial-agg": Learned(806, 498, 3, {"decode": 153}, {"decode": 7.0}),
+    "v10-pipeline-8/pools-agg": Learned(684, 461, 5, {"decode": 157}, {"decode": 7.0}),
 }
 PACKED_SHA256 = {
+    "v10-pipeline-8": "6facdb229301574f50b5ae9f102a627b71e254e1da38004a5e6e66ad0c62783c",
     "v10-pipeline-7": "55840b81887690433adc2b4e6e001676e1180122d181b79259dce3f053ac3ae2",
     "v10-pipeline-6-gateway": "7ed9fda58918452df0aeb68de32ec3d09759b3544d7d0f6a968efe90dee2bdb4",
     "v10-pipeline-6": "669ed0939b88570eaf7c67eed83bcc996e8c96b4ab548aa366657ee3d7b2da51",
@@ -284,7 +287,7 @@ class Serve(WithCopy):
         for deployment in config.get("deployments", [config]):
             for endpoint in deployment.get("bus", {}).get("endpoints", []):
                 endpoint["url"] = f"ipc://{self.scratch}/{endpoint['role']}"
-        for target in config.get("scrape", {}).get("targets", []):
+        for target in (t for owner in [config, *config.get("pools", [])] for t in owner.get("scrape", {}).get("targets", [])):
             engine = FakeVllm(fault="loading")
             self.addCleanup(engine.close)
             if "file" in target:
@@ -322,6 +325,26 @@ class Serve(WithCopy):
         self.assertEqual(self.serve(folder.name).call("GET", "/v1/schedules")[1]["schedules"][1],
                          {"name": "launch", "source": "api", "state": "upcoming", "begin": "2990-03-01T18:00:00Z",
                           "end": "2990-03-01T20:00:00Z", "decode_min_endpoint": 4, "requests_per_second": 40.5})
+
+    def test_the_last_checkpoint_has_what_was_learned_of_each_pool(self) -> None:
+        """The starts and the loss are in earlier segments."""
+        last = self.unpack("v10-pipeline-8/pools-agg")[-1]
+        first_tick = self.replay(last)["first_t"] + 1
+        explained = json.loads(self.dynaplan("replay", last, "--explain", str(first_tick), "--json"))["explained"]
+        spot, on_demand = explained["roles"]["decode"]["why"]["stages"]["pools"]
+        self.assertEqual((spot["reason"], on_demand["reason"]), ("unavailable", "fallback"))
+        self.assertGreater(spot["losses_per_day"], 20)
+        for pool in (spot, on_demand):
+            self.assertAlmostEqual(pool["startup_s"], 7, delta=0.1)
+            self.assertAlmostEqual(pool["replica_rps"], 19.8, delta=2)
+
+    def test_the_store_alone_keeps_a_one_off_event(self) -> None:
+        name = "v10-pipeline-8/pools-agg"
+        self.unpack(name)
+        shutil.rmtree(self.copy / name / "journal")
+        planner = self.serve(name)
+        launch, = until(lambda: planner.call("GET", "/v1/schedules")[1]["schedules"], "the store is read")
+        self.assertEqual((launch["name"], launch["begin"]), ("launch", "2990-03-01T18:00:00Z"))
 
     def test_a_restart_keeps_a_one_off_event_beside_a_gateway(self) -> None:
         name = "v10-pipeline-6-gateway/gateway-agg"
@@ -377,6 +400,8 @@ class Serve(WithCopy):
         """Raises the minimum to force a decision that does not depend on the load."""
         planner.call("POST", f"/v1/decisions/{newest['decision_id']}/complete")
         inventory = {role: {"ready": newest[role], "expected": newest[role]} for role in ("prefill", "decode") if role in newest}
+        if "pools" in newest:
+            inventory = {"decode": [{"pool": pool, "ready": count, "expected": count} for pool, count in newest["pools"].items()]}
         self.assertLess(planner.call("PUT", "/v1/inventory", inventory)[0], 300)
         self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 9, "pause_prefill": False, "pause_decode": False})[0], 200)
         planner.decision(newest["decision_id"] + 1)
