@@ -20,7 +20,7 @@ from .scheduler import Pool
 
 RATE = 3.6  # requests/s
 # Dynaplan is told the prices, and measures the speeds.
-PRICES = {"spot": 1.0, "on-demand": 4.0}  # of a replica for an hour
+PRICES = {"spot": 1.0, "on-demand": 6.0}  # of a replica for an hour
 ENGINES = {"spot": Engine(device=Device(120, 0.48, 4.8)), "on-demand": Engine(device=Device(80, 0.32, 3.2))}
 FIRST_REPLICAS = 2  # on demand
 MOVE_LIMIT_S = 300

@@ -164,6 +164,28 @@ TEST_CASE("pools: the error budget bounds the load in a pool that keeps losing i
     CHECK(loose_spot > 1.5 * strict_spot);
 }
 
+TEST_CASE("pools: a fallback is not given up for one tick when a slower pool returns") {
+    for (const double load : {1.05, 1.2, 1.4, 2.1, 2.4}) {
+        for (const double price : {3.0, 3.5, 4.0, 5.0}) {
+            CAPTURE(load);
+            CAPTURE(price);
+            PooledFleet fleet{{priced("spot", 1.0, 0, 1.6), priced("on-demand", price, 3)}};
+            fleet.load = load;
+            fleet.run(1200);
+            fleet.pools[0].stock = 0;
+            fleet.run(200);
+            fleet.pools[0].stock = 100;
+            bool gave_up = false;
+            for (int i = 0; i < 40; ++i) {
+                const int before = fleet.pools[1].desired;
+                fleet.run(PooledFleet::step_s);
+                CHECK(!(gave_up && fleet.pools[1].desired > before));
+                gave_up = fleet.pools[1].desired < before;
+            }
+        }
+    }
+}
+
 TEST_CASE("pools: a quick pool covers a jump until the cheaper replicas are ready") {
     std::vector pools{priced("quick", 8.0), priced("usual", 4.0, 5)};
     pools[0].startup_s = 10;

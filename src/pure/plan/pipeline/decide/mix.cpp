@@ -94,6 +94,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         std::ranges::any_of(all, [](const PoolSpeed& s) { return s.known() && !s.too_slow; });
     const bool power = config.enable_power_awareness && config.total_gpu_power_limit;
     Market market;
+    market.reference = reference;
     market.all_too_slow = !any_usable && std::ranges::any_of(all, &PoolSpeed::too_slow);
     market.pools.reserve(config_.size());
     market.offers.reserve(config_.size());

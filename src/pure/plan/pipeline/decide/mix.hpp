@@ -31,6 +31,7 @@ struct PoolView {
 struct Market {
     std::vector<PoolView> pools;
     std::vector<Offer> offers;
+    PoolIndex reference;        // in the configuration
     bool all_too_slow = false;  // of the pools that are measured
     bool closed = false;        // no count may change
     bool supersedes = false;    // a change replaces a decision that is not acknowledged

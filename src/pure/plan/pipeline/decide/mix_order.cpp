@@ -84,6 +84,9 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
         if (kept[i] > plan[i]) leaving.push_back(i);
     }
     if (leaving.empty() || market.keeps_all) return kept;
+    // The mixture may look different in its own unit, which the next tick has.
+    const PoolIndex unit = MixStage::next_reference(market, plan, market.reference);
+    if (unit && offers[*unit].level * offers[*unit].pace != 1.0) return kept;
     std::ranges::stable_sort(leaving, std::greater{},
                              [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
     const double need =
