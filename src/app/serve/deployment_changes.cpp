@@ -98,7 +98,7 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
     }
     // The planner and the program both know the pools.
     std::ranges::sort(changed.of_deployment);
-    changed.of_deployment.erase(std::ranges::unique(changed.of_deployment).begin(),
+    changed.of_deployment.erase(std::unique(changed.of_deployment.begin(), changed.of_deployment.end()),
                                 changed.of_deployment.end());
     return changed;
 }

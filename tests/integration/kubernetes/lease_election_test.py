@@ -68,6 +68,8 @@ class Election(LeaseCase):
         set_advisory(adviser, "false")
         until(lambda: not leads(adviser), "the former adviser stands by")
         self.assertEqual((self.holder(), self.replicas("Decode")), ("dynaplan-1", 2))
+        # The adviser's own trial may still await its verdict, so a minimum forces its next decision.
+        subprocess.run([self.dynaplan, "control", "--url", adviser.url, "decode_min_endpoint=3"], check=True, capture_output=True)
         set_advisory(active, "true")
         self.assert_takes_over(adviser)
         active.wait_ready()
