@@ -44,7 +44,8 @@ TEST_CASE("stock file: an error names the line") {
              {"0,4\n2030-03-01,5\n", "line 2: dates and times since the start are mixed"},
              {"01/02/2030,4\n", "line 1: can be read in two ways"},
              {"0;4\n1.200;5\n", "line 2: can be read in two ways"}}) {
-        CAPTURE(text);
+        const std::string& content = text;
+        CAPTURE(content);
         const auto file = read_stock_file(text);
         REQUIRE(!file);
         CHECK(file.error().message.substr(0, start.size()) == start);
