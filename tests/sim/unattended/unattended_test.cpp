@@ -85,7 +85,6 @@ bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
 TEST_CASE("pools stay within their limits, fall back, recover, and move rarely") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
     const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30);
-
     std::uint64_t failed = 0;
     Run twin;
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -93,10 +92,7 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
         if (seed == first || seed % pool_seeds_per_twin == 0) twin = run(calm, {});
         failed += check_pools(seed, calm, twin) ? 0U : 1U;
     }
-    // A few seeds in a hundred break a rule, mostly by bridges that count as moves. None of the first 30
-    // does.
-    constexpr std::uint64_t seeds_per_failure = 33;
-    CHECK_MESSAGE(failed <= seeds / seeds_per_failure, failed, " of ", seeds, " seeds failed");
+    CHECK_MESSAGE(failed == 0, failed, " of ", seeds, " seeds failed");
 }
 
 TEST_CASE("pools keep the rules on the seeds that once broke them") {

@@ -17,8 +17,7 @@ TEST_CASE("stock file: the same table in the forms that people write") {
           "zone\tCount\tTime (min)\na\t16.0\t0\na\t0\t90\n",
           "# spot\n\"time\",\"stock\"\n\"0\",\"16\"\n\"5,400\",\"0\"\n",
           "| time | count |\n|---|---|\n| 0 | 16 |\n| 5400 | 0 |\n"}) {
-        const std::string& input = text;
-        CAPTURE(input);
+        CAPTURE(text);
         CHECK(read_stock_file(text).value_or(StockFile{}) == expected);
     }
 }
