@@ -103,6 +103,7 @@ struct PoolFacts {
     Replicas overdue{};  // by the pool's own start-up times, or not schedulable
     Replicas workers{};  // that have reported
     bool rolling = false;
+    bool may_come = false;  // the overdue ones are late only by a start-up time that was never measured
     std::optional<Seconds> startup;  // measured
     std::optional<Gpus> gpus;        // per replica
     std::optional<std::int64_t> watts;

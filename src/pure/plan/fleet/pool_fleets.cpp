@@ -121,9 +121,11 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     fleet.reconcile(fleet.inventory().ready.value_or(running), complete, now);
     measure_start(pool, complete, now);
     if (fleet.ready() > std::exchange(pool.ready, fleet.ready())) pool.rose_at = now;
-    // While replicas keep coming, the late ones are taken to be on their way.
+    // While replicas keep coming, the late ones are taken to be on their way. They meet the oldest order
+    // first.
     const bool delivers =
-        pool.rose_at && now - *pool.rose_at < (overdue_startups - 1.0) * usual + overdue_slack;
+        (pool.rose_at && now - *pool.rose_at < (overdue_startups - 1.0) * usual + overdue_slack) ||
+        (pool.starts.highest_order() > Replicas{0} && pool.starts.waiting(now) < fleet.deadline());
 
     constexpr Replicas most{1'000'000};  // keeps absurd counts far from overflow
     PoolFacts facts;
@@ -134,6 +136,9 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     facts.overdue =
         std::min(std::max(delivers ? Replicas{0} : fleet.overdue(now), pool.unschedulable - facts.lost),
                  missing - facts.lost);
+    facts.may_come = !pool.startup && deadline_ <= Seconds{0.0} && facts.overdue > Replicas{0} &&
+                     facts.lost + pool.unschedulable == Replicas{0} &&
+                     fleet.starting_since() > now - least_stock_wait;
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = gpus(index);

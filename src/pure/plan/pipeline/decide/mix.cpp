@@ -116,6 +116,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         // A rolling update draws power that the counts do not show.
         if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
         pool.is_short = records_[i].is_short();
+        pool.may_come = facts.may_come;
         pool.known = speed.known() || records_[i].unmeasurable();
         pool.too_slow = speed.too_slow && any_usable;
         pool.startup_s = facts.startup.value_or(config.startup_time).count();

@@ -20,7 +20,8 @@ struct PoolView {
     std::int64_t stuck = 0;
     std::int64_t most = 0;  // if it had stock
     bool is_short = false;
-    bool known = false;  // its speed
+    bool may_come = false;  // it is short only by an assumed start-up time
+    bool known = false;     // its speed
     bool too_slow = false;
     double startup_s = 0.0;
 

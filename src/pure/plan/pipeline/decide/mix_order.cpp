@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a search
 constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
 constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
+constexpr double bridged_share = 0.95;      // of the need; the headroom bears a smaller lack for one start
 constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
 constexpr double cover_premium =
     1.1;  // without a debt, a second cheap pool is worth its price, and a dear one is not
@@ -119,7 +120,8 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
     for (std::size_t i = 0; i < plan.size(); ++i) {
         const PoolView& pool = market.pools[i];
         ready[i] = std::min(target[i], pool.ready);
-        if (target[i] < pool.ready || (!pool.is_short && pool.desired != pool.ready)) return;
+        if (target[i] < pool.ready || ((!pool.is_short || pool.may_come) && pool.desired != pool.ready))
+            return;
         if (ready[i] > plan[i]) leaving = i;
     }
     const double serving = capacity_of(market.offers, ready);
@@ -145,7 +147,10 @@ std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, co
     std::ranges::stable_sort(asked, {}, [&](std::size_t i) { return offers[i].price / offers[i].pace; });
     asked.resize(std::min(asked.size(), max_asked_pools));
     for (const std::size_t i : asked) {
-        offers[i].most = market.pools[i].most;
+        // More of its own replicas do not cover the loss of a pool that runs out.
+        const double alone = std::ceil(wanted.capacity / (offers[i].level * offers[i].pace));
+        offers[i].most = std::clamp(static_cast<std::int64_t>(std::min(alone, most_replicas)), offers[i].most,
+                                    market.pools[i].most);
         asks[i] = cheapest_mixture(offers, wanted, room).counts[i];
         offers[i].most = market.offers[i].most;
     }
@@ -269,9 +274,14 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     Counts asks;
     Counts with_stock;
     std::tie(asks, with_stock) = asks_of(market, wanted, room.limit, p.plan);
-    // Replicas for a surge are not ordered twice: it is over before a move could end.
-    for (std::size_t i = 0; demand.surges && open.missing <= 0.0 && i < asks.size(); ++i)
-        asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
+    // Replicas for a surge are not ordered twice: it is over before a move could end. Neither are those that
+    // may still come.
+    const bool ordered =
+        (demand.surges && open.missing <= 0.0) || std::ranges::any_of(market.pools, &PoolView::may_come);
+    for (std::size_t i = 0; ordered && i < asks.size(); ++i) {
+        if (!market.pools[i].may_come)
+            asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
+    }
     const Counts kept = kept_ready(market, p.plan, wanted);
     // The measured pools cannot serve the load, so another one is tried, and gets room in a full budget.
     const bool stranded =
@@ -296,11 +306,15 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     if (stranded) placement.reserve(probes);
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
+    // Their fallback would have to start from the beginning.
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));
+    }
     const Counts staying = target;
     placement.raise(p.plan);
     const double serving = capacity_of(offers, kept);
     const PoolIndex bridge = bridge_of(market, p.plan, serving < covered_load_);
-    if (bridge && serving < demand.present - replica_rounding) {
+    if (bridge && serving < bridged_share * demand.present) {
         const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
         const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
         placement.raise(*bridge,
