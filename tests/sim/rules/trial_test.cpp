@@ -78,6 +78,26 @@ TEST_CASE("trial: a quota gets one trial at a time, after waits that double, and
     }
 }
 
+TEST_CASE("trial: a jump of the load during a trial is no proof that replicas do not help") {
+    Fleet fleet{aggregated_sample(2, 10)};
+    fleet.serve(2.0, 1200.0);
+    const std::int64_t before = fleet.target;
+    // A replica admits 60% of its capacity, and rejects a little at any load.
+    double load = 2.0;
+    const auto admit = [&] {
+        reject_share(fleet, fleet.ready() == before                           ? 0.1
+                            : load > 0.6 * static_cast<double>(fleet.ready()) ? 0.15
+                                                                              : 0.0);
+    };
+    while (fleet.target == before) fleet.serve(load, tick_s, admit);
+    const double since = fleet.ticks.back().at;
+    while (fleet.ready() == before) fleet.serve(load, tick_s, admit);
+    load = 0.85 * static_cast<double>(fleet.ready());
+    fleet.serve(load, 480.0, admit);
+    INFO(since, fleet.history());
+    CHECK_FALSE(fleet.gave(Reason::growth_ineffective));
+}
+
 TEST_CASE("trial: a level clearly above the baseline is tried at once") {
     Fleet fleet{aggregated_sample(2, 10)};
     fleet.serve(8.0, one_hour_s, [&] { reject_share(fleet, 0.02); });

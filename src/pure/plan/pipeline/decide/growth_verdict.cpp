@@ -14,6 +14,7 @@ constexpr double verdict_deviations = 3.0;  // from the noise of two windows, wh
 constexpr double token_noise_factor = 1.5;  // tokens vary more than requests, because lengths differ
 constexpr double same_load_factor = 1.05;   // a smaller difference of utilization is noise
 constexpr double same_load_share = 0.8;     // of the work before; less is a fall of the load
+constexpr double other_load_factor = 1.5;   // of the work before; a daily wave rises less during a trial
 constexpr double as_full_share = 0.15;      // utilization varies this much at one limit
 constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have changed
 constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
@@ -122,6 +123,11 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         if (!more && !fell(s, after, growth)) continue;
         helped = helped || s == trial.symptom;
         if (!more || s == trial.symptom) baselines_.set(s, 0.0);
+    }
+    // The load has jumped, and the engines took much of it. The next trial compares like loads.
+    if (!helped && served > std::max(other_load_factor, 1.0 + noise_between(before.served, after.served))) {
+        end(roles, after);
+        return false;
     }
     if (!helped) return fail(roles, after);
     // Saturated engines have shown their limit themselves, and a role without replicas explains any symptom.
