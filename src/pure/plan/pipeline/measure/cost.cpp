@@ -17,6 +17,7 @@ constexpr double max_imbalance = 2.0;    // beyond this, the router is at fault 
 constexpr double passes_per_ttft = 3.0;  // a prompt waits for the running pass, the next one and its own
 constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not promise unlimited capacity
 constexpr double sure_fixed_share = 0.9;   // of the fixed cost that mean passes with prefill suggest
+constexpr double unchunked_share = 0.5;    // of a pass; with a longer mean prompt, some need several
 constexpr double assumed_batch = 256.0;    // the usual default of max_num_seqs
 
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
@@ -60,7 +61,9 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         fixed = std::min(fit.fixed(), most);
         bends = fit.bends();
         // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
-        if (averaged && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
+        // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
+        const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
+        if (averaged && !chunked && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
             fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
         best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
     }

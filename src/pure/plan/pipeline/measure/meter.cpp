@@ -18,10 +18,11 @@ constexpr double peak_expiry_s = 240.0;        // a stray batch is forgotten wit
 constexpr double distinct_pace_factor = 1.15;  // engines of one kind, and errors of the model, differ less
 constexpr double least_slowdown = 0.5;         // bounds what an engine that seems fast is trusted with
 constexpr double skewed_share = 1.15;          // of an even share of the requests; more than chance gives
-constexpr double max_skewed_share = 1.5;    // a router that prefers an engine moves on when it is this busy
-constexpr double sticky_share = 2.0;        // more is traffic that sticks to the engine
-constexpr double least_own_share = 0.01;    // of a request's context is not shared
-constexpr double wrong_limit_factor = 1.1;  // a smaller difference may be an error of the measurement
+constexpr double max_skewed_share = 1.5;  // a router that prefers an engine moves on when it is this busy
+constexpr double sticky_share = 2.0;      // more is traffic that sticks to the engine
+constexpr double least_own_share = 0.01;  // of a request's context is not shared
+constexpr double least_mixed_requests = 40.0;  // a mean of fewer is mostly chance, so a young one keeps them
+constexpr double wrong_limit_factor = 1.1;     // a smaller difference may be an error of the measurement
 
 EngineLimits limits_of(const Capabilities& card, const EngineLimits& otherwise) {
     const auto number = [](const std::optional<std::int64_t>& n, double fallback) {
@@ -29,6 +30,13 @@ EngineLimits limits_of(const Capabilities& card, const EngineLimits& otherwise) 
     };
     return {number(card.max_num_batched_tokens, otherwise.pass_tokens),
             number(card.max_num_seqs, otherwise.sequences), number(card.max_kv_tokens, otherwise.kv_tokens)};
+}
+
+// vLLM counts no pass that gives no request a token, so the first chunks of a prompt on an idle engine are
+// missing. Their fixed cost would pass for work.
+PassTotals with_all_chunks(PassTotals t, double pass_tokens) {
+    if (t.decodes < t.passes) t.passes = std::max(t.passes, t.decodes + t.prompt_tokens / pass_tokens);
+    return t;
 }
 
 }  // namespace
@@ -54,7 +62,11 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     const double pass_tokens =
         std::max(card_.pass_tokens > 0.0 ? card_.pass_tokens : Dialect::assumed_pass_tokens, pass_tokens_);
     const PassFacts facts =
-        totals == nullptr ? dialect_.read(report, now) : dialect_.read(report, *totals, pass_tokens, now);
+        totals == nullptr
+            ? dialect_.read(report, now)
+            : dialect_.read(report,
+                            with_all_chunks(*totals, card_.pass_tokens > 0.0 ? pass_tokens : HUGE_VAL),
+                            pass_tokens, now);
     const std::size_t index = number_of(report.engine);
     if (index >= engines_.size()) engines_.resize(index + 1);
     const double seen_passes = facts.averaged ? std::max(1.0, facts.weight) : 1.0;
@@ -169,7 +181,10 @@ Work Meter::close(Seconds elapsed) {
     close_engines(work);
     if (work.passes > 0.0) {  // an idle role keeps its last request mix
         worked_s_ += work.elapsed;
-        mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), worked_s_));
+        const double age = cost_.averaged
+                               ? worked_s_ * std::max(1.0, ratio(least_mixed_requests, mix_.requests, 1.0))
+                               : worked_s_;
+        mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), age));
         mix_.add(work);
         batch_ += (work.decodes / work.passes - batch_) * std::min(1.0, work.elapsed / swing_window_s);
         largest_batch_ = std::max(largest_batch_, batch_);
