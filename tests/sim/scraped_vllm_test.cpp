@@ -23,6 +23,8 @@ struct VllmLoad {
     double output = 20.0;
     int samples = 1;
     double patience_s = HUGE_VAL;
+    bool proxied = false;
+    double stopped_share = 0.0;  // of the clients end their stream at a random token
 };
 
 PlannerConfig vllm_config(const Capabilities& limits) {
@@ -59,8 +61,10 @@ public:
                 VllmModel& engine = round_robin ? engines[sent_.size() % engines.size()]
                                                 : *std::ranges::min_element(engines, {}, &VllmModel::held);
                 const double prompt = std::round(load.prompt * (0.5 + uniform()));
-                engine.send(
-                    {at, prompt, std::round(load.output * (0.5 + uniform())), load.samples, load.patience_s});
+                const double output = std::round(load.output * (0.5 + uniform()));
+                const bool stops = load.stopped_share > 0.0 && uniform() < load.stopped_share;
+                engine.send({at, prompt, output, load.samples, load.patience_s, load.proxied,
+                             stops ? output * uniform() : HUGE_VAL});
                 sent_.push_back(at);
             }
             now_ += 1.0;
@@ -190,6 +194,46 @@ TEST_CASE("scraped vLLM: clients that leave the queue are demand and misses") {
             CHECK(error_of(fleet.why().demand_rps.value(), fleet.sent_rps()) < 0.2);
             CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
             CHECK(fleet.stages().demand.rejected_at_engines);
+        }
+    }
+}
+
+TEST_CASE(
+    "scraped vLLM: clients that leave behind a router are misses, although the engine counts their TTFT") {
+    for (const double patience_s : {1.2, 2.0}) {
+        double gap = 0.0;
+        for (const unsigned seed : vllm_seeds) {
+            VllmFleet fleet{1, {.max_num_seqs = 4.0}, seed};
+            fleet.run(151, {.rate = 2.6, .patience_s = patience_s, .proxied = true});
+            gap += std::abs(fleet.attainment() - fleet.in_time()) / vllm_seeds.size();
+        }
+        CHECK_MESSAGE(gap < 0.05, "patience ", patience_s);
+    }
+}
+
+TEST_CASE("scraped vLLM: clients that stop a stream were served") {
+    for (const unsigned seed : vllm_seeds) {
+        for (const double share : {0.1, 0.5, 0.9}) {
+            CAPTURE(seed);
+            CAPTURE(share);
+            VllmFleet fleet{2, {}, seed};
+            fleet.run(151, {.rate = 2.0, .stopped_share = share});
+            CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
+        }
+    }
+}
+
+TEST_CASE("scraped vLLM: long prompts at a low rate never overstate the capacity") {
+    for (const unsigned seed : {1U, 2U, 3U}) {
+        for (const Capabilities& limits : {Capabilities{}, batch_limits(16, 1024)}) {
+            CAPTURE(seed);
+            VllmFleet fleet{2, {}, seed, limits};
+            fleet.run(100, {.rate = 0.4, .prompt = 3000.0});
+            for (int minute = 0; minute < 10; ++minute) {
+                fleet.run(60, {.rate = 0.4, .prompt = 3000.0});
+                const double share = fleet.capacity() / fleet.true_capacity(20.0, 16.0);
+                CHECK((share > 0.6 && share < 1.2));
+            }
         }
     }
 }

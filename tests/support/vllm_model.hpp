@@ -6,6 +6,7 @@
 // - The pause of a preempted request counts as ITL, with its next token.
 // - Each of a request's samples counts as a request.
 // - A client that leaves the queue, or that a paused engine fails, counts only as an HTTP answer.
+// - A stream that its client ends is not counted as a finished request.
 #pragma once
 
 #include <algorithm>
@@ -37,6 +38,8 @@ struct VllmRequest {
     double output = 0.0;
     int samples = 1;
     double patience_s = HUGE_VAL;
+    bool proxied = false;           // its router passes a departure on only with the first tokens
+    double read_tokens = HUGE_VAL;  // then its client ends the stream
 };
 
 // What a client saw. A request without a first token has an infinite TTFT.
@@ -137,6 +140,7 @@ private:
     void deliver(int id, double now) {
         auto& list = std::ranges::count(running_, id, &Sequence::id) > 0 ? running_ : waiting_;
         const auto s = std::ranges::find(list, id, &Sequence::id);
+        if (s == list.end()) return;
         if (s->made == 0.0) {
             s->first_at = now;
             observe("time_to_first_token_seconds", now - s->request.sent,
@@ -149,15 +153,24 @@ private:
         s->last_at = now;
         if (s->planned - s->made <= 2.0 && &list == &running_ && s->todo <= 0.0)
             counters_["num_preemptions_total"] += std::exchange(s->preemptions, 0.0);
-        if ((s->made += 1.0) < s->request.output) return;
+        const double ttft = s->first_at - s->request.sent;
+        const bool gone = s->request.proxied && ttft > s->request.patience_s;
+        if ((s->made += 1.0) < std::min(s->request.output, gone ? 2.0 : s->request.read_tokens)) return;
         const double itl = (now - s->first_at) / std::max(1.0, s->made - 1.0);
+        if (s->made < s->request.output) {
+            http_answers_ += 1.0;
+            answers.push_back({s->request.sent, gone ? HUGE_VAL : ttft, itl});
+            list.erase(s);
+            return;
+        }
+        observe("request_generation_tokens", s->made);
         observe("request_time_per_output_token_seconds", itl,
                 {0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 1.0, HUGE_VAL});
         observe("request_prefill_time_seconds", s->first_at - s->scheduled_at);
         if (s->first_sample) {
             observe("request_params_n", s->request.samples);
             http_answers_ += 1.0;
-            answers.push_back({s->request.sent, s->first_at - s->request.sent, itl});
+            answers.push_back({s->request.sent, ttft, itl});
         }
         list.erase(s);
     }
@@ -167,7 +180,8 @@ private:
         waiting_.insert(waiting_.end(), arrived_.begin(), arrived_.end());
         arrived_.clear();
         std::erase_if(waiting_, [&](const Sequence& s) {
-            if (s.planned > 0.0 || now < s.request.sent + s.request.patience_s) return false;
+            if (s.planned > 0.0 || s.request.proxied || now < s.request.sent + s.request.patience_s)
+                return false;
             answers.push_back({s.request.sent});
             http_answers_ += 1.0;
             return true;

@@ -111,6 +111,7 @@ EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& no
     const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
     EngineOutcome out;
     if (role != Role::prefill || !now.engine->decode_has_ttft) out.ttft = first_tokens(before, now);
+    if (out.ttft && role == Role::decode) departures_.mark(before, now, out.ttft->by_bound);
     // An engine that counts first tokens when their request ends would make them look overdue.
     if (out.ttft && !now.total(pass_seconds)) out.pending = level(now, waiting);
     if (role == Role::decode && now.request_itl_buckets.size() > 1 && now.total(request_itl_seconds))

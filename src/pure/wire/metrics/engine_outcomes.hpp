@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/event.hpp"
+#include "wire/metrics/engine_departures.hpp"
 #include "wire/metrics/engine_losses.hpp"
 
 namespace dynaplan::wire {
@@ -31,7 +32,10 @@ class OutcomeReader {
 public:
     [[nodiscard]] EngineOutcome read(const EnginePage& before, const EnginePage& now, Role);
     // The engine's counters have started again.
-    void reset() { losses_ = {}; }
+    void reset() {
+        losses_ = {};
+        departures_ = {};
+    }
 
 private:
     [[nodiscard]] std::optional<LatencyCounts> first_tokens(const EnginePage& before, const EnginePage& now);
@@ -45,6 +49,7 @@ private:
     Errors at_peak_;
     Errors below_;
     EngineLosses losses_;
+    EngineDepartures departures_;
     double requests_ = 0.0;  // decayed sums
     double streamed_ = 0.0;
 };

@@ -31,6 +31,8 @@ constexpr auto vllm_rows = std::to_array<SeriesRow>({
     {request_itl_bucket, optional, "request_time_per_output_token_seconds_bucket"},
     {samples, optional, "request_params_n_sum"},
     {sampled, optional, "request_params_n_count"},
+    {ended, optional, "request_generation_tokens_count"},
+    {ended_tokens, optional, "request_generation_tokens_sum"},
     {preemptions, optional, "num_preemptions_total"},
     {errors, unprefixed, "http_requests_total", "status", "5"},
     {answers, unprefixed, "http_requests_total", "handler", "/v1/completions"},

@@ -26,6 +26,8 @@ enum class Quantity : std::uint8_t {
     request_itl_bucket,
     samples,  // the parameter n, summed over the `sampled` requests
     sampled,
+    ended,         // sequences that ran to their end,
+    ended_tokens,  // and their output
     preemptions,
     errors,         // responses that may be rejections
     answers,        // to requests for tokens, also if the client left or the stream held an error
