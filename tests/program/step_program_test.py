@@ -143,6 +143,11 @@ class Program(unittest.TestCase):
         done = run('{"t":0,"event":"inventory","role":"decode","ready":5}\n', "--config", '{"mode":"agg","pools":[{"name":"a"},{"name":"b"}]}')
         self.assertIn(b"inventory: pool is missing", done.stdout)
 
+    def test_an_inventory_of_a_misspelled_pool_is_an_error(self) -> None:
+        line = '{"t":0,"event":"inventory","role":"decode","ready":5,"pool":"sopt"}\n'
+        done = run(line, "--config", '{"mode":"agg","pools":[{"name":"spot"},{"name":"b"}]}')
+        self.assertIn(b"inventory: pool names no pool of the role", done.stdout)
+
     def test_wrong_configuration_is_exit_2_with_the_field(self) -> None:
         done = run("", "--set", "policy.triger=tick")
         self.assertEqual(done.returncode, 2)

@@ -88,10 +88,18 @@ Result<void> Session::feed(const Event& event, std::vector<Moment>& out) {
     if (plan::exceeds_engine_limit(planner_, event))
         return failure("the planner tracks at most " + std::to_string(plan::max_engines) +
                        " engines; check that each engine keeps its worker ID");
-    if (const auto* read = std::get_if<InventoryRead>(&event.body);
-        read != nullptr && read->pool.empty() &&
-        std::ranges::count(planner_.config().pools, read->role, &PoolConfig::role) > 1)
-        return failure("inventory: pool is missing; send one inventory for each pool of the role");
+    if (const auto* read = std::get_if<InventoryRead>(&event.body)) {
+        const std::vector<PoolConfig>& pools = planner_.config().pools;
+        const auto count = std::ranges::count(pools, read->role, &PoolConfig::role);
+        const auto named = [read](const PoolConfig& pool) {
+            return pool.role == read->role && pool.name == read->pool;
+        };
+        if (read->pool.empty() && count > 1)
+            return failure("inventory: pool is missing; send one inventory for each pool of the role");
+        if (!read->pool.empty() && count > 0 && std::ranges::none_of(pools, named))
+            return failure(
+                "inventory: pool names no pool of the role; correct it, or add that pool to pools");
+    }
     if (const auto* outcome = std::get_if<DecisionOutcome>(&event.body)) {
         if (outcome->outcome == OutcomeKind::acknowledged || outcome->outcome == OutcomeKind::failed) {
             decision::Settlement settled = outcome->outcome == OutcomeKind::acknowledged
