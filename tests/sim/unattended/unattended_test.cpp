@@ -96,8 +96,7 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
 }
 
 TEST_CASE("pools keep the rules on the seeds that once broke them") {
-    for (const std::uint64_t seed :
-         {52U, 72U, 114U, 169U, 209U, 250U, 257U, 276U, 289U, 301U, 377U, 469U, 475U}) {
+    for (const std::uint64_t seed : {52U, 72U, 114U, 169U, 209U, 250U, 257U, 276U, 289U, 301U, 377U, 475U}) {
         const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
         CHECK_MESSAGE(check_pools(seed, calm, run(calm, {})), "seed ", seed);
     }

@@ -306,11 +306,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     if (stranded) placement.reserve(probes);
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
-    // Their fallback would have to start from the beginning. One of them at least shows the start-up time.
-    for (std::size_t i = 0; wanted.capacity > 0.0 && i < offers.size(); ++i) {
-        const PoolView& pool = market.pools[i];
-        if (pool.may_come)
-            placement.raise(i, std::min({std::max(asks[i], pool.ready + 1), pool.desired, pool.most}));
+    // Their fallback would have to start from the beginning.
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));
     }
     const Counts staying = target;
     placement.raise(p.plan);
