@@ -222,6 +222,22 @@ TEST_CASE("field: bursts that repeat get a floor, however short they are") {
     }
 }
 
+TEST_CASE("field: a load that rises through the burst floor is forecast") {
+    Setup s = field_fleet({}, 2);
+    support::set_bursts(s, 7, 1.0, {11.0, 12.0}, {30.0, 60.0}, {200.0, 400.0});
+    auto& entries = s.fleet.traffic.trace.entries;
+    std::erase_if(entries, [](const auto& entry) { return entry.at > Seconds{1800}; });
+    const Seconds rise_at{2400};
+    for (int i = 0; i < 40; ++i)
+        entries.push_back({rise_at + i * Seconds{20}, Seconds{20}, 20.0 * (1.0 + 0.6 * i), 2000.0, 100.0});
+    s.length = Seconds{3200};
+    for (const std::uint64_t seed : seeds) {
+        const Outcome outcome = trial::run(s, seed);
+        INFO("seed ", seed, ", ", changes_of(outcome));
+        CHECK(since(rise_at, outcome).attainment >= 0.97);
+    }
+}
+
 TEST_CASE("field: the burst floor ends after the bursts") {
     Setup s = field_fleet({}, 2);
     support::set_bursts(s, 7, 2.0, {11.0, 14.0}, {30.0, 60.0}, {200.0, 400.0});

@@ -8,6 +8,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double burst_factor = 1.5;       // times the forecast; the margins cover smaller rises
+constexpr double overload_factor = 1.05;   // below this, an overload has another cause than the load
 constexpr double burst_deviations = 3.5;   // from noise; every step is tested
 constexpr double burst_gap_s = 60.0;       // a shorter pause belongs to the same burst
 constexpr double burst_memory_s = 7200.0;  // holds several bursts that are too rare for the scale-down window
@@ -19,14 +20,15 @@ constexpr double outlier_factor = 3.0;       // a burst this much higher than al
 
 }  // namespace
 
-void BurstFloor::add(double load, double level, double foreseen, double noise, double seconds) {
+void BurstFloor::add(double load, double level, double foreseen, double noise, double seconds,
+                     bool overloaded) {
     work_ = work_ * std::exp(-seconds / burst_memory_s) + load * seconds;
     for (Burst& burst : bursts_) {
         burst.age_s += seconds;
         burst.passed = burst.passed || burst_factor * std::max(load, level) < burst.peak;
     }
     std::erase_if(bursts_, [](const Burst& burst) { return burst.age_s > burst_memory_s; });
-    if (load <= burst_factor * foreseen + burst_deviations * noise) return;
+    if (load <= (overloaded ? overload_factor : burst_factor) * foreseen + burst_deviations * noise) return;
     if (bursts_.empty() || bursts_.back().age_s > burst_gap_s) bursts_.emplace_back();
     Burst& burst = bursts_.back();
     burst = {std::max(burst.peak, load), burst.work + load * seconds, 0.0, burst.passed};

@@ -10,8 +10,9 @@ namespace dynaplan::plan::pipeline {
 class BurstFloor {
 public:
     // Takes one step of the load, and its longer mean. `foreseen` was forecast for it one start-up time
-    // earlier, and `noise` is the standard deviation of random arrivals at that load.
-    void add(double load, double level, double foreseen, double noise, double seconds);
+    // earlier, and `noise` is the standard deviation of random arrivals at that load. A small rise counts
+    // only if it has `overloaded` an engine.
+    void add(double load, double level, double foreseen, double noise, double seconds, bool overloaded);
     void scale(double factor);
     // 0 unless bursts repeat.
     [[nodiscard]] double load(double allowed_misses) const;

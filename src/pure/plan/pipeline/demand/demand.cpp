@@ -15,6 +15,7 @@ constexpr double mean_window_s = 600.0;     // enough intervals to compare two l
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
 constexpr double bursty_mean_share = 0.7;   // of the burst floor; a higher mean load may be rising past it
+constexpr double rising_mean_factor = 1.5;  // over the longer mean; bursts grow with the load beneath them
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
@@ -136,7 +137,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         // The usual load is no burst, even if the end of a backlog has hidden it from the forecast.
         const double foreseen = std::max(actual - error, series_.mean(series_.steps_in(LoadSeries::kept_s)));
         bursts_.add(actual, series_.mean(series_.steps_in(level_window_s)), foreseen,
-                    random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_);
+                    random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_, fleet.backlogged > 0);
     }
     forget_load_of_overdue_order(tick, config);
     losses_.measure(work.elapsed, horizon_s(tick), tick, config);
@@ -240,8 +241,11 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    d.usual_bursts = tick.rules.has(Rule::usual_burst) && d.load <= d.burst_floor &&
-                     d.mean <= bursty_mean_share * d.burst_floor && !bursts_.growing();
+    const double usual_mean =
+        std::min(bursty_mean_share * d.burst_floor,
+                 rising_mean_factor * series_.mean(series_.steps_in(LoadSeries::kept_s)));
+    d.usual_bursts = tick.rules.has(Rule::usual_burst) && tick.gain <= 1.0 && d.load <= d.burst_floor &&
+                     d.mean <= usual_mean && !bursts_.growing();
     const double likely = std::max(d.load, expected(horizon, tick));
     const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));
