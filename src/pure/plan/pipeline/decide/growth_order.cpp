@@ -5,7 +5,8 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double blind_growth_share = 0.5;    // where nothing shows how much is missing
+constexpr double blind_growth_share = 0.5;  // where nothing shows how much is missing
+constexpr double hot_growth_factor = 6.0;   // times the late share; doubling halves the load of a hot engine
 constexpr double max_headroom_factor = 1.15;  // the need adds the rest, once the replicas have helped
 constexpr double max_reading_share = 1.0;     // a count that the engines contradict at most doubles them
 constexpr double max_growth_factor = 4.0;     // retries and floods inflate a count more,
@@ -45,11 +46,13 @@ double GrowthCheck::shortfall(Roles roles) const {
     // A router that overloads one engine moves only a share of its requests to new replicas.
     const bool hot =
         std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
-    double late = trial_->seconds >= late_patience_s ? excess(Symptom::late_requests) : 0.0;
-    if (hot && late > 0.0) late = blind_growth_share;
-    const double guessed = trial_->symptom == Symptom::late_requests ? late : excess(Symptom::saturation);
-    return std::max({counted, std::min(guessed, blind_growth_share),
-                     std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
+    const bool late = trial_->symptom == Symptom::late_requests;
+    double guessed =
+        std::min(excess(late ? Symptom::late_requests : Symptom::saturation), blind_growth_share);
+    if (late && hot) guessed = std::min(hot_growth_factor * level_now(Symptom::late_requests), 1.0);
+    if (late && trial_->seconds < late_patience_s) guessed = 0.0;
+    return std::max(
+        {counted, guessed, std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
 }
 
 // The engines that serve the missing work too. A suspect role is taken to be at its limit now.

@@ -40,7 +40,7 @@ bool GrowthCheck::before_growth(Roles roles) {
         return std::ranges::any_of(
             roles, [&](const GrowthInput& r) { return trial.suspect[r.tick->role] && test(r); });
     };
-    const bool breach = any_suspect([](const GrowthInput& r) { return r.tick->fleet.breach; });
+    const bool at_limit = any_suspect([](const GrowthInput& r) { return r.tick->fleet.breach || r.full(); });
     if (symptom == Symptom::late_requests &&
         any_suspect([](const GrowthInput& r) { return r.need_explains(); })) {
         trial_.reset();
@@ -48,7 +48,7 @@ bool GrowthCheck::before_growth(Roles roles) {
     }
     // A symptom that pauses may return, so its replicas get the time to start.
     const Observation recent = window_.mean(outcome_window_s);
-    if (trial.seconds >= std::max(outcome_window_s, roles.front().tick->startup.count()) && !breach &&
+    if (trial.seconds >= std::max(outcome_window_s, roles.front().tick->startup.count()) && !at_limit &&
         std::max(recent.level[symptom], window_.mean(0.0).level[symptom]) <= tolerated_[symptom]) {
         end(roles, recent);
         return false;

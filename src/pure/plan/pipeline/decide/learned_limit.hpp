@@ -16,7 +16,7 @@ public:
             6.0;  // each return of the symptom costs a start-up time of misses
         constexpr double longest_relax_s = 43200.0;  // the margin is then used up after about 3 hours
         if (utilization < least_share) return;
-        if (share() >= 1.0) *this = {};
+        if (forgotten()) *this = {};
         constexpr double same_limit_share = 0.9;  // a symptom at a lower utilization had another cause
         if (confirms && load_ > 0.0 && utilization >= same_limit_share * share_)
             relax_s_ = std::min(confirmed_factor * relax_s_, longest_relax_s);
@@ -29,11 +29,12 @@ public:
     // Time counts only while the load could reach the limit of one engine.
     void age(double seconds, double load) {
         if (share_ < 1.0) age_s_ += seconds * std::min(1.0, load / share());
-        if (share() >= 1.0) *this = {};
+        if (forgotten()) *this = {};
     }
     // The same work has become a load that is `factor` times as high. If that is because a batch limit has
     // expired, this limit takes over, so that the role does not drop to the new size at once.
     void scale(double factor, bool takes_over) {
+        if (takes_over && share() >= 1.0) *this = {};
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
         load_ *= factor;
     }
@@ -55,6 +56,11 @@ public:
     }
 
 private:
+    [[nodiscard]] bool forgotten() const {
+        constexpr double least_memory_s = 1800.0;  // to relax, scale down, and judge the next trial
+        return share_ >= 1.0 || (share() >= 1.0 && age_s_ > least_memory_s);
+    }
+
     double share_ = 1.0;
     double load_ = 0.0;  // the highest that a trial has served
     double age_s_ = 0.0;
