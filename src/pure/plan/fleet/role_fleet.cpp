@@ -29,13 +29,14 @@ void deduct(Replicas& pool, Replicas& count) {
 }  // namespace
 
 // Some schedulers set `rolling` whenever the counts differ. It then comes with an ordinary change of the
-// count.
+// count, which takes no wanted replica away.
 void RoleFleet::follow_rolling_flag(const InventoryRead& read) {
     if (!read.ready || !read.expected) return;
     if (read.rolling != (read.ready != read.expected)) {
         rolling_is_any_change_ = false;
     } else if (read.rolling && !inventory_.rolling && inventory_.expected &&
-               inventory_.expected != read.expected) {
+               inventory_.expected != read.expected &&
+               read.ready >= std::min(inventory_.ready, read.expected)) {
         rolling_is_any_change_ = true;
     }
 }

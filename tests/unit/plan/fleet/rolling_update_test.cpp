@@ -36,6 +36,11 @@ TEST_CASE("rolling update: the replicas that it takes away are starting") {
     RollingRole role;
     bool rolling = true;
     SUBCASE("reported at once") {}
+    SUBCASE("reported together with a scale-down") {
+        role.expected = 14;
+        role.lost_after(60, 14, false);
+        role.expected = 13;
+    }
     SUBCASE("reported before they go") { role.lost_after(60, 13, true); }
     SUBCASE("reported after they go") { CHECK(role.lost_after(10, 10, false) == 0); }
     SUBCASE("no longer reported when the last ones go") {
