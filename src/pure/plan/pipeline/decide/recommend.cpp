@@ -50,7 +50,7 @@ Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capaci
                                  : growth_tolerance_share * (engines - demand.forecast);
     // The same demand is not ordered twice, and a fleet that copes with it gets no replica for headroom
     // alone.
-    const bool within_capacity = tick.gain <= 1.0 && !capacity.utilization &&
+    const bool within_capacity = tick.gain <= 1.0 && !capacity.missing && !capacity.utilization &&
                                  demand.load < capacity.usable_share * tick.ready_engines();
     const bool covered = tick.rules.has(Rule::same_demand) &&
                          (tick.ready < tick.counted_replicas || within_capacity) &&
