@@ -69,7 +69,10 @@ bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
     broken.insert(broken.end(), of_twin.begin(), of_twin.end());
     if (timeline_s > 0.0 && !of_twin.empty())
         print_pool_timeline(std::cout << "undisturbed: ", calm, twin, timeline_s);
-    if (timeline_s > 0.0) print_pool_timeline(std::cout, deployment, disturbed, timeline_s);
+    if (timeline_s > 0.0) {
+        print_pool_timeline(std::cout, deployment, disturbed, timeline_s);
+        print_timeline(std::cout, deployment, disturbed, twin, timeline_s);
+    }
     if (timeline_s > 0.0 || !broken.empty())
         std::cout << summary(seed, deployment, disturbed, broken) << "\n    " << describe_pools(deployment)
                   << std::endl;
@@ -96,7 +99,8 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
 }
 
 TEST_CASE("pools keep the rules on the seeds that once broke them") {
-    for (const std::uint64_t seed : {52U, 72U, 114U, 169U, 209U, 250U, 257U, 276U, 289U, 301U, 377U, 475U}) {
+    for (const std::uint64_t seed : {52U,  72U,  114U, 169U, 209U, 250U, 257U, 276U, 289U, 300U, 301U,
+                                     377U, 469U, 475U, 524U, 572U, 606U, 738U, 784U, 862U, 932U}) {
         const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
         CHECK_MESSAGE(check_pools(seed, calm, run(calm, {})), "seed ", seed);
     }

@@ -84,7 +84,7 @@ void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<Poo
             MixStage::next_reference(market, mixed[role].proposal.plan, s.meter.pools().reference());
         if (!next || market.closed) continue;
         const double capacity = market.offers[*next].level * market.offers[*next].pace;
-        s.mix.change_unit(capacity, s.meter.pools().reference());
+        s.mix.change_unit(capacity);
         s.demand.scale(s.meter.set_reference(market.pools[*next].index));
         if (capacity == 1.0) continue;
         // These remember counts in the old unit.

@@ -13,8 +13,8 @@ constexpr double useless_pace = 0.01;        // of a pool that is too slow
 constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
 constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
 constexpr double max_discount_share = 0.5;
-constexpr Seconds undone_within{600.0};  // a move that lasts no longer was a mistake
-constexpr double given_up_factor = 4.0;  // of the price of that move's pool, until a move could have paid
+constexpr double settling_s =
+    7200.0;  // after a move, the saving that the next one needs falls over this time
 constexpr double preference_factor =
     4.0;  // between neighbours in a list without prices; outweighs any discount
 constexpr double last_resort_factor = 1e3;   // times the highest price
@@ -23,7 +23,7 @@ constexpr double planned_miss_share = 0.85;  // of the error budget; the rest is
 constexpr double debt_unit_s = 21600.0;      // the error budget of this time is a debt of 1
 constexpr double least_debt = -2.0;          // bound how long the past counts
 constexpr double most_debt = 4.0;
-constexpr double need_memory_s = 1800.0;    // a move follows the peaks of the load, and not each dip
+constexpr double need_memory_s = 21600.0;   // a move follows the peaks of the load, and not each dip
 constexpr double warm_startup_share = 0.5;  // of the usual start-up time
 constexpr double warm_room_share = 0.25;    // of the role; a smaller reserve covers no jump
 
@@ -48,7 +48,7 @@ Counts counts_of(const Market& market, const Count& count) {
 
 void MixStage::configure(const PlannerConfig& config, Role role) {
     role_ = role;
-    config_ = config.pools;
+    if (std::exchange(config_, config.pools) != config.pools) moved_at_.reset();
     match_pools(records_, config_);
 }
 
@@ -77,6 +77,10 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
     }
     tick.engine_weight = std::max(useless_pace, ratio(weights, heard, 1.0));
     count_as_reference(tick, market, in);
+    // A pool that returns, or that is measured for the first time, is a new reason to move.
+    if (std::ranges::any_of(market.pools,
+                            [](const PoolView& p) { return p.is_short || (!p.known && p.desired > 0); }))
+        moved_at_.reset();
     set_prices(market);
     set_startup(tick, market);
     // Headroom is the cheapest way to pay a debt off.
@@ -153,14 +157,15 @@ void MixStage::set_prices(Market& market) const {
         any_known = any_known || pool.known;
         measuring = measuring || (!pool.known && offer.kept > 0);
     }
+    // Needs are rounded to the reference pool, so each of two mixtures can look cheaper from the other.
+    const double settling =
+        moved_at_ ? max_discount_share * (1.0 - (*now_ - *moved_at_).count() / settling_s) : 0.0;
     const double last_resort = last_resort_factor * std::max(highest, 1.0);
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         const PoolView& pool = market.pools[i];
         Offer& offer = market.offers[i];
-        offer.kept_price = offer.price * (1.0 - std::min(max_discount_share,
-                                                         least_saving_share + pool.startup_s / payback_s));
-        const std::optional<TimePoint>& given_up_at = records_[pool.index].given_up_at;
-        if (given_up_at && (*now_ - *given_up_at).count() < payback_s) offer.price *= given_up_factor;
+        const double discount = std::max(settling, least_saving_share + pool.startup_s / payback_s);
+        offer.kept_price = offer.price * (1.0 - std::min(max_discount_share, discount));
         // Nothing moves on a speed that is not measured yet.
         if (measuring || !any_known) offer.price += last_resort;
         if (!pool.known && any_known) offer.price += last_resort;
@@ -250,11 +255,16 @@ Wanted MixStage::wanted_of(const MixDemand& demand) const {
 }
 
 Replicas MixStage::commit(const Market& market, const MixDemand& demand, const MixProposal& proposal) {
+    bool rises = false;
+    bool falls = false;
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         PoolRecord& record = records_[market.pools[i].index];
+        rises = rises || proposal.plan[i] > record.planned;
+        falls = falls || proposal.plan[i] < record.planned;
         record.planned = proposal.plan[i];
         record.ordered = proposal.target[i];
     }
+    if (rises && falls) moved_at_ = now_;
     covers_losses_ = proposal.covers_losses;
     granted_ = demand.wanted;
     if (proposal.capacity < wanted_of(demand).unrounded - replica_rounding || proposal.capacity <= 0.0) {
@@ -282,14 +292,8 @@ PoolIndex MixStage::next_reference(const Market& market, const Counts& plan, Poo
     return !market.pools[*best].too_slow && (market.pools[*best].known || !any_known) ? best : std::nullopt;
 }
 
-void MixStage::change_unit(double capacity, PoolIndex old_reference) {
+void MixStage::change_unit(double capacity) {
     if (capacity == 1.0) return;
-    // Needs are rounded to the unit, so each of two mixtures can look cheaper in the unit of the other.
-    const std::optional<TimePoint> since = std::exchange(unit_since_, now_);
-    if (old_reference && since && *now_ - *since < undone_within) {
-        PoolRecord& old = records_[*old_reference];
-        if (old.planned == 0 && !old.is_short()) old.given_up_at = now_;
-    }
     const double need = wanted_of({*granted_}).unrounded / capacity;
     granted_ = Replicas{static_cast<std::int64_t>(
         std::clamp(std::ceil(need - replica_rounding), need > 0.0 ? 1.0 : 0.0, most_replicas))};

@@ -79,12 +79,12 @@ public:
     // The pool that should be the reference for the mixture, if that is not the present one.
     [[nodiscard]] static PoolIndex next_reference(const Market&, const Counts& plan, PoolIndex present);
     // A replica of the new reference pool has this capacity in those of the old one.
-    void change_unit(double capacity, PoolIndex old_reference);
+    void change_unit(double capacity);
     [[nodiscard]] const PoolRecord& record(const PoolView& pool) const { return records_[pool.index]; }
 
     template <class Archive>
     void archive(Archive& a) {
-        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_, unit_since_);
+        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_, moved_at_);
         if constexpr (Archive::reading) match_pools(records_, config_);
     }
 
@@ -106,7 +106,7 @@ private:
     std::vector<PoolRecord> records_;  // of all pools; those of the other role stay empty
     std::optional<Replicas> granted_;
     std::optional<TimePoint> now_;
-    std::optional<TimePoint> unit_since_;
+    std::optional<TimePoint> moved_at_;
     double elapsed_ = 0.0;  // since the last tick
     double debt_ = 0.0;     // misses beyond the error budget; below 0 while some of it is saved
     double recent_need_ = 0.0;

@@ -100,11 +100,11 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
             return capacity_of(offers, kept) >= need && amounts_of(offers, kept)[replica_resource] >= fewest;
         };
         if (suffices()) continue;
-        // The capacity rises with each replica after the first.
+        // The capacity rises with each replica after the first. Most pools have none to spare.
         std::int64_t too_few = plan[i];
         std::int64_t enough = all;
         while (enough - too_few > 1) {
-            kept[i] = std::midpoint(too_few, enough);
+            kept[i] = enough == all ? all - 1 : std::midpoint(too_few, enough);
             (suffices() ? enough : too_few) = kept[i];
         }
         kept[i] = enough;
@@ -146,9 +146,16 @@ std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, co
     std::vector<Offer> offers = market.offers;
     std::ranges::stable_sort(asked, {}, [&](std::size_t i) { return offers[i].price / offers[i].pace; });
     asked.resize(std::min(asked.size(), max_asked_pools));
+    // The minimum of a slow pool holds every mixture down.
+    double level = HUGE_VAL;
+    for (const Offer& offer : offers) {
+        if (offer.least > 0) level = std::min(level, offer.level);
+    }
     for (const std::size_t i : asked) {
+        // An order that may still come is no new move, so it need not pay for an overlap again.
+        if (market.pools[i].may_come) offers[i].kept = std::max(offers[i].kept, market.pools[i].desired);
         // More of its own replicas do not cover the loss of a pool that runs out.
-        const double alone = std::ceil(wanted.capacity / (offers[i].level * offers[i].pace));
+        const double alone = std::ceil(wanted.capacity / (std::min(level, offers[i].level) * offers[i].pace));
         offers[i].most = std::clamp(static_cast<std::int64_t>(std::min(alone, most_replicas)), offers[i].most,
                                     market.pools[i].most);
         asks[i] = cheapest_mixture(offers, wanted, room).counts[i];
@@ -310,15 +317,17 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     for (std::size_t i = 0; i < offers.size(); ++i) {
         if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));
     }
-    const Counts staying = target;
-    placement.raise(p.plan);
     const double serving = capacity_of(offers, kept);
     const PoolIndex bridge = bridge_of(market, p.plan, serving < covered_load_);
-    if (bridge && serving < bridged_share * demand.present) {
+    const bool bridges = bridge && serving < bridged_share * demand.present;
+    // Under a full budget, a plan that starts slowly must not cancel the replicas that come first.
+    if (bridges) placement.raise(*bridge, std::min(offers[*bridge].most, market.pools[*bridge].desired));
+    const Counts staying = target;
+    placement.raise(p.plan);
+    if (bridges) {
         const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
         const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
-        placement.raise(*bridge,
-                        std::min(offers[*bridge].most, std::max(count, market.pools[*bridge].desired)));
+        placement.raise(*bridge, std::min(offers[*bridge].most, count));
     }
     const Counts bridged = target;
     if (target == staying) make_way(market, p.plan, wanted, demand.load, target);

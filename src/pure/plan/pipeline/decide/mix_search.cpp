@@ -10,6 +10,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double least_level_share = 0.5;  // of the highest level in use; a slower pool gets to miss instead
+constexpr double max_own_cover_share = 0.5;  // of a pool; covering a larger loss would more than double it
 
 std::int64_t whole(double count) {
     return count > 0.0 ? static_cast<std::int64_t>(std::min(count, most_replicas)) : 0;
@@ -114,7 +115,7 @@ std::vector<double> exposures_of(Offers offers, const Wanted& wanted) {
     const double share = std::ranges::max(offers, {}, &Offer::at_risk).at_risk;
     std::vector<double> exposures{std::max(1.0, std::floor(wanted.capacity - load))};
     for (const double others : {3.0, 2.0, 1.0}) exposures.push_back(std::ceil(load / others));
-    if (share < 1.0) exposures.push_back(std::ceil(load * share / (1.0 - share)));
+    if (share <= max_own_cover_share) exposures.push_back(std::ceil(load * share / (1.0 - share)));
     return exposures;
 }
 

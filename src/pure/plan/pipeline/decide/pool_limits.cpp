@@ -20,6 +20,12 @@ Amounts held_by(const Market& market, const Counts* target) {
     return amounts_of(market.offers, counts);
 }
 
+// Stuck replicas are in no plan, but they hold their GPUs.
+Amounts with_stuck(const Market& market, Counts counts) {
+    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += market.pools[i].stuck;
+    return amounts_of(market.offers, counts);
+}
+
 // The most of a budget that a role may order. A short one is divided in proportion to the claims.
 double share_of(double budget, double claim, double other_claim, double held, double least,
                 double other_least) {
@@ -57,7 +63,7 @@ double least_for(const Market& market, const Counts& plan, Resource r) {
     for (Offer& offer : offers) offer.price = offer.kept_price = offer.takes[r];
     const double capacity = capacity_of(offers, plan);
     const Mixture lean = cheapest_mixture(offers, {capacity, capacity}, {HUGE_VAL, HUGE_VAL, HUGE_VAL});
-    return std::min(amounts_of(offers, lean.counts)[r], amounts_of(offers, plan)[r]);
+    return std::min(with_stuck(market, lean.counts)[r], with_stuck(market, plan)[r]);
 }
 
 // What one role needs comes before what makes the other one cheaper.
@@ -72,8 +78,14 @@ void put_needs_first(PerRole<Claim>& claims, const PerRole<PooledRole>& in, cons
     }
     const double needed = needs.prefill + needs.decode;
     const double share = std::max(0.0, ratio(budget - needed, planned - needed));
-    for (const Role role : all_roles)
-        claims[role].planned[r] = needs[role] + std::floor(share * (claims[role].planned[r] - needs[role]));
+    for (const Role role : all_roles) {
+        Claim& claim = claims[role];
+        claim.planned[r] = needs[role] + std::floor(share * (claim.planned[r] - needs[role]));
+        // A role without stock claims only what it has, so each cut would lead to the next.
+        const double unclaimed = budget - claims.prefill.least[r] - claims.decode.least[r];
+        if (out[role].proposal.lacks_stock)
+            claim.least[r] += std::max(0.0, std::min(needs[role] - claim.least[r], unclaimed));
+    }
 }
 
 Amounts bounds_of(Role role, const PlannerConfig& config) {
@@ -111,11 +123,12 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         out[role].gpus_without_budget = amounts_of(offers, unlimited.target)[gpu_resource];
         Claim& claim = claims[role];
         claim.held = held_by(*r.market, nullptr);
-        claim.planned = r.market->closed ? claim.held : amounts_of(offers, unlimited.plan);
+        claim.planned = r.market->closed ? claim.held : with_stuck(*r.market, unlimited.plan);
         for (const Resource k : {gpu_resource, watt_resource}) {
             double smallest = HUGE_VAL;
-            for (const Offer& offer : offers) {
-                if (offer.most > 0) smallest = std::min(smallest, offer.takes[k]);
+            for (std::size_t i = 0; i < offers.size(); ++i) {
+                const Offer& offer = offers[i];
+                if (r.market->pools[i].most > 0) smallest = std::min(smallest, offer.takes[k]);
                 claim.least[k] += offer.takes[k] * static_cast<double>(offer.least);
             }
             const double replicas =

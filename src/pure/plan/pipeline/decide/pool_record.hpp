@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "core/archive.hpp"
 #include "core/tick.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -37,12 +38,11 @@ struct PoolRecord {
     double lost_share = 0.0;
     double used_s = 0.0;  // decayed time with ready replicas
     double unmeasured_s = 0.0;
-    std::optional<TimePoint> given_up_at;  // a move to it was undone at once
 
     template <class Archive>
     void archive(Archive& a) {
         a(name, planned, ordered, ready, lost, starting_since, short_since, asked_at, steady_since,
-          stock_outs, losses, lost_share, used_s, unmeasured_s, given_up_at);
+          stock_outs, losses, lost_share, used_s, unmeasured_s, Dropped<std::optional<TimePoint>>{});
     }
 };
 

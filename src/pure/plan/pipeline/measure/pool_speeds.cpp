@@ -74,14 +74,17 @@ void PoolSpeeds::learn_routing() {
         if (slow == nullptr || pool.slowdown > slow->slowdown) slow = &pool;
     }
     if (fast == nullptr || slow->slowdown < unequal_speed_factor * fast->slowdown) return;
+    // The sums may come from another pair of pools.
+    const double spread = slow->slowdown / fast->slowdown;
+    if (spread_ >= 1.0) fast_requests_ *= std::pow(spread / spread_, following_);
+    spread_ = spread;
     const double weight = std::min(fast->working, slow->working);
     const double slow_requests = weight * slow->arrivals / slow->working;
     const double kept = std::exp(-slow_requests / routing_requests);
     fast_requests_ = kept * fast_requests_ + weight * fast->arrivals / fast->working;
     slow_requests_ = kept * slow_requests_ + slow_requests;
     if (slow_requests_ < least_routing_requests || fast_requests_ <= 0.0) return;
-    following_ = std::clamp(
-        std::log(fast_requests_ / slow_requests_) / std::log(slow->slowdown / fast->slowdown), 0.0, 1.0);
+    following_ = std::clamp(std::log(fast_requests_ / slow_requests_) / std::log(spread), 0.0, 1.0);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -66,6 +66,7 @@ public:
     void archive(Archive& a) {
         std::string reference = reference_ ? pools_[*reference_].name : std::string{};
         a(pools_, reference, fast_requests_, slow_requests_, following_);
+        a.added(spread_);
         if constexpr (Archive::reading) restore(reference);
     }
 
@@ -80,6 +81,7 @@ private:
     bool any_known_ = false;
     double fast_requests_ = 0.0;  // decayed sums for one engine of the fastest and the slowest running pool
     double slow_requests_ = 0.0;
+    double spread_ = 0.0;  // the ratio of their speeds
     // 1: the router keeps the requests in flight equal. 0: it sends each engine as many, as round robin does.
     double following_ = 1.0;
 };
