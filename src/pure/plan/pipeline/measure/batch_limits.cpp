@@ -85,7 +85,7 @@ void BatchLimits::close(double elapsed, bool expire) {
     // Batches that often reach the limit and never pass it confirm it, at no cost in misses.
     if (reached_s_ >= confirming_s && peak_.sequences <= learned_.sequences)
         valid_s_ = std::max(valid_s_, confirmed_valid_s);
-    reached_s_ *= std::exp(-elapsed / max_evidence_s);
+    if (reached_s_ > 0.0) reached_s_ *= std::exp(-elapsed / max_evidence_s);
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     // An expired number of slots returns if batches reach it again before any has passed it.
     if (valid_s_ <= 0.0)
