@@ -24,7 +24,8 @@ struct VllmLoad {
     int samples = 1;
     double patience_s = HUGE_VAL;
     bool proxied = false;
-    double stopped_share = 0.0;  // of the clients end their stream at a random token
+    double stopped_share = 0.0;   // of the clients end their stream at a random token,
+    double stopped_within = 1.0;  // in this first share of the output
 };
 
 PlannerConfig vllm_config(const Capabilities& limits) {
@@ -64,7 +65,7 @@ public:
                 const double output = std::round(load.output * (0.5 + uniform()));
                 const bool stops = load.stopped_share > 0.0 && uniform() < load.stopped_share;
                 engine.send({at, prompt, output, load.samples, load.patience_s, load.proxied,
-                             stops ? output * uniform() : HUGE_VAL});
+                             stops ? load.stopped_within * output * uniform() : HUGE_VAL});
                 sent_.push_back(at);
             }
             now_ += 1.0;
@@ -216,9 +217,12 @@ TEST_CASE("scraped vLLM: clients that stop a stream were served") {
         for (const double share : {0.1, 0.5, 0.9}) {
             CAPTURE(seed);
             CAPTURE(share);
-            VllmFleet fleet{2, {}, seed};
-            fleet.run(151, {.rate = 2.0, .stopped_share = share});
-            CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
+            for (const double within : {0.2, 0.5, 1.0}) {
+                CAPTURE(within);
+                VllmFleet fleet{2, {}, seed};
+                fleet.run(151, {.rate = 2.0, .stopped_share = share, .stopped_within = within});
+                CHECK(std::abs(fleet.attainment() - fleet.in_time()) < 0.05);
+            }
         }
     }
 }
@@ -308,6 +312,26 @@ TEST_CASE("scraped vLLM: limits that are set too low are found and replaced") {
     CHECK(fleet.stages().capacity.wrong_max_num_seqs.value().seen > 8.0);
     const double tokens = fleet.stages().capacity.wrong_max_num_batched_tokens.value().seen;
     CHECK((tokens > 128.0 && tokens <= 1024.0));
+}
+
+TEST_CASE("scraped vLLM: a lasting queue beside small passes shows that the token limit is set too high") {
+    for (const unsigned seed : vllm_seeds) {
+        CAPTURE(seed);
+        const auto seen_tokens = [seed](const VllmDevice& device, const Capabilities& given) {
+            VllmFleet fleet{1, device, seed, given};
+            double seen = 0.0;
+            for (int tick = 0; tick < 18; ++tick) {
+                fleet.run(10, {.rate = 2.5, .prompt = 1500.0});
+                if (const auto wrong = fleet.stages().capacity.wrong_max_num_batched_tokens)
+                    seen = wrong->seen;
+            }
+            return seen;
+        };
+        CHECK(error_of(seen_tokens({.max_num_seqs = 64.0}, batch_limits(64, 8192)), 1024.0) < 0.2);
+        CHECK(seen_tokens({.max_num_seqs = 64.0}, batch_limits(64, 1024)) == 0.0);
+        CHECK(seen_tokens({.max_num_seqs = 4.0}, batch_limits(4, 1024)) == 0.0);
+        CHECK(seen_tokens({.max_num_seqs = 4.0}, batch_limits(64, 1024)) == 0.0);
+    }
 }
 
 TEST_CASE("scraped vLLM: very short outputs give the right capacity") {

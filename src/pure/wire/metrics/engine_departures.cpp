@@ -12,6 +12,7 @@ constexpr double length_kept = 0.98;      // per request that ended
 constexpr double unheard_share = 0.25;  // of the output is the most that is computed after a client has left
 constexpr double stopped_share = 0.5;   // of the output is what clients get that stop a stream at random,
 constexpr double stopped_noise = 0.9;   // and three standard deviations of that
+constexpr double least_queued_share = 0.3;  // of the scrapes; a healthy engine has a queue more rarely
 constexpr std::size_t most_bounds = 250;
 
 }  // namespace
@@ -47,6 +48,10 @@ void EngineDepartures::mark(const EnginePage& before, const EnginePage& now,
     for (auto& entry : first_tokens_) entry.second *= departures_kept;
     for (const auto& [bound, count] : first_tokens) first_tokens_[bound] += count;
     double left = unheard(before, now);
+    // Clients that had no queue to wait in have stopped their streams by choice.
+    const double queued = now.total(Quantity::waiting) > 0.0 ? 1.0 : 0.0;
+    queued_share_ += (1.0 - departures_kept) * (queued - queued_share_);
+    if (queued_share_ < least_queued_share) return;
     double moved = 0.0;
     for (auto bucket = first_tokens.rbegin(); bucket != first_tokens.rend() && left > 0.0; ++bucket) {
         const double recent = first_tokens_[bucket->first];

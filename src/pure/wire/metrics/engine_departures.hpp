@@ -20,6 +20,7 @@ private:
 
     // Decayed sums.
     std::map<double, double> first_tokens_;
+    double queued_share_ = 0.0;  // of the scrapes
     double dropped_ = 0.0;
     double dropped_tokens_ = 0.0;
     double ended_ = 0.0;

@@ -23,6 +23,8 @@ constexpr double sticky_share = 2.0;      // more is traffic that sticks to the 
 constexpr double least_own_share = 0.01;  // of a request's context is not shared
 constexpr double least_mixed_requests = 40.0;  // a mean of fewer is mostly chance, so a young one keeps them
 constexpr double wrong_limit_factor = 1.1;     // a smaller difference may be an error of the measurement
+constexpr double unused_limit_factor = 1.5;    // a limit this far above its highest use holds nothing back
+constexpr double lasting_queue_s = 30.0;       // gives several measurements of the largest pass
 
 EngineLimits limits_of(const Capabilities& card, const EngineLimits& otherwise) {
     const auto number = [](const std::optional<std::int64_t>& n, double fallback) {
@@ -289,8 +291,14 @@ void Meter::find_wrong_limits(CapacityResult& out) const {
     if (!cost_.averaged) return;
     for (const Engine& e : engines_) {
         const double given = e.card.sequences;
-        if (given <= 0.0) continue;
         const double slots = (e.pool ? pools_.all()[*e.pool].slots : slots_).slots();
+        // Requests keep waiting, and neither the slots nor the cache explain it.
+        const bool roomy = slots <= 0.0 && e.batch.peak_sequences() != given &&
+                           unused_limit_factor * e.batch.peak_kv_tokens() < e.card.kv_tokens;
+        if (roomy && e.batch.blocked_s() >= lasting_queue_s && e.pass_tokens > 0.0 &&
+            card_.pass_tokens > unused_limit_factor * pass_tokens_)
+            out.wrong_max_num_batched_tokens = {card_.pass_tokens, pass_tokens_};
+        if (given <= 0.0) continue;
         if (e.batch.peak_sequences() > given) out.wrong_max_num_seqs = {given, e.batch.peak_sequences()};
         if (slots > 0.0 && given > wrong_limit_factor * slots) out.wrong_max_num_seqs = {given, slots};
     }
