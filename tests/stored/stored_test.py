@@ -29,6 +29,7 @@ V9_SUMS_SHA256 = "796c4f8acb726dfecf4bbd1df81b2c255495c004a011cbfeca911be73bb197
 V10_SHA256 = "862a3772eb19d9ce5862773b1002a2efcdc2734ca6ca1c048277402369182722"
 SCRAPED_SHA256 = "db321ba1cae58d7f75e141f6b56043144a7c71ef233965945a41d9ddde3f8e7a"
 SCHEDULE_V1_SHA256 = "7b0ad382d4bfad8cc990dcd1b51ee6c13fbee0450f9b68b8683b1ef39303962c"
+PIPELINE_10_SHA256 = "1e23f8c1301880351c0c8ab5e5d96fb05c4055980ff2c9dfe733c38d5e80ef5e"
 FLEET_V2_SHA256 = "e3980df2f039c4d1a93b31a5704b17755c381589ed50a7c9dbf11cd82cdda2a5"
 
 
@@ -237,6 +238,21 @@ class Packed(WithCopy):
                     self.assertIsInstance(result["changed_decisions"], list)
                 else:
                     self.assertEqual((summary["effects_verified"], warnings), (learned.effects, ""))
+
+    def test_revision_10_is_unchanged_and_opens(self) -> None:
+        files = sorted((HERE / "v10-pipeline-10").rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), PIPELINE_10_SHA256)
+        for name, reports, effects in (("trial-agg", 806, 507), ("pools-agg", 684, 470)):
+            segments = self.unpack(f"v10-pipeline-10/{name}")
+            result = json.loads(self.dynaplan("replay", *segments, "--json"))
+            self.assertEqual((result["problems"], result["differences"], result["summary"]["fpm"]["taken"]), ([], [], reports))
+            if "written by policy pipeline" not in " ".join(result["warnings"]):
+                self.assertEqual(result["summary"]["effects_verified"], effects)
+        # The last segment has no FPMs, so the pools' speeds come from its checkpoint.
+        tick = self.replay(segments[-1])["first_t"] + 2
+        explained = json.loads(self.dynaplan("replay", segments[-1], "--explain", str(tick), "--json"))["explained"]
+        pools = explained["roles"]["decode"]["why"]["stages"]["pools"]
+        self.assertEqual([(round(pool["replica_rps"]), pool["startup_s"]) for pool in pools], [(20, 7), (20, 7)])
 
     def test_the_last_checkpoint_has_the_load_history(self) -> None:
         """Without a history, the pipeline states no load before its third tick."""
