@@ -91,11 +91,9 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
     if (closes) {
         for (const Role role : roles_) {
             RoleState& s = state(role);
-            const double imbalance = s.meter.cost().imbalance;
             work[role] = s.meter.close(elapsed);
             // A higher price is not a trend.
-            scale_load(role, s.meter.cost().imbalance / imbalance);
-            scale_load(role, s.meter.repriced(), true);
+            scale_load(role, s.meter.repriced().factor, s.meter.repriced().by_batch_limit);
         }
         apply_targets();
         evidence_.close(work, in.now, config_);

@@ -110,6 +110,17 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
     share = ratio(imbalance * even, first->own, 1.0);
 }
 
+// The imbalance also follows how many engines have a batch limit, while the first one at its limit sets the
+// price.
+Repricing Cost::repriced_from(const Cost& before, const Work& mix) const {
+    const bool other_limit = before.limits.sequences != limits.sequences;
+    if (!other_limit && bottleneck != Bottleneck::sequences) return {imbalance / before.imbalance, false};
+    EngineLimits earlier = limits;
+    earlier.sequences = before.limits.sequences;
+    const double old_load = before.share * load_on(mix, earlier, before.slowdown / before.pace * pace);
+    return {ratio(load(mix), old_load, 1.0), other_limit};
+}
+
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {
     const double context = mix.attention / mix.tokens;
     const double largest = std::max(1.0, limits.pass_tokens);

@@ -52,6 +52,12 @@ struct Targets {
     }
 };
 
+// The same work has become a load that is `factor` times as high.
+struct Repricing {
+    double factor = 1.0;
+    bool by_batch_limit = false;
+};
+
 struct Cost {
     bool known = false;
     EngineKind kind{};
@@ -89,7 +95,8 @@ struct Cost {
     [[nodiscard]] double load(const Work& work) const {
         return overhead * share * limited(work, limits, slowdown, true).seconds;
     }
-    // The same on other engines, behind a router that fills them all at once.
+    [[nodiscard]] Repricing repriced_from(const Cost& before, const Work& mix) const;
+    // The load on other engines, behind a router that fills them all at once.
     [[nodiscard]] double load_on(const Work& work, const EngineLimits& own, double slower) const {
         return overhead * limited(work, own, slower, true).seconds;
     }

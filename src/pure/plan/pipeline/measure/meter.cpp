@@ -191,11 +191,9 @@ Work Meter::close(Seconds elapsed) {
         batch_ += (work.decodes / work.passes - batch_) * std::min(1.0, work.elapsed / swing_window_s);
         largest_batch_ = std::max(largest_batch_, batch_);
     }
-    const double slots = cost_.limits.sequences;
+    const Cost before = cost_;
     update_cost();
-    Cost before = cost_;
-    before.limits.sequences = slots;
-    repriced_ = slots == cost_.limits.sequences ? 1.0 : ratio(cost_.load(mix_), before.load(mix_), 1.0);
+    repriced_ = cost_.repriced_from(before, mix_);
     return work;
 }
 

@@ -74,8 +74,8 @@ public:
 
     // Ends a measuring interval and returns its work.
     Work close(Seconds elapsed);
-    // The factor by which that changed the load of the same work, through the limits of the engines.
-    [[nodiscard]] double repriced() const { return repriced_; }
+    // How that changed the load of the same work.
+    [[nodiscard]] Repricing repriced() const { return repriced_; }
     // `waiting` requests queue in front of the engines, which adds only to the estimated TTFT.
     [[nodiscard]] FleetSummary summarize(std::span<const EngineObservation>, TimePoint now, double waiting);
     [[nodiscard]] bool in_breach(EngineIndex) const;
@@ -210,7 +210,7 @@ private:
     Targets targets_;
     double hit_rate_ = 0.0;
     double tokens_per_pass_ = 1.0;
-    double repriced_ = 1.0;
+    Repricing repriced_;
 };
 
 }  // namespace dynaplan::plan::pipeline
