@@ -51,9 +51,14 @@ struct CheckedRole {
 TEST_CASE("trial: for a hot engine, the order follows the share of late requests, also on a retry") {
     CheckedRole small{5};
     small.tick.fleet.hot = 0;
+    small.demand.load = small.demand.served = 4.4;
     CHECK(small.run(400, Symptom::late_requests, 0.2) == 10);
     REQUIRE(small.check.misses_are_baseline());
     CHECK(small.run(600, Symptom::late_requests, 0.2) == 10);
+
+    CheckedRole oversized{6};
+    oversized.tick.fleet.hot = 0;
+    CHECK(oversized.run(400, Symptom::late_requests, 0.2) == 9);
 
     CheckedRole large{100};
     large.tick.fleet.hot = 0;

@@ -44,12 +44,17 @@ double GrowthCheck::shortfall(Roles roles) const {
         std::min(ratio(queue_drain_rps(*roles.front().tick), served_rps), blind_growth_share);
     const double unread = excess(Symptom::traffic_count);
     // A router that overloads one engine moves only a share of its requests to new replicas.
-    const bool hot =
-        std::ranges::any_of(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
+    const auto hot =
+        std::ranges::find_if(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
     const bool late = trial_->symptom == Symptom::late_requests;
     double guessed =
         std::min(excess(late ? Symptom::late_requests : Symptom::saturation), blind_growth_share);
-    if (late && hot) guessed = std::min(hot_growth_factor * level_now(Symptom::late_requests), 1.0);
+    if (late && hot != roles.end()) {
+        // Spare replicas are not doubled.
+        const double needed = ratio(hot->demand->served, hot->tick->ready_engines());
+        guessed = std::min(hot_growth_factor * level_now(Symptom::late_requests),
+                           std::clamp(needed, blind_growth_share, 1.0));
+    }
     if (late && trial_->seconds < late_patience_s) guessed = 0.0;
     return std::max(
         {counted, guessed, std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
