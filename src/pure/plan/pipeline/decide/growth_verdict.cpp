@@ -137,7 +137,9 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         });
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        if (!explained && trial.suspect[role] && r.tick->ready > trial.ready[role])
+        // If this role was as full without the symptom, the replicas of the other one have helped.
+        const bool cleared = !more && returned_at_cured_load({&r, 1});
+        if (!explained && !cleared && trial.suspect[role] && r.tick->ready > trial.ready[role])
             limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]),
                                r.demand->served, !follows_a_trial());
     }
