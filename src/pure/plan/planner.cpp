@@ -108,7 +108,10 @@ void Planner::take(const FpmArrived& e) {
     }
     const Tracker::Report seen = tracker_.observe(e.role, e.fpm, now_);
     if (seen.first) guard_.fleet(e.role).heard_new_engine(now_);
-    if (seen.first && !guard_.pools().empty()) assign_pool(e.role, seen.engine->engine, e.fpm.worker_id);
+    if (seen.first && !guard_.pools().empty()) {
+        guard_.pools().heard_new_engine(e.role, e.fpm.worker_id, now_);
+        assign_pool(e.role, seen.engine->engine, e.fpm.worker_id);
+    }
     if (config().policy.algorithm != Algorithm::classic)
         seen.engine->pass.queued = canonical_queue(kind_of(config().mode, e.role), e.fpm.pass.queued);
     if (seen.repeated) {

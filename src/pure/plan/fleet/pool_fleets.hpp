@@ -48,6 +48,9 @@ public:
     void set_open(const PoolCounts&, TimePoint at);
     void conclude(const PoolCounts&, bool applied, TimePoint at);
     void forget_targets(TimePoint now);
+    void heard_new_engine(Role role, const std::string& worker_id, TimePoint now) {
+        if (const PoolIndex pool = pool_of(role, worker_id)) pools_[*pool].fleet.heard_new_engine(now);
+    }
     // `running` workers count as ready unless an inventory says otherwise. `complete` is false while more may
     // run.
     PoolFacts look(std::size_t pool, Replicas running, bool complete, TimePoint now);
