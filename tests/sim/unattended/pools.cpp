@@ -258,7 +258,10 @@ std::int64_t most_moves_in_an_hour(const Deployment& d, const Run& run) {
         const double at_s = step_s * static_cast<double>(i);
         for (std::size_t k = 0; k < d.pools.size(); ++k) {
             const std::int64_t rise = run.steps[i].pools[k].target - run.steps[i - 1].pools[k].target;
-            if (rise == 0) continue;
+            // An order that is withdrawn from an unavailable pool moves no replica.
+            const bool withdrawn = rise < 0 && run.steps[i - 1].pools[k].reason == PoolReason::unavailable &&
+                                   run.steps[i].pools[k].target >= run.steps[i].pools[k].ready;
+            if (rise == 0 || withdrawn) continue;
             std::erase_if(unmatched,
                           [&](const Change& c) { return c.pool == k || at_s - c.at_s > move_window_s; });
             const auto other = std::ranges::find_if(unmatched, [&](const Change& c) {

@@ -99,8 +99,9 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
 }
 
 TEST_CASE("pools keep the rules on the seeds that once broke them") {
-    for (const std::uint64_t seed : {52U,  72U,  114U, 169U, 209U, 250U, 257U, 276U, 289U, 300U, 301U,
-                                     377U, 469U, 475U, 524U, 572U, 606U, 738U, 784U, 862U, 932U}) {
+    for (const std::uint64_t seed :
+         {52U,  72U,  114U, 169U, 209U, 250U, 257U, 276U, 289U, 300U, 301U, 377U,
+          406U, 469U, 475U, 524U, 572U, 606U, 669U, 738U, 784U, 862U, 890U, 932U}) {
         const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
         CHECK_MESSAGE(check_pools(seed, calm, run(calm, {})), "seed ", seed);
     }
@@ -141,8 +142,10 @@ TEST_CASE("rare combinations keep the rules too") {
         717,   // the load returns in the morning, behind a quota
         819,   // the only prefill engine freezes
         1027,  // a limit per replica outlasts what was learned
+        1409,  // the engines drop a lifted batch limit one after another
         1420,  // a symptom returns below the learned limit
         1696,  // a short limit of the whole router
+        1767,  // a gauge flaps in step with trials of both roles
         1784,  // a failed trial has grown both roles
         1849,  // one role is at its maximum during a trial
         1879,  // a gateway releases its queue at once

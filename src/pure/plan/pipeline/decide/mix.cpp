@@ -13,8 +13,8 @@ constexpr double useless_pace = 0.01;        // of a pool that is too slow
 constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
 constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
 constexpr double max_discount_share = 0.5;
-constexpr double settling_s =
-    7200.0;  // after a move, the saving that the next one needs falls over this time
+// After a move, the next one needs the highest saving for this long. That then falls over the same time.
+constexpr double settling_s = 3600.0;
 constexpr double preference_factor =
     4.0;  // between neighbours in a list without prices; outweighs any discount
 constexpr double last_resort_factor = 1e3;   // times the highest price
@@ -159,7 +159,7 @@ void MixStage::set_prices(Market& market) const {
     }
     // Needs are rounded to the reference pool, so each of two mixtures can look cheaper from the other.
     const double settling =
-        moved_at_ ? max_discount_share * (1.0 - (*now_ - *moved_at_).count() / settling_s) : 0.0;
+        moved_at_ ? max_discount_share * (2.0 - (*now_ - *moved_at_).count() / settling_s) : 0.0;
     const double last_resort = last_resort_factor * std::max(highest, 1.0);
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         const PoolView& pool = market.pools[i];
