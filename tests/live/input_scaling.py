@@ -78,6 +78,15 @@ def measure(command: list) -> tuple[float, float, dict]:
     return int(done.stderr.split()[-1]) / 1024, seconds, json.loads(done.stdout)
 
 
+def time_worker_ids(program: pathlib.Path, folder: pathlib.Path, count: int, runs: int) -> None:
+    """Replays FPMs that each come from a new worker."""
+    path = folder / "workers.jsonl"
+    path.write_text("".join(trace_line(*fpm) for fpm in fpms(range(1), range(count))))
+    rss, cpu, results = zip(*(measure([program, "replay", path]) for _ in range(runs)))
+    print(f"replay, {count:,} worker IDs: {statistics.median(rss):.0f} MiB, {statistics.median(cpu):.1f} s, "
+          f"{results[0]['summary']['fpm']['taken']:,} taken\n")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=pathlib.Path)
@@ -89,6 +98,8 @@ def main() -> int:
     counts = (options.size, 10 * options.size)
     missed = False
     with tempfile.TemporaryDirectory() as scratch:
+        if options.only != "simulate":
+            time_worker_ids(program, pathlib.Path(scratch), options.size, options.runs)
         cases = {}
         for count in counts:
             folder = pathlib.Path(scratch, str(count))
