@@ -16,10 +16,7 @@ MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
     d.forecast = c.capacity.engines_for(c.demand.forecast) / tick.ranks;
     const bool overloaded = tick.fleet.breach || c.growth.symptom;
     if (!overloaded) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
-    constexpr double surge_factor = 1.5;  // more than the margins add
-    const double usual = std::min(d.present, c.capacity.engines_for(c.demand.mean) / tick.ranks);
-    d.surges = overloaded || c.demand.load > tick.ready_engines() ||
-               static_cast<double>(d.wanted.count()) > std::ceil(surge_factor * std::ceil(usual));
+    d.surges = overloaded || static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.present);
     return d;
 }
 

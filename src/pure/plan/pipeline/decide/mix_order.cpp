@@ -283,10 +283,10 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     std::tie(asks, with_stock) = asks_of(market, wanted, room.limit, p.plan);
     // Replicas for a surge are not ordered twice: it is over before a move could end. Neither are those that
     // may still come.
-    const bool surges = demand.surges && open.missing <= 0.0;
-    const bool ordered = surges || std::ranges::any_of(market.pools, &PoolView::may_come);
+    const bool ordered =
+        (demand.surges && open.missing <= 0.0) || std::ranges::any_of(market.pools, &PoolView::may_come);
     for (std::size_t i = 0; ordered && i < asks.size(); ++i) {
-        if (surges || !market.pools[i].may_come)
+        if (!market.pools[i].may_come)
             asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
     }
     const Counts kept = kept_ready(market, p.plan, wanted);
