@@ -41,7 +41,8 @@ std::vector<AppField> deployment_rows() {
             "", "backend", {}, "Inference engine. Determines the default component name of each role."),
         row<&C::deployment, &D::model_name>("", "model_name", {},
                                             "Model whose traffic is measured; matches the metric label "
-                                            "case-insensitively. null: all models in the namespace."),
+                                            "case-insensitively. null: the discovered workers' models, or "
+                                            "all models with the classic policy."),
         row<&C::deployment, &D::global_planner_namespace>("", "global_planner_namespace", {},
                                                           "Namespace of the global planner, for environment "
                                                           "global-planner."),

@@ -104,7 +104,7 @@ std::vector<Field> pipeline_rows() {
             "", "scale_down_window_s",
             {.unit = "s", .minimum = 0, .maximum = day_s, .zero_word = "auto", .while_running = true},
             "How long a lower replica count must have been sufficient before a role scales down. auto: "
-            "derived from the startup time, and extended after a scale-down is reversed."),
+            "derived from the startup time."),
         row<&C::scale_down_rate>("", "scale_down_rate",
                                  {.unit = "percent", .minimum = 1, .maximum = 100, .while_running = true},
                                  "Largest share of a role's replicas to remove per minute. One replica per "
