@@ -51,6 +51,7 @@ public:
         store_.start();
         leader_.start();
     }
+    void set_candidate(bool candidate) override { leader_.set_candidate(candidate); }
     void stop(std::function<void()> done) override {
         stopping_ = true;
         leader_.release(release_bound, std::move(done));

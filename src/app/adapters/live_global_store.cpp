@@ -63,6 +63,7 @@ public:
         behind_->start(std::move(passed));
     }
     void share_schedules(const std::string& text) override { behind_->share_schedules(text); }
+    void set_candidate(bool candidate) override { behind_->set_candidate(candidate); }
     void stop(std::function<void()> done) override { behind_->stop(std::move(done)); }
 
 private:

@@ -23,11 +23,16 @@ public:
     [[nodiscard]] std::string_view kind() const override { return "memory"; }
     [[nodiscard]] std::string reason() const override { return {}; }
     [[nodiscard]] bool takes_nothing() const override { return false; }
-    void start(StoreCallbacks callbacks) override { callbacks.on_lead(true); }
+    void start(StoreCallbacks callbacks) override {
+        on_lead_ = std::move(callbacks.on_lead);
+        on_lead_(true);
+    }
+    void set_candidate(bool candidate) override { on_lead_(candidate); }
     void stop(std::function<void()> done) override { done(); }
 
 private:
     decision::MemoryStore store_;
+    std::function<void(bool)> on_lead_;
 };
 
 // The lock on the folder is what makes a leader: who does not have it asks again every second, and who has it
@@ -52,6 +57,12 @@ public:
         callbacks_ = std::move(callbacks);
         strive();
     }
+    void set_candidate(bool candidate) override {
+        candidate_ = candidate;
+        if (candidate) return;
+        if (std::exchange(leads_, false)) callbacks_.on_lead(false);
+        store_.release(release_bound, [] {});  // also a lock that a look is taking now
+    }
     void stop(std::function<void()> done) override {
         stopping_ = true;
         retry_.cancel();
@@ -65,14 +76,18 @@ private:
                 [](const std::string& remark) { spdlog::warn("decisions: {}", remark); }};
     }
     void strive() {
+        if (!candidate_) return strive_later();
         store_.look([this](const connector::FileStoreThread::Look& look) {
             if (stopping_) return;
-            found(look);
-            constexpr std::chrono::seconds again{1};
-            retry_.expires_after(again);
-            retry_.async_wait([this](const boost::system::error_code& error) {
-                if (!error && !stopping_) strive();
-            });
+            if (candidate_) found(look);
+            strive_later();
+        });
+    }
+    void strive_later() {
+        constexpr std::chrono::seconds again{1};
+        retry_.expires_after(again);
+        retry_.async_wait([this](const boost::system::error_code& error) {
+            if (!error && !stopping_) strive();
         });
     }
     void found(const connector::FileStoreThread::Look& look) {
@@ -113,6 +128,7 @@ private:
     StoreCallbacks callbacks_;
     std::string reason_ = "not read yet";
     std::string trouble_said_;
+    bool candidate_ = true;
     bool leads_ = false;
     bool another_leads_ = false;
     bool stopping_ = false;

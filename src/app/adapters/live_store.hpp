@@ -67,6 +67,8 @@ public:
     virtual void share_schedules(const std::string& /*text*/) {}
     // Strives for the right to write from now on; `on_lead` may be called before this returns.
     virtual void start(StoreCallbacks) = 0;
+    // After start(). A process that is no candidate gives leadership up, and does not ask for it.
+    virtual void set_candidate(bool) = 0;
     // Lets the next process write. `done` is called when that is known to all, or after some moments.
     virtual void stop(std::function<void()> done) = 0;
 };

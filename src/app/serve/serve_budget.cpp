@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <numeric>
 #include <string>
 #include <utility>
@@ -56,6 +57,7 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
         const auto served = std::ranges::find(deployments_, one.share->name, &ServedDeployment::name);
         if (served == deployments_.end()) continue;
         members.back().service = &(*served)->service();
+        members.back().set_candidate = std::bind_front(&ServedDeployment::set_candidate, served->get());
         (*served)->api().control().share_budget();
         (*served)->on_change = [this, seat] { look(seat); };
     }

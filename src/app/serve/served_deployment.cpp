@@ -221,6 +221,14 @@ void ServedDeployment::lead(bool leads) {
     service_->lead(leads);
 }
 
+void ServedDeployment::set_candidate(bool candidate) {
+    if (!running_ || stopping_) return;
+    if (leads_ && !candidate)
+        say(spdlog::level::info,
+            "handing over: another process leads other deployments of the shared budget");
+    store_->set_candidate(candidate);
+}
+
 // On the pool's thread; nothing of it is of use once the loop has ended.
 // One at a time of each series: what is asked for meanwhile is asked for again by the next tick.
 void ServedDeployment::study(Series series, std::string state) {

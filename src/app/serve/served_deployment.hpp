@@ -60,6 +60,8 @@ public:
     Result<void> open_sources();
     // Strives for the store and begins to plan.
     void start();
+    // Enters or leaves the leader election.
+    void set_candidate(bool candidate);
     // After each call that fed the core. Empty: nobody asks.
     std::function<void()> on_change;
 

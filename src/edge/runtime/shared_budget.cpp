@@ -42,6 +42,26 @@ std::optional<Replicas> units_of(const plan::Planner& planner, Role role, const 
     return role == Role::prefill ? order.prefill : order.decode;
 }
 
+// An advisory planner orders nothing, so it does not matter who leads it.
+bool orders(const Service* service) { return service != nullptr && !service->planner().config().advisory; }
+
+bool has_read_store(const Service& service) { return service.leading() && service.coordinator().restored(); }
+
+Leader leader_of(const Service* service) {
+    if (!orders(service)) return Leader::unknown;
+    if (has_read_store(*service)) return Leader::here;
+    return service->another_leads && service->another_leads() ? Leader::elsewhere : Leader::unknown;
+}
+
+// The planner of a standby hears of no decisions. Without an inventory, only the store tells what was
+// ordered.
+const decision::DecisionRecord* ordered_by_others(const Service& service, Role role) {
+    if (has_read_store(service) || service.planner().inventory(role).expected) return nullptr;
+    const decision::DecisionRecord* newest = service.coordinator().current();
+    const bool stands = newest != nullptr && newest->state == DecisionState::acknowledged;
+    return stands ? newest : standing_before(service.coordinator());
+}
+
 void refuse_proposals(Service* service) {
     if (service != nullptr) service->may_propose = [](const ScaleTo&) { return false; };
 }
@@ -61,6 +81,7 @@ void SharedBudget::set_members(const std::vector<Member>& members) {
         Service* const service = members.at(i).service;
         if (service != seat.member.service) {
             refuse_proposals(seat.member.service);
+            seat.leader = Leader::unknown;
             seat.learns_until = now() + arbiter_.config().settle;
             seat.has_predecessor = seat.ask.has_value();
             if (!arbiter_.settled() && !seat.has_predecessor) seat.learns_until.reset();
@@ -69,7 +90,19 @@ void SharedBudget::set_members(const std::vector<Member>& members) {
         if (service != nullptr)
             service->may_propose = [this, i](const ScaleTo& scale) { return permits(i, scale); };
     }
+    observe_leaders();
     if (arbiter_.settled()) hand_on_soon();
+}
+
+void SharedBudget::observe_leaders() {
+    std::map<std::string_view, Leader> by_name;
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        if (orders(seats_[i].member.service) && arbiter_.config().most < budget::unlimited_gpus)
+            by_name[arbiter_.config().names[i]] = seats_[i].leader;
+    }
+    std::vector<Leader> leaders;
+    for (const auto& [name, leader] : by_name) leaders.push_back(leader);
+    split_.observe(std::move(leaders), now());
 }
 
 Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
@@ -100,9 +133,11 @@ void SharedBudget::review() { call({{}, budget::Reviewed{}}); }
 
 std::optional<TimePoint> SharedBudget::next_wake() const {
     std::optional<TimePoint> next = arbiter_.next_due();
-    for (const Seat& seat : seats_) {
-        if (seat.learns_until && (!next || *seat.learns_until < *next)) next = seat.learns_until;
-    }
+    const auto include = [&next](std::optional<TimePoint> due) {
+        if (due && (!next || *due < *next)) next = due;
+    };
+    include(split_.next_wake());
+    for (const Seat& seat : seats_) include(seat.learns_until);
     return next;
 }
 
@@ -120,6 +155,16 @@ budget::Answer SharedBudget::call(budget::Call call) {
 }
 
 bool SharedBudget::look(std::size_t member) {
+    Seat& seat = seats_[member];
+    if (seat.leader == leader_of(seat.member.service)) return update_ask(member);
+    seat.leader = leader_of(seat.member.service);
+    seat.ticked_at.reset();  // a takeover changes what the planner knows, without a tick
+    static_cast<void>(update_ask(member));
+    observe_leaders();
+    return true;
+}
+
+bool SharedBudget::update_ask(std::size_t member) {
     Seat& seat = seats_[member];
     if (seat.learns_until && seat.has_predecessor) return false;
     const Service& service = *seat.member.service;
@@ -144,11 +189,18 @@ void SharedBudget::wake() {
         hand_on_soon();
     }
     if (const auto due = arbiter_.next_due(); due && *due <= now()) review();
+    const bool was_candidate = split_.candidate();
+    split_.wake(now());
+    if (split_.candidate() == was_candidate) return;
+    for (const Seat& seat : seats_) {
+        if (seat.member.set_candidate) seat.member.set_candidate(split_.candidate());
+    }
 }
 
 Result<void> SharedBudget::change(Gpus most, Gpus least) {
     const budget::Answer answer = call({{}, budget::Changed{most, least}});
     if (!answer.refused.empty()) return failure(answer.refused);
+    observe_leaders();
     return {};
 }
 
@@ -165,8 +217,10 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         targets[role] = wanted.value_or(std::max(standing, scale.observed[role].value_or(standing)));
         all = all + targets[role] * unit_of(planner, role);
     }
-    const budget::Permission permission =
-        call({{}, budget::Proposed{static_cast<std::int64_t>(member), all}}).permission;
+    const auto number = static_cast<std::int64_t>(member);
+    const budget::Permission permission = all > arbiter_.held(number) && split_.pauses_growth(now())
+                                              ? budget::Permission::settling
+                                              : call({{}, budget::Proposed{number, all}}).permission;
     if (permission != budget::Permission::granted) {
         ++refused_[std::string{to_string(permission)}];
         return false;
@@ -199,6 +253,8 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
         const Replicas expected = pooled ? units_in(planner, role, planner.observed_pools())
                                          : planner.expected(role).value_or(r.running);
         r.target = std::max(expected, seat.proposed[role]);
+        if (const auto* ordered = ordered_by_others(service, role))
+            r.target = std::max(r.target, units_of(planner, role, *ordered).value_or(Replicas{0}));
         if (!unsure || decided->state == DecisionState::failed) continue;
         r.target = std::max(r.target, units_of(planner, role, *decided).value_or(Replicas{0}));
     }

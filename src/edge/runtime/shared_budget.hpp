@@ -23,6 +23,7 @@
 #include "budget/call.hpp"
 #include "port/clock.hpp"
 #include "runtime/service.hpp"
+#include "runtime/split_leadership.hpp"
 #include "runtime/step_times.hpp"
 
 namespace dynaplan::runtime {
@@ -30,9 +31,10 @@ namespace dynaplan::runtime {
 class SharedBudget {
 public:
     struct Member {
-        Service* service = nullptr;  // null while it starts or restarts
-        double weight = 1.0;         // what its lost requests count
-        std::optional<Gpus> most;    // its own maximum
+        Service* service = nullptr;                 // null while it starts or restarts
+        double weight = 1.0;                        // what its lost requests count
+        std::optional<Gpus> most;                   // its own maximum
+        std::function<void(bool)> set_candidate{};  // enters or leaves its leader election; may be empty
     };
     struct Parts {
         port::Clock& clock;
@@ -83,8 +85,11 @@ private:
         // stays in force. Without a predecessor it gets no limit, which could make it scale down.
         std::optional<TimePoint> learns_until;
         bool has_predecessor = false;
+        Leader leader = Leader::unknown;
     };
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
+    [[nodiscard]] bool update_ask(std::size_t member);
+    void observe_leaders();
     [[nodiscard]] bool permits(std::size_t member, const ScaleTo&);
     [[nodiscard]] std::optional<budget::Ask> ask_of(Seat&) const;
     budget::Answer call(budget::Call);
@@ -93,6 +98,7 @@ private:
 
     budget::Arbiter arbiter_;
     std::vector<Seat> seats_;
+    SplitLeadership split_;
     Parts parts_;
     TimePoint now_{};
     std::map<std::string, std::uint64_t, std::less<>> refused_;  // proposals, by cause

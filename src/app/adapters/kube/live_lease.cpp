@@ -100,6 +100,9 @@ public:
         step();
     }
 
+    // Only the leader of the local store competes for the Lease.
+    void set_candidate(bool candidate) override { local_->set_candidate(candidate); }
+
     void stop(std::function<void()> done) override {
         constexpr milliseconds release_timeout{1000};
         stopping_ = true;

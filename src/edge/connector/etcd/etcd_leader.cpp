@@ -50,6 +50,12 @@ public:
         end_leading(why);
     }
 
+    void set_candidate(bool candidate) {
+        candidate_ = candidate;
+        if (!candidate) return depose("left the leader election");
+        if (!seen_ && !watch_.stale()) campaign();
+    }
+
     [[nodiscard]] std::string holder() const {
         return seen_ && !outlives_us() ? seen_->value : std::string{};
     }
@@ -130,7 +136,7 @@ private:
     // ---- the way to the key: a lease, then the key on it
 
     void campaign() {
-        if (closed_ || campaigning_ || made_at_) return;
+        if (closed_ || !candidate_ || campaigning_ || made_at_) return;
         campaigning_ = true;
         retry_.cancel();
         lease_.start(options_.ttl);
@@ -235,6 +241,7 @@ private:
     std::int64_t granted_ = 0;             // the newest lease that we were given
     std::int64_t given_up_ = 0;            // the newest of ours that is of no use any more; 0: none
     std::uint64_t attempt_ = 0;            // answers of an earlier one are not looked at
+    bool candidate_ = true;
     bool campaigning_ = false;
     bool complained_ = false;
     bool closed_ = false;
@@ -248,6 +255,7 @@ EtcdLeader::EtcdLeader(boost::asio::io_context& loop, net::EtcdClient& client, E
 EtcdLeader::~EtcdLeader() { impl_->close(); }
 
 void EtcdLeader::start() { impl_->start(); }
+void EtcdLeader::set_candidate(bool candidate) { impl_->set_candidate(candidate); }
 bool EtcdLeader::leads() const { return impl_->leads(); }
 std::optional<net::EtcdCompare> EtcdLeader::fence() const { return impl_->fence(); }
 std::int64_t EtcdLeader::lease() const { return impl_->lease(); }

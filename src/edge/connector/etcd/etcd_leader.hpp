@@ -54,6 +54,8 @@ public:
     EtcdLeader& operator=(const EtcdLeader&) = delete;
 
     void start();
+    // A process that is no candidate gives the key up, and begins no new attempt to get it.
+    void set_candidate(bool candidate);
     // By our own clock, this very moment.
     [[nodiscard]] bool leads() const;
     // What every write compares; nothing while we do not lead.
