@@ -37,6 +37,8 @@ struct BusCounts {
     bool connected = false;
     // What is wrong with the connections, one line; empty when nothing is. Also told while others work.
     std::string trouble = "not connected yet";
+    // Set by the receiver while the next FPM may trigger a decision. A bus that polls then reads at once.
+    bool urgent = false;
 
     // From publication to arrival by the two machines' wall clocks, where the message says when it was
     // published.

@@ -26,6 +26,7 @@
 #include "port/event_sink.hpp"
 #include "port/journal.hpp"
 #include "port/traffic_source.hpp"
+#include "runtime/breach_onset.hpp"
 #include "runtime/drain_tracker.hpp"
 #include "runtime/step_times.hpp"
 #include "runtime/tick_values.hpp"
@@ -186,6 +187,7 @@ private:
     TrafficReadings traffic_;
     plan::Planner planner_;
     DrainTracker drains_{planner_, bus_};
+    BreachOnset onset_;
     decision::Coordinator coordinator_;
     TimePoint now_{};
     bool leading_ = false;

@@ -97,9 +97,10 @@ bool SubSocket::Message::receive(zmq::socket_t& socket) {
 }
 
 SubSocket::SubSocket(boost::asio::io_context& io, zmq::context_t& context, zmq::socket_t data,
-                     zmq::socket_t monitor, ZmqSubscriber::OnMessage on_message, OnNews on_news)
+                     zmq::socket_t monitor, const port::BusCounts* bus, ZmqSubscriber::OnMessage on_message,
+                     OnNews on_news)
     : context_{context},
-      data_{io, std::move(data)},
+      data_{io, std::move(data), bus},
       monitor_{io, std::move(monitor)},
       on_message_{std::move(on_message)},
       on_news_{std::move(on_news)} {}
@@ -132,8 +133,8 @@ std::shared_ptr<SubSocket> SubSocket::open(boost::asio::io_context& io, zmq::con
     monitor.connect(address);
     std::shared_ptr<SubSocket> opened;
     try {
-        opened.reset(new SubSocket{io, context, std::move(data), std::move(monitor), std::move(on_message),
-                                   std::move(on_news)});
+        opened.reset(new SubSocket{io, context, std::move(data), std::move(monitor), options.counts,
+                                   std::move(on_message), std::move(on_news)});
     } catch (const boost::system::system_error& e) {  // the loop cannot watch one more
         throw zmq::error_t{e.code().value()};
     }

@@ -63,7 +63,7 @@ private:
     };
 
     SubSocket(boost::asio::io_context&, zmq::context_t&, zmq::socket_t data, zmq::socket_t monitor,
-              ZmqSubscriber::OnMessage, OnNews);
+              const port::BusCounts*, ZmqSubscriber::OnMessage, OnNews);
     int drain_data();
     int drain_monitor();
     void end();

@@ -5,8 +5,8 @@
 //
 // ZeroMQ reconnects by itself; the monitor says when. A publisher that it has given up for good, as it does
 // with one that breaks the protocol, is connected again from here. Messages are read in batches, so that
-// timers run in between. The first message after a silence is read at once; while more follow, up to a
-// millisecond of them is read together.
+// timers run in between. The first message after a silence is read at once; while more follow, they are
+// read every 4 ms, unless the bus is urgent.
 //
 // A message above a mebibyte ends its connection, which is then made anew: a report takes some 400
 // bytes, and without a bound one hostile publisher could fill the memory.
@@ -37,7 +37,7 @@ namespace dynaplan::bus {
 struct ZmqOptions {
     std::vector<std::string> topics{""};  // prefixes; the empty one: everything
     int receive_high_water = 1000;        // messages that may wait, of each publisher; ZeroMQ's default
-    port::BusCounts* counts = nullptr;    // records publishers that ZeroMQ rejects
+    port::BusCounts* counts = nullptr;    // records rejected publishers, and says when to read at once
 };
 
 class ZmqSubscriber {

@@ -14,6 +14,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <zmq.hpp>
 
+#include "port/bus_counts.hpp"
+
 namespace dynaplan::bus {
 
 class ZmqWatched {
@@ -21,8 +23,14 @@ public:
     static constexpr int batch_most = 256;  // messages, then timers may run
     static constexpr auto look_every = std::chrono::milliseconds{4};
 
-    ZmqWatched(boost::asio::io_context& io, zmq::socket_t socket)
-        : io_{io}, socket_{std::move(socket)}, descriptor_{io, socket_.get(zmq::sockopt::fd)}, next_{io} {}
+    // While `bus` is urgent, each message wakes the loop. It must outlive the owner's last `drain`.
+    ZmqWatched(boost::asio::io_context& io, zmq::socket_t socket, const port::BusCounts* bus = nullptr)
+        : io_{io},
+          socket_{std::move(socket)},
+          bus_{bus},
+          fd_{socket_.get(zmq::sockopt::fd)},
+          descriptor_{io, fd_},
+          next_{io} {}
     ~ZmqWatched() { descriptor_.release(); }  // it is ZeroMQ's, which closes it
     ZmqWatched(const ZmqWatched&) = delete;
     ZmqWatched& operator=(const ZmqWatched&) = delete;
@@ -40,7 +48,9 @@ public:
         });
     }
     // Another call on the socket may have taken the wake-up that a message gave: look without one.
-    void look() { descriptor_.cancel(); }
+    void look() {
+        if (descriptor_.is_open()) descriptor_.cancel();
+    }
 
 private:
     template <class Owner>
@@ -53,17 +63,25 @@ private:
         bool more = true;
         try {
             const int count = ((*alive).*drain)();
-            if (count > 0 && count < batch_most) {
-                next_.expires_at(next_look());
-                return next_.async_wait(again);
-            }
-            more = count > 0 || (socket_.get(zmq::sockopt::events) & ZMQ_POLLIN) != 0;
+            // The loop's epoll would return for each signal of the descriptor, even with no wait pending.
+            if (count > 1) descriptor_.release();
+            if (count > 0 && count < batch_most && !urgent()) return poll_later(again);
+            more = count == batch_most || (socket_.get(zmq::sockopt::events) & ZMQ_POLLIN) != 0;
         } catch (const zmq::error_t& e) {
             if (e.num() != EINTR) return alive->end();
         }
         if (more) return boost::asio::post(io_, again);
+        boost::system::error_code error;
+        if (!descriptor_.is_open()) descriptor_.assign(fd_, error);
+        if (error) return poll_later(again);
         descriptor_.async_wait(boost::asio::posix::stream_descriptor::wait_read, again);
     }
+    template <class Handler>
+    void poll_later(const Handler& handler) {
+        next_.expires_at(next_look());
+        next_.async_wait(handler);
+    }
+    [[nodiscard]] bool urgent() const { return bus_ != nullptr && bus_->urgent; }
     // The same moments for all sockets, so that the loop wakes once for all of them.
     static std::chrono::steady_clock::time_point next_look() {
         const auto now = std::chrono::steady_clock::now();
@@ -72,7 +90,9 @@ private:
 
     boost::asio::io_context& io_;
     zmq::socket_t socket_;
-    boost::asio::posix::stream_descriptor descriptor_;
+    const port::BusCounts* bus_;
+    int fd_;
+    boost::asio::posix::stream_descriptor descriptor_;  // released while the socket is polled
     boost::asio::steady_timer next_;
 };
 

@@ -71,6 +71,21 @@ TEST_SUITE("unit") {
         CHECK(rig.seen.links == std::vector<bool>{true});
     }
 
+    TEST_CASE("engine hop: no report is lost while the bus changes between polling and reading at once") {
+        Rig rig;
+        const auto engine = rig.publisher();
+        rig.open({{engine->endpoint(), Role::decode}});
+        rig.until([&] { return engine->subscribers() == 1; });
+        std::size_t sent = 0;
+        for (int round = 0; round < 60; ++round) {
+            rig.counts.urgent = round % 4 >= 2;
+            for (int i = 0; i <= round % 3 * 2; ++i)
+                REQUIRE(engine->send(payload("7", static_cast<int>(sent++))));
+            rig.until([&] { return rig.seen.reports.size() == sent; });
+        }
+        CHECK(rig.counts.gaps == 0);
+    }
+
     TEST_CASE("engine hop: what cannot be used is counted by cause, and the stream goes on") {
         Rig rig;
         testing::RawPublisher raw{rig.context};
