@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include <sys/resource.h>
@@ -25,6 +27,15 @@ constexpr int pages_waiting_most = 16;
 constexpr Seconds models_every{30.0};
 // Pictures wait for decisions, never the other way round.
 constexpr int niceness = 10;
+// A nice thread still occupies the idle core that the store's thread needs next.
+constexpr std::chrono::milliseconds decision_head_start{5};
+
+bool proposes(const RunNote& note) {
+    return std::ranges::any_of(note.passed, [](const auto& passed) {
+        const auto* effect = std::get_if<Effect>(&passed);
+        return effect != nullptr && std::holds_alternative<ScaleTo>(effect->body);
+    });
+}
 
 }  // namespace
 
@@ -103,6 +114,7 @@ void RunWatch::hand_over() {
     }
     ++desk_->notes_waiting;
     boost::asio::post(desk_->tasks, [desk = desk_, note = std::move(note)] {
+        if (proposes(note)) std::this_thread::sleep_for(decision_head_start);
         desk->pictures.take(note);
         --desk->notes_waiting;
     });

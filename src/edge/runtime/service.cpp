@@ -110,12 +110,13 @@ void Service::take(Event& event) {
     const bool had_effects = step(event, in_burst ? now_ : clock_.now());
     drains_.observe(event);
     if (in_burst && !had_effects && due_ > now_ && due_ == earliest_due()) return;
-    if (std::holds_alternative<FpmArrived>(event.body)) bus_.urgent = onset_.observe(planner_, now_);
     // A report that pulled the next load tick to now has its answer now, not after what else the loop holds.
     if (planner_.next_wake() <= now_) {
         Event due{now_, TickDue{}};
         feed(due);
     }
+    if (std::holds_alternative<FpmArrived>(event.body))
+        bus_.urgent = onset_.observe(planner_, now_) && !coordinator_.busy();
     changed();
 }
 
