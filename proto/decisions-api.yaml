@@ -251,6 +251,20 @@ paths:
         "401": {$ref: '#/components/responses/Unauthorized'}
         "422": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/deployments:
+    get:
+      summary: List the deployments and their shares of the GPU budget
+      description: |
+        Exists only if the configuration has `deployments`. The API of each deployment is then below its `url`.
+        A standby answers with its own view of the budget. See docs/guides/shared-gpus.md.
+      responses:
+        "200":
+          description: The shared budget and the deployments.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Deployments'}
+        "404": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
   /v1/schedules:
     get:
       summary: List the configured schedules and the one-off events
@@ -548,6 +562,77 @@ components:
     Role: {type: string, enum: [prefill, decode]}
     Count: {type: integer, minimum: 0}
     Moment: {type: string, format: date-time, pattern: '^\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
+    Deployments:
+      type: object
+      additionalProperties: false
+      required: [budget, deployments, refused]
+      properties:
+        budget:
+          type: object
+          additionalProperties: false
+          required: [max_gpu_budget, min_gpu_budget, settled, free, journal]
+          properties:
+            max_gpu_budget: {type: integer, minimum: 0, nullable: true, description: Null means unlimited.}
+            min_gpu_budget: {type: integer, minimum: 0, nullable: true, description: Null if there is none.}
+            settled: {type: boolean, description: Whether the budget has been divided. Nothing scales up before that.}
+            free:
+              type: integer
+              nullable: true
+              description: >-
+                GPUs that no deployment holds or has within its limit. Negative while the deployments exceed the budget.
+                Without `max_gpu_budget`, it has no meaning and may be null.
+            journal: {type: string, description: "`ok`, or why the arbiter's journal cannot be written."}
+        deployments:
+          type: array
+          description: The running deployments. One that is starting or restarting is absent.
+          items: {$ref: '#/components/schemas/Deployment'}
+        refused:
+          type: array
+          description: Entries of the configuration that were not applied. A previous version of one keeps running.
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, cause]
+            properties:
+              name: {type: string}
+              cause: {type: string}
+    Deployment:
+      type: object
+      additionalProperties: false
+      required: [name, url, missing, leader, limit, held, wanted, grant]
+      properties:
+        name: {type: string}
+        url: {type: string, pattern: '^/deployments/', description: The path of its API and dashboard.}
+        missing:
+          type: array
+          items: {$ref: '#/components/schemas/Missing'}
+        leader: {type: boolean, description: Whether this process leads it.}
+        limit: {type: integer, minimum: 0, nullable: true, description: The GPUs that it may use. Null until the budget is settled.}
+        held: {type: integer, minimum: 0, description: The GPUs of its running or ordered replicas.}
+        wanted: {type: integer, minimum: 0, nullable: true, description: The GPUs that it asks for. Null before its first tick.}
+        grant:
+          nullable: true
+          description: The last change of its limit or standing; null before the first.
+          allOf: [{$ref: '#/components/schemas/Grant'}]
+    Grant:
+      type: object
+      description: A line of the arbiter's journal. Counts are GPUs at the time `t`.
+      additionalProperties: false
+      required: [t, effect, deployment, limit, before, wanted, held, free, reason, value_per_gpu, standing, waits_since, givers]
+      properties:
+        t: {type: number, description: Seconds since the Unix epoch.}
+        effect: {type: string, enum: [grant]}
+        deployment: {type: string}
+        limit: {$ref: '#/components/schemas/Count'}
+        before: {type: integer, minimum: 0, description: The previous limit.}
+        wanted: {$ref: '#/components/schemas/Count'}
+        held: {$ref: '#/components/schemas/Count'}
+        free: {type: integer, description: Of the budget after this grant. Negative while the deployments exceed it.}
+        reason: {type: string, description: The reason that the deployment's last tick gave.}
+        value_per_gpu: {type: number, description: "The missed targets that a GPU avoids, times the deployment's `weight`."}
+        standing: {type: string, enum: [satisfied, waiting, outranked]}
+        waits_since: {type: number, nullable: true, description: "Since when it has wanted more than its limit, in the same clock as `t`."}
+        givers: {type: array, items: {type: string}, description: The deployments that must release GPUs while it is `waiting`.}
     ConfigUpdate:
       type: object
       additionalProperties: false

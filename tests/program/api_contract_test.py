@@ -14,15 +14,16 @@ import sys
 import time
 import zlib
 
-ROOT = pathlib.Path(sys.argv[3])
+ARGUMENTS, ROOT = sys.argv[1:3], pathlib.Path(sys.argv[3])
 sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
 
 from api_document import ApiDocument, jsonschema  # noqa: E402
 import case_runner  # noqa: E402
+from deployment_reload_test import Serve  # noqa: E402
 from listeners import system_client  # noqa: E402
 from live_programs import BOUND_S, LiveCase, Planner, until  # noqa: E402
 
-LiveCase.dynaplan, LiveCase.recorder = sys.argv[1:3]
+LiveCase.dynaplan, LiveCase.recorder = ARGUMENTS
 sys.argv = sys.argv[:1]
 
 NOWHERE = "tcp://127.0.0.1:9"  # a bus that never connects
@@ -203,6 +204,27 @@ class Contract(LiveCase):
         self.expect(200, system, "GET", "/engine/planner/operations/a")
         self.expect(404, system, "GET", "/engine/planner/operations/b")
 
+    def test_0_several_deployments(self) -> None:
+        self.expect(404, self.planner(f"ipc://{self.folder}/engines"), "GET", "/v1/deployments")
+        config = self.folder / "deployments.json"
+        config.write_text(json.dumps({
+            "mode": "decode", "itl": 40, "decode_engine_num_gpu": 1, "max_gpu_budget": 8, "load_adjustment_interval": 1,
+            "http.listen": "127.0.0.1:0", "bus.endpoints": [{"url": f"ipc://{self.folder}/engines", "role": "decode"}],
+            "decisions.store": "memory", "journal.dir": f"{self.folder}/journals", "report_output_dir": f"{self.folder}/reports",
+            "deployments": [{"name": "chat"}, {"name": "code"}, {"name": "invalid", "itl": -1}]}))
+        planner = self.start(Serve(self.dynaplan, config, "--skip-invalid-deployments"))
+        planner.listen = planner.url.removeprefix("http://")
+
+        def granted() -> dict | None:
+            answer = self.expect(200, planner, "GET", "/v1/deployments")
+            return answer if all(one["grant"] for one in answer["deployments"]) else None
+
+        answer = until(granted, "the budget is divided")
+        self.assertEqual([(one["name"], one["limit"]) for one in answer["deployments"]], [("chat", 4), ("code", 4)])
+        self.assertEqual([one["name"] for one in answer["refused"]], ["invalid"])
+        self.expect(200, planner, "PATCH", "/v1/min-endpoints", {"max_gpu_budget": -1})
+        self.assertIsNone(self.expect(200, planner, "GET", "/v1/deployments")["budget"]["max_gpu_budget"])
+
     def test_0_a_stand_by(self) -> None:
         self.planner(NOWHERE)
         second = self.planner(NOWHERE, "--set", f"journal.dir={self.folder}/journal2")
@@ -295,10 +317,11 @@ class Contract(LiveCase):
     def test_0_the_program_has_the_documents_routes_and_no_others(self) -> None:
         source = "".join(path.read_text() for folder in ("edge/runtime", "app") for path in (ROOT / "src" / folder).rglob("*.cpp"))
         routes = re.findall(r'\brouter_?\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)
-        self.assertEqual(set(routes), self.document.operations())
+        shared = re.findall(r'\ball_\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)  # at the root of several deployments
+        self.assertEqual({*routes, *shared}, self.document.operations())
         self.assertEqual(len(re.findall(r"\brouter_?\.add\(", source)), len(routes), "a route that this test cannot read")
         planner = self.planner(NOWHERE, *RECONFIGURABLE)
-        for path in self.document.document["paths"]:
+        for path in {path for _, path in routes}:
             methods = {method for method, of in self.document.operations() if of == path}
             server = system_client(planner) if path.startswith("/engine/") else planner
             connection = http.client.HTTPConnection(server.listen, timeout=BOUND_S)
