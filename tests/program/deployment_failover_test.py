@@ -12,12 +12,13 @@ import tempfile
 import unittest
 
 PROGRAM, ROOT = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[3])
-sys.path[:0] = [str(ROOT / "tests" / "lint"), str(ROOT / "tests" / "support")]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "live", "support")]
 
 import case_runner  # noqa: E402
 from deployment_reload_test import Serve  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
-from live_programs import until  # noqa: E402
+from live_programs import Program, until  # noqa: E402
+from live_servers import Etcd, need  # noqa: E402
 
 BUDGET = 6
 OVERLOAD_RPS = 120  # needs more than the whole budget
@@ -36,6 +37,9 @@ class Fleet:
         self.engines, self.rate = [], 0
         self.starts_replicas = True
         self.resize(1)
+
+    def settings(self) -> dict:
+        return {"namespace": self.name, "scrape.targets": [{"file": str(self.targets)}]}
 
     def load(self, rate: float) -> None:
         self.rate = rate
@@ -67,20 +71,40 @@ class Failover(unittest.TestCase):
         for fleet in self.fleets:
             self.addCleanup(fleet.resize, 0)
         self.planners = {}
+        self.store = {"decisions.path": f"{self.folder}/decisions"}
+
+    def use_etcd(self) -> Etcd:
+        need("etcd")
+        etcd = Etcd(self.folder)
+        self.addCleanup(etcd.stop)
+        etcd.start()
+        self.store = {"decisions.store": "etcd", "etcd.endpoints": [etcd.url]}
+        return etcd
+
+    def settings(self, process: str) -> dict:
+        return {"mode": "agg", "ttft": 500, "itl": 30, "decode_engine_num_gpu": 1, "max_gpu_budget": BUDGET,
+                "load_adjustment_interval": 1, "scrape.interval_s": 0.2, "policy.engine_silent_s": 2, "http.listen": "127.0.0.1:0",
+                "journal.dir": f"{self.folder}/{process}/journal", "report_output_dir": f"{self.folder}/{process}/reports"} | self.store
 
     def write(self, process: str, *fleets: Fleet) -> pathlib.Path:
         path = self.folder / f"{process}.json"
-        replace(path, json.dumps({
-            "mode": "agg", "ttft": 500, "itl": 30, "decode_engine_num_gpu": 1, "max_gpu_budget": BUDGET,
-            "load_adjustment_interval": 1, "scrape.interval_s": 0.2, "policy.engine_silent_s": 2, "http.listen": "127.0.0.1:0",
-            "decisions.path": f"{self.folder}/decisions", "journal.dir": f"{self.folder}/{process}/journal",
-            "report_output_dir": f"{self.folder}/{process}/reports",
-            "deployments": [{"name": fleet.name, "scrape.targets": [{"file": str(fleet.targets)}]} for fleet in fleets]}))
+        replace(path, json.dumps(self.settings(process) | {"deployments": [{"name": fleet.name} | fleet.settings() for fleet in fleets]}))
         return path
 
     def serve(self, process: str, *fleets: Fleet) -> None:
         self.planners[process] = Serve(PROGRAM, self.write(process, *fleets))
         self.addCleanup(self.planners[process].close)
+
+    def serve_alone(self, fleet: Fleet) -> Program:
+        """A planner without `deployments` that leads the fleet's store, as before a migration."""
+        settings, path = self.settings("alone") | fleet.settings(), self.folder / "alone.json"
+        if "decisions.path" in settings:
+            settings["decisions.path"] = str(fleet.store.parent)
+        path.write_text(json.dumps(settings))
+        planner = Program(PROGRAM, "serve", "--config", path)
+        self.addCleanup(planner.close)
+        planner.err.until("acquired leadership")
+        return planner
 
     def add_code(self, process: str) -> None:
         self.write(process, self.chat, self.code)
@@ -92,6 +116,13 @@ class Failover(unittest.TestCase):
 
     def leader(self, fleet: Fleet) -> str | None:
         return next((process for process in self.planners if self.seats(process).get(fleet.name, {}).get("leader")), None)
+
+    def led(self) -> list[list[str]]:
+        """What each process leads, in the order of their start."""
+        return [sorted(name for name, seat in self.seats(process).items() if seat["leader"]) for process in self.planners]
+
+    def one_leads_both(self) -> bool:
+        return [names for names in self.led() if names] == [["chat", "code"]]
 
     def schedule(self) -> None:
         """Checks the budget, then acknowledges and applies the newest decisions."""
@@ -153,6 +184,29 @@ class Failover(unittest.TestCase):
         self.start_pair("b", "a")
         self.order_most_for_chat()
         self.assert_both_get_a_share()
+        self.schedule_until(self.one_leads_both, "one process leads both")
+
+    def test_a_split_in_etcd_ends_with_one_leader(self):
+        self.use_etcd()
+        self.serve("a", self.chat)
+        self.serve("b", self.code)
+        until(lambda: self.led() == [["chat"], ["code"]], "each leads its own deployment")
+        self.write("a", self.chat, self.code)
+        self.planners["a"].err.until("code: started")
+        self.assertEqual(self.led(), [["chat"], ["code"]])
+        self.write("b", self.chat, self.code)
+        self.planners["b"].err.until("code: handing over")
+        until(self.one_leads_both, "one process leads both")
+
+    def test_an_unrelated_leader_of_one_deployment_does_not_block_the_other(self):
+        alone = self.serve_alone(self.chat)
+        self.serve("a", self.chat, self.code)
+        self.planners["a"].err.until("code: handing over")  # chat is first by name, so its leader wins the tie
+        self.code.load(OVERLOAD_RPS)
+        self.schedule_until(lambda: self.code.target() > 1, "code has scaled up")
+        self.assertIsNone(self.leader(self.chat))
+        self.assertEqual(alone.stop(), 0)
+        self.schedule_until(self.one_leads_both, "a leads both")
 
 
 if __name__ == "__main__":
