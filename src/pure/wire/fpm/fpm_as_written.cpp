@@ -78,6 +78,8 @@ private:
 
 }  // namespace
 
-bool decode_as_written(std::string_view message, DecodedFpm& out) { return AsWritten{message, out}.run(); }
+[[gnu::flatten]] bool decode_as_written(std::string_view message, DecodedFpm& out) {
+    return AsWritten{message, out}.run();
+}
 
 }  // namespace dynaplan::wire

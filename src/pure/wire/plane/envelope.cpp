@@ -130,7 +130,7 @@ template <std::size_t n>
 }
 
 // False when the bytes are in any way other than publishers write them.
-bool decode_as_written(std::string_view bytes, Envelope& out) {
+[[gnu::flatten]] bool decode_as_written(std::string_view bytes, Envelope& out) {
     MsgpackCursor cursor{bytes};
     return take(cursor,
                 "\x85\xac"
