@@ -580,7 +580,7 @@ components:
               nullable: true
               description: >-
                 GPUs that no deployment holds or has within its limit. Negative while the deployments exceed the budget.
-                Without `max_gpu_budget`, it has no meaning and may be null.
+                Without `max_gpu_budget`, it is null.
             journal: {type: string, description: "`ok`, or why the arbiter's journal cannot be written."}
         deployments:
           type: array

@@ -208,6 +208,14 @@ class Failover(unittest.TestCase):
         self.assertEqual(alone.stop(), 0)
         self.schedule_until(self.one_leads_both, "a leads both")
 
+    def test_two_processes_beside_an_unrelated_leader_still_scale(self):
+        etcd = self.use_etcd()
+        self.serve_alone(self.chat)
+        for process in ("a", "b"):
+            self.serve(process, self.chat, self.code)
+        self.code.load(OVERLOAD_RPS)
+        until(lambda: int(etcd.get("v1/code/planner/num_decode_workers") or 1) > 1, "code has scaled up")
+
 
 if __name__ == "__main__":
     case_runner.run()

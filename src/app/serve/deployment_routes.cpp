@@ -117,7 +117,8 @@ void DeploymentRoutes::list(net::Reply reply) const {
     w.member_or_null("min_gpu_budget",
                      arbiter.config().least < Gpus{0} ? std::nullopt : gpus(arbiter.config().least));
     w.member("settled", arbiter.settled());
-    w.member_or_null("free", gpus(arbiter.config().most - arbiter.committed()));
+    w.member_or_null("free", gpus(arbiter.config().most) ? gpus(arbiter.config().most - arbiter.committed())
+                                                         : std::nullopt);
     const port::JournalState journal = seats_.journal().state();
     w.member("journal", journal.degraded ? journal.reason : "ok").end_object();
     w.key("deployments").begin_array();

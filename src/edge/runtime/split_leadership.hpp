@@ -2,7 +2,7 @@
 // When processes lead different deployments, this pauses growth, and the process with fewer hands them over.
 //
 // The other leader may also be a planner with another configuration, which takes nothing over. So the pause
-// ends by itself, what nobody took is taken back, and the wait for the next handover doubles.
+// ends by itself, what nobody took is taken back, and the wait for the next handover grows.
 #pragma once
 
 #include <cstdint>
@@ -36,6 +36,7 @@ private:
     [[nodiscard]] bool leads_fewer() const;
 
     std::vector<Leader> leaders_;
+    std::optional<TimePoint> moved_at_;  // when another process last gained or lost a deployment
     std::optional<TimePoint> paused_until_;
     std::optional<TimePoint> due_;
     Seconds wait_ = first_wait;

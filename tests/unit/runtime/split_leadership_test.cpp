@@ -63,13 +63,34 @@ TEST_CASE("split leadership: of two processes, exactly one hands over") {
 }
 
 TEST_CASE("split leadership: a leader that takes nothing over stops neither growth nor planning for long") {
-    CHECK(handovers_s({elsewhere, here}, 120.0) == std::vector{3.0, 12.0, 27.0, 54.0, 105.0});
+    CHECK(handovers_s({elsewhere, here}, 120.0) == std::vector{3.0, 18.0, 69.0});
     SplitLeadership split;
     split.observe({elsewhere, here}, at_seconds(0.0));
     split.observe({elsewhere, unknown}, at_seconds(12.0));
     split.observe({elsewhere, here}, at_seconds(14.0));
     CHECK(split.pauses_growth(at_seconds(14.0)));
     CHECK(!split.pauses_growth(at_seconds(15.0)));
+}
+
+TEST_CASE("split leadership: handing back and forth slows down, and a later split starts anew") {
+    SplitLeadership split;
+    TimePoint now = at_seconds(0.0);
+    // Leads a deployment until it hands it over, and returns how long that was.
+    const auto lead_s = [&] {
+        const TimePoint since = now;
+        split.observe({elsewhere, here}, now);
+        split.wake(now = split.next_wake().value_or(now));
+        CHECK(!split.candidate());
+        const Seconds led = now - since;
+        split.observe({elsewhere, elsewhere}, now);
+        split.wake(now = split.next_wake().value_or(now));
+        return led.count();
+    };
+    CHECK(lead_s() == 3.0);
+    CHECK(lead_s() == 12.0);
+    CHECK(lead_s() == 48.0);
+    now += Seconds{3600.0};
+    CHECK(lead_s() == 3.0);
 }
 
 }  // namespace dynaplan::runtime
