@@ -58,18 +58,21 @@ def late_round(folder: pathlib.Path, store: EtcdStore, engines: Engines, buses: 
 
 
 def run(arguments: argparse.Namespace, folder: pathlib.Path) -> None:
-    record, took = Record(), []
-    with EtcdStore(folder, arguments.lease_s) as store, \
-            Engines(arguments.load, "--engines", "10", "--rate", "100", "--drops") as engines:
+    took, decisions, leaders = [], 0, 0
+    with Engines(arguments.load, "--engines", "10", "--rate", "100", "--drops") as engines:
         # The engines start with their first reader.
-        with Planner(arguments.program, folder, engines.endpoints(), *SETTINGS, *store.settings, journal="first"):
+        with Planner(arguments.program, folder, engines.endpoints(), *SETTINGS, "decisions.store=memory", journal="first"):
             engines.started()
+        # Each round has a new store, because a stored order would already cover the next breach.
         for i in range(arguments.rounds):
-            took.append(late_round(folder, store, engines, engines.endpoints(), arguments.program, f"journal-{i}"))
-        leaders = store.read_end(record)
-    counts = record.check_end()
+            record, own = Record(), folder / f"round-{i}"
+            own.mkdir()
+            with EtcdStore(own, arguments.lease_s) as store:
+                took.append(late_round(own, store, engines, engines.endpoints(), arguments.program, "journal"))
+                leaders += len(set(store.read_end(record).values()))
+            decisions += sum(record.check_end().values())
     print("| late writes | accepted | decisions | of so many leaders | take-over, largest s |")
-    print(f"| {arguments.rounds} | 0 | {sum(counts.values())} | {len(set(leaders.values()))} | {max(took):.2f} |")
+    print(f"| {arguments.rounds} | 0 | {decisions} | {leaders} | {max(took):.2f} |")
 
 
 def main() -> int:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from base_rig.load import Shape
 from dynamo_rig.planner import FPMS_ONLY
 from dynamo_rig.servers import KV_ROUTER
-from rig import Rig
+from rig import STATED_ATTAINMENT, Rig
 
 
 def figure(pattern: str, explanation: str) -> float:
@@ -25,7 +25,7 @@ def compare(rig: Rig, rate: float, shape: Shape = Shape(), *, prefill: int = 0, 
         rig.load.run(rate, 5, shape)
         explanation = rig.planner.explain()
         samples.append((rig.planner.gauge("dynamo_planner_estimated_ttft_ms"), rig.planner.gauge("dynamo_planner_estimated_itl_ms"),
-                        figure(r"\(([\d.]+) requests/s\)", explanation), figure(r"attainment is ([\d.]+)%", explanation)))
+                        figure(r"\(([\d.]+) requests/s\)", explanation), figure(STATED_ATTAINMENT, explanation)))
     rig.load.run(rate, 12, shape)
     rig.snapshot("end")
     ttft, itl, demand, attainment = (statistics.fmean(column) for column in zip(*samples))
