@@ -51,6 +51,9 @@ def map_isolated(function: Callable[[Job], Result], jobs: Iterable[Job], at_once
     exit_on_sigterm()
     with multiprocessing.get_context("fork").Pool(at_once, maxtasksperchild=1) as pool:
         yield from pool.imap(functools.partial(_run_isolated, function), jobs)
+        # A worker that has just been forked can miss the SIGTERM of terminate(), which then waits forever.
+        pool.close()
+        pool.join()
 
 
 def _run_isolated(function: Callable[[Job], Result], job: Job) -> Result:
