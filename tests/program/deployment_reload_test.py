@@ -2,6 +2,7 @@
 """Deployments are added, changed and removed while the process runs.
 Usage: deployment_reload_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
 
+import contextlib
 import json
 import pathlib
 import signal
@@ -34,6 +35,13 @@ class Serve(Planner):
 
     def minimum(self, name):
         return self.call("GET", f"/deployments/{name}/v1/min-endpoints")[1].get("decode_min_endpoint")
+
+    def threads(self):
+        names = []
+        for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/comm"):
+            with contextlib.suppress(OSError):  # the thread has ended
+                names.append(path.read_text().strip())
+        return names
 
     def newest(self, name):
         return (self.call("GET", f"/deployments/{name}/v1/decisions")[1].get("decisions") or [{}])[-1]
@@ -124,6 +132,13 @@ class Reload(LiveCase):
         self.assertGreaterEqual(planner.newest("code")["decode"], decided)
         self.assertEqual(planner.stop(), 0)
         self.assert_replays("chat", "code", "_budget")
+
+    def test_all_deployments_share_the_threads_of_zeromq(self):
+        planner = self.serve({"chat": {}, "code": {}})
+        self.write({"chat": {}, "code": {}, "new": {}})
+        until(lambda: planner.names() == ["chat", "code", "new"], "new is added")
+        # Each context has one reaper, two I/O threads and 0.8 MB.
+        self.assertEqual(planner.threads().count("ZMQbg/Reaper"), 1)
 
     def test_an_invalid_entry_is_refused_and_the_rest_applies(self):
         planner = self.serve({"chat": {}, "code": {}})

@@ -138,8 +138,7 @@ private:
     }
 
     [[nodiscard]] ServedDeployment::Parts parts() {
-        return {io_,    zmq_context(), studies_,
-                texts_, *access_,      [this] { return http_ ? http_->too_slow() : 0; }};
+        return {io_, zmq_, studies_, texts_, *access_, [this] { return http_ ? http_->too_slow() : 0; }};
     }
 
     Result<std::unique_ptr<ServedDeployment>> open_late(const LoadedConfig& loaded, RestoredPlanner restored,
@@ -238,6 +237,7 @@ private:
     ConfigRequest request_;
     Refusals refused_;
     boost::asio::io_context io_{1};
+    std::shared_ptr<zmq::context_t> zmq_ = zmq_context();
     std::optional<net::Access> access_;
     std::vector<std::unique_ptr<ServedDeployment>> deployments_;
     std::optional<ServeBudget> budget_;  // only where there are several
