@@ -133,6 +133,25 @@ class Reload(LiveCase):
         self.assertEqual(planner.stop(), 0)
         self.assert_replays("chat", "code", "_budget")
 
+    def test_a_decrease_frees_no_gpus_before_it_is_acknowledged(self):
+        chat, code = self.busy(), self.busy()
+        planner = self.serve({"chat": chat}, budget=6)
+
+        def acknowledge():
+            planner.call("POST", f"/deployments/chat/v1/decisions/{planner.newest('chat')['decision_id']}/complete")
+
+        def of_code(key):
+            return planner.overview()["deployments"][1][key]
+
+        # The four replicas that chat orders never start, so only its decision holds their GPUs.
+        until(lambda: planner.newest("chat").get("decode") == 6, "chat orders the whole budget")
+        acknowledge()
+        self.write({"chat": chat, "code": code}, budget=6)
+        until(lambda: planner.newest("chat")["decode"] < 6 and of_code("held") == 2, "chat is asked to give GPUs back")
+        self.assertLessEqual(of_code("limit"), 2)
+        self.assertEqual(planner.newest("code"), {})
+        until(lambda: acknowledge() or planner.newest("code").get("decode") == 3, "code gets the GPUs")
+
     def test_all_deployments_share_the_threads_of_zeromq(self):
         planner = self.serve({"chat": {}, "code": {}})
         self.write({"chat": {}, "code": {}, "new": {}})

@@ -226,6 +226,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         return false;
     }
     seat.proposed = targets;
+    if (seat.ask) seat.replaced = std::max(budget::targets_of(*seat.ask), seat.ask->earlier);
     seat.told = false;
     return true;
 }
@@ -237,6 +238,7 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
     const decision::DecisionRecord* decided = service.coordinator().current();
     const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms());
     if (!service.coordinator().busy()) seat.proposed = {};
+    if (!service.coordinator().busy() && !unsure) seat.replaced = {};
     budget::Ask ask;
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
@@ -266,6 +268,7 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
                 ask.earlier = ask.earlier + target.value_or(Replicas{0}) * ask.role[role]->each;
         }
     }
+    ask.earlier = std::max(ask.earlier, seat.replaced);
     const PlannerConfig& c = planner.config();
     ask.fixed = c.advisory || c.paused.prefill || c.paused.decode || !service.leading();
     if (const auto& report = service.diagnostics()) {

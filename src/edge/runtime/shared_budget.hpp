@@ -77,6 +77,7 @@ private:
         std::optional<budget::Ask> ask;
         std::string grant;
         PerRole<Replicas> proposed;  // by the decision that the store has not answered yet
+        Gpus replaced{};             // the targets before the last proposal, until that is acknowledged
         bool told = false;           // the arbiter knows `ask`, and nothing was proposed since
         // Reports come by the thousand: only ticks and decisions change where a planner stands.
         std::optional<TimePoint> ticked_at;
