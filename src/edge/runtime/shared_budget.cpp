@@ -16,6 +16,11 @@ bool is_unsure(const decision::DecisionRecord& d, std::int64_t wall_ms) {
     return age < 2.0 * d.timeout;
 }
 
+// A write is under way, or its answer was lost and the store has not been read since.
+bool in_doubt(const decision::Coordinator& coordinator) {
+    return coordinator.busy() || coordinator.owes_the_store();
+}
+
 // The newest decision before the current one that was carried out: it stands while the current one is open,
 // and again if that fails.
 const decision::DecisionRecord* standing_before(const decision::Coordinator& coordinator) {
@@ -107,26 +112,33 @@ void SharedBudget::observe_leaders() {
 
 Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
     const std::vector<std::string> before = arbiter_.config().names;
-    std::vector<std::size_t> removed;
-    for (std::size_t i = 0; i < before.size(); ++i) {
-        if (std::ranges::count(config.names, before[i]) == 0) removed.push_back(i);
-    }
     std::vector<std::optional<std::size_t>> from;
-    std::size_t reused = 0;
     for (const std::string& name : config.names) {
-        std::optional<std::size_t>& seat = from.emplace_back();
-        if (const auto same = std::ranges::find(before, name); same != before.end()) {
-            seat = static_cast<std::size_t>(same - before.begin());
-        } else if (reused < removed.size()) {
-            seat = removed[reused++];
-        }
+        const auto same = std::ranges::find(before, name);
+        from.push_back(same == before.end() ? std::nullopt
+                                            : std::optional{static_cast<std::size_t>(same - before.begin())});
     }
+    for (std::size_t i = 0; i < seats_.size(); ++i)
+        seats_[i].earlier_limit = std::min(arbiter_.limit(static_cast<std::int64_t>(i)), ceiling(i));
     if (auto taken = arbiter_.regroup(std::move(config), from); !taken) return taken;
-    for (const std::size_t i : removed) refuse_proposals(std::exchange(seats_[i].member.service, nullptr));
+    bool removes = false;
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        if (std::ranges::count(from, std::optional{i}) > 0) continue;
+        refuse_proposals(seats_[i].member.service);
+        removes = true;
+    }
     std::vector<Seat> seats;
-    for (const auto& seat : from) seats.push_back(seat ? std::move(seats_[*seat]) : Seat{Member{}});
+    for (const auto& seat : from) {
+        seats.push_back(seat ? std::move(seats_[*seat]) : Seat{Member{}});
+        if (!seat) seats.back().may_be_renamed = removes && arbiter_.settled();
+    }
     seats_ = std::move(seats);
     return {};
+}
+
+Gpus SharedBudget::ceiling(std::size_t member) const {
+    if (std::ranges::none_of(seats_, &Seat::may_be_renamed)) return budget::unlimited_gpus;
+    return std::max(seats_[member].earlier_limit, arbiter_.held(static_cast<std::int64_t>(member)));
 }
 
 void SharedBudget::review() { call({{}, budget::Reviewed{}}); }
@@ -186,6 +198,7 @@ void SharedBudget::wake() {
     for (Seat& seat : seats_) {
         if (!seat.learns_until || now() < *seat.learns_until) continue;
         seat.learns_until.reset();
+        seat.may_be_renamed = seat.may_be_renamed && seat.member.service == nullptr;
         hand_on_soon();
     }
     if (const auto due = arbiter_.next_due(); due && *due <= now()) review();
@@ -218,14 +231,16 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         all = all + targets[role] * unit_of(planner, role);
     }
     const auto number = static_cast<std::int64_t>(member);
-    const budget::Permission permission = all > arbiter_.held(number) && split_.pauses_growth(now())
-                                              ? budget::Permission::settling
-                                              : call({{}, budget::Proposed{number, all}}).permission;
+    const bool must_wait =
+        all > ceiling(member) || (all > arbiter_.held(number) && split_.pauses_growth(now()));
+    const budget::Permission permission =
+        must_wait ? budget::Permission::settling : call({{}, budget::Proposed{number, all}}).permission;
     if (permission != budget::Permission::granted) {
         ++refused_[std::string{to_string(permission)}];
         return false;
     }
-    seat.proposed = targets;
+    if (!in_doubt(seat.member.service->coordinator())) seat.proposed = {};
+    for (const Role role : all_roles) seat.proposed[role] = std::max(seat.proposed[role], targets[role]);
     if (seat.ask) seat.replaced = std::max(budget::targets_of(*seat.ask), seat.ask->earlier);
     seat.told = false;
     return true;
@@ -237,8 +252,10 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
     const plan::Planner& planner = service.planner();
     const decision::DecisionRecord* decided = service.coordinator().current();
     const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms());
-    if (!service.coordinator().busy()) seat.proposed = {};
-    if (!service.coordinator().busy() && !unsure) seat.replaced = {};
+    if (!in_doubt(service.coordinator())) {
+        seat.proposed = {};
+        if (!unsure) seat.replaced = {};
+    }
     budget::Ask ask;
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
@@ -298,8 +315,8 @@ void SharedBudget::hand_on() {
         for (std::size_t i = 0; i < seats_.size(); ++i) {
             const Member& member = seats_[i].member;
             if (member.service == nullptr || (seats_[i].learns_until && !seats_[i].has_predecessor)) continue;
-            const Gpus limit = std::min(
-                {arbiter_.limit(static_cast<std::int64_t>(i)), member.most.value_or(field_most), field_most});
+            const Gpus limit = std::min({arbiter_.limit(static_cast<std::int64_t>(i)), ceiling(i),
+                                         member.most.value_or(field_most), field_most});
             const std::int64_t current = member.service->planner().config().max_gpu_budget;
             const bool sinks = current < 0 || limit.count() < current;
             if (limit.count() == current || sinks != lower) continue;

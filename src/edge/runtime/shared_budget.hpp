@@ -50,8 +50,9 @@ public:
     [[nodiscard]] std::optional<TimePoint> next_wake() const;
     // Another budget. An error says why it cannot be.
     Result<void> change(Gpus most, Gpus least);
-    // Another list of deployments. Those that stay keep their GPUs, and a new one takes over those of a
-    // removed one, which may be its old name. Call set_members() and review() next.
+    // Another list of deployments. Those that stay keep their GPUs. A new one may be a removed one with
+    // another name, so no limit rises until it has learned what it holds. Call set_members() and review()
+    // next.
     Result<void> regroup(budget::ArbiterConfig);
     void set_members(const std::vector<Member>&);
     void review();
@@ -76,7 +77,7 @@ private:
         Member member;
         std::optional<budget::Ask> ask;
         std::string grant;
-        PerRole<Replicas> proposed;  // by the decision that the store has not answered yet
+        PerRole<Replicas> proposed;  // by the decisions that the store may still write
         Gpus replaced{};             // the targets before the last proposal, until that is acknowledged
         bool told = false;           // the arbiter knows `ask`, and nothing was proposed since
         // Reports come by the thousand: only ticks and decisions change where a planner stands.
@@ -86,8 +87,11 @@ private:
         // stays in force. Without a predecessor it gets no limit, which could make it scale down.
         std::optional<TimePoint> learns_until;
         bool has_predecessor = false;
+        bool may_be_renamed = false;  // until it has learned its replicas
+        Gpus earlier_limit{};         // before the last regroup
         Leader leader = Leader::unknown;
     };
+    [[nodiscard]] Gpus ceiling(std::size_t member) const;
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool update_ask(std::size_t member);
     void observe_leaders();

@@ -43,8 +43,10 @@ inline PlannerConfig decode_config() {
 
 struct Rig {
     explicit Rig(const PlannerConfig& config = decode_config(),
-                 const decision::CoordinatorConfig& decisions = {})
-        : service{plan::Planner{config}, decisions, {clock, store, bus}}, first{service.checkpoint()} {
+                 const decision::CoordinatorConfig& decisions = {},
+                 decision::DecisionStore* other_store = nullptr)
+        : service{plan::Planner{config}, decisions, {clock, other_store ? *other_store : store, bus}},
+          first{service.checkpoint()} {
         service.write_to(journal);
     }
 

@@ -17,9 +17,25 @@ using namespace dynaplan::runtime;
 
 namespace {
 
+// While it hangs, reads fail and nobody knows what becomes of a write.
+struct HangingStore final : decision::DecisionStore {
+    std::optional<decision::ReadAnswer> read() override {
+        return hangs ? decision::ReadAnswer{} : memory.read();
+    }
+    std::optional<decision::CommitAnswer> commit(const decision::Transaction& transaction) override {
+        if (!hangs) return memory.commit(transaction);
+        late = transaction;
+        return decision::CommitAnswer{decision::CommitResult::unknown, 0, std::nullopt};
+    }
+
+    decision::MemoryStore memory;
+    bool hangs = false;
+    decision::Transaction late;
+};
+
 struct Deployment {
     Deployment(std::string n, const std::vector<PoolConfig>& pools)
-        : name{std::move(n)}, rig{config(pools)} {}
+        : name{std::move(n)}, rig{config(pools), {}, &store} {}
     static PlannerConfig config(const std::vector<PoolConfig>& pools) {
         PlannerConfig c = decode_config();
         c.max_gpu_budget = 6;
@@ -42,6 +58,7 @@ struct Deployment {
     }
 
     std::string name;
+    HangingStore store;
     Rig rig;
     std::vector<std::string> workers{name + "0"};
 };
@@ -128,6 +145,18 @@ TEST_SUITE("unit") {
             if (d->rig.service.counts().proposals > 0) CHECK(refused.contains("not_ready"));
             CHECK(d->target() == 1);
         }
+    }
+
+    TEST_CASE("shared budget: an increase that the store may still write keeps its GPUs") {
+        Pool pool{6};
+        HangingStore& store = pool.all[0]->store;
+        store.hangs = true;
+        pool.run(60.0, 500'000);
+        REQUIRE(store.late.current.has_value());
+        static_cast<void>(store.memory.commit(store.late));
+        const std::int64_t ordered = store.memory.state().decode.value_or(Replicas{0}).count();
+        CHECK(ordered > 1);
+        CHECK(pool.shared->arbiter().held(0).count() >= ordered);
     }
 
     TEST_CASE("shared budget: a smaller one is asked back, one below the minimums is refused") {
