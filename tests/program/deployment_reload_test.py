@@ -4,10 +4,13 @@ Usage: deployment_reload_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
 
 import contextlib
 import json
+import os
 import pathlib
 import signal
+import socket
 import subprocess
 import sys
+import urllib.parse
 
 ROOT = pathlib.Path(sys.argv[3])
 sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)]
@@ -53,12 +56,12 @@ class Reload(LiveCase):
         self.path = self.folder / "planner.yaml"
         self.idle = f"ipc://{self.folder}/no-engine"
 
-    def text(self, entries, budget=8):
+    def text(self, entries, budget=8, **more):
         top = {"mode": "decode", "itl": 40, "decode_engine_num_gpu": 1, "max_gpu_budget": budget, "load_adjustment_interval": 1,
                "capabilities": {"decode": {"max_kv_tokens": 1000000}}, "http": {"listen": "127.0.0.1:0"},
                "bus": {"endpoints": [{"url": self.idle, "role": "decode"}]}, "report_output_dir": f"{self.folder}/reports",
                "decisions": {"path": f"{self.folder}/decisions"}, "journal": {"dir": f"{self.folder}/journal"}}
-        lines = [f"{key}: {json.dumps(value)}" for key, value in top.items()] + ["deployments:"]
+        lines = [f"{key}: {json.dumps(value)}" for key, value in (top | more).items()] + ["deployments:"]
         for name, own in entries.items():
             lines += [f"  - name: {name}"] + [f"    {key}: {json.dumps(value)}" for key, value in own.items()]
         return "\n".join(lines) + "\n"
@@ -152,6 +155,59 @@ class Reload(LiveCase):
         self.assertEqual(planner.newest("code"), {})
         until(lambda: acknowledge() or planner.newest("code").get("decode") == 3, "code gets the GPUs")
 
+    def test_a_renamed_deployment_keeps_its_gpus(self):
+        chat = self.busy() | {"decisions": {"path": f"{self.folder}/chat"}, "journal": {"dir": f"{self.folder}/journal/chat"}}
+        other = self.busy() | {"max_gpu_budget": 2}
+        planner = self.serve({"small": {}, "chat": chat, "other": other})
+        until(lambda: planner.newest("chat").get("decode") == 5, "chat orders what the others leave")
+        planner.call("POST", f"/deployments/chat/v1/decisions/{planner.newest('chat')['decision_id']}/complete")
+        self.write({"renamed": chat, "other": other | {"max_gpu_budget": 8}})
+        planner.err.until("renamed: started")
+
+        def divided_again():
+            targets = [planner.newest(name).get("decode", 0) for name in ("other", "renamed")]
+            self.assertLessEqual(sum(targets), 8)
+            self.assertNotEqual(targets[1], 1)
+            newest = planner.newest("renamed")
+            if newest.get("state") == "published":
+                planner.call("POST", f"/deployments/renamed/v1/decisions/{newest['decision_id']}/complete")
+            return all(targets)
+
+        until(divided_again, "other gets the GPU of the removed deployment")
+
+    def test_removing_a_deployment_whose_disk_hangs_stops_no_other(self):
+        planner = self.serve({"chat": {}, "code": {}})
+        planner.err.until("code: acquired leadership")
+        os.mkfifo(self.folder / "decisions" / "code" / "schedules")  # opening it blocks
+        planner.err.until("disk is not responding")
+        self.write({"chat": {}})
+        planner.err.until("code: removed")
+        ticks = 'dynaplan_tick_seconds_count{deployment="chat"}'
+        before = planner.metric(ticks)
+        until(lambda: planner.metric(ticks) >= before + 6, "chat goes on")
+        self.assertNotIn("stalled", planner.err.text)
+
+    def test_journals_divide_their_space_again(self):
+        journal = {"dir": f"{self.folder}/journal", "kept_mb": 16}
+        for _ in range(2):
+            self.assertEqual(self.serve({"chat": {}}, journal=journal).stop(), 0)
+        oldest = min((self.folder / "journal" / "chat").glob("*.journal"))
+        os.truncate(oldest, 10 << 20)
+        planner = self.serve({"chat": {}}, journal=journal)
+        planner.err.until("acquired leadership")
+        self.assertTrue(oldest.exists())
+        self.write({"chat": {}, "code": {}}, journal=journal)
+        until(lambda: not oldest.exists(), "chat keeps only its half")
+
+    def test_an_added_deployment_brings_its_own_connections(self):
+        planner = self.serve({"chat": {}})
+        self.write({"chat": {}, "code": {}})
+        planner.err.until("code: started")
+        address = urllib.parse.urlsplit(planner.url)
+        for _ in range(300):
+            self.addCleanup(socket.create_connection((address.hostname, address.port)).close)
+        self.assertEqual(planner.call("GET", "/v1/deployments")[0], 200)
+
     def test_all_deployments_share_the_threads_of_zeromq(self):
         planner = self.serve({"chat": {}, "code": {}})
         self.write({"chat": {}, "code": {}, "new": {}})
@@ -195,6 +251,23 @@ class Reload(LiveCase):
         self.assertIn("journal.dir", planner.refused()["chat"])
         self.assertEqual(planner.call("GET", "/deployments/chat/v1/state")[0], 200)
         self.assertEqual(planner.stop(), 0)
+
+    def test_a_rollback_does_not_raise_the_budget(self):
+        planner = self.serve({"chat": {"min_endpoint": 4}})
+        (self.folder / "file").write_text("")
+        self.write({"chat": {"journal": {"dir": f"{self.folder}/file/journal"}}, "new": {"min_endpoint": 6}})
+        planner.err.until("chat: started")
+        self.assertEqual(planner.overview()["budget"]["max_gpu_budget"], 8)
+        self.assertIn("4 (chat) + 6 (new) = 10 GPUs, budget 8", planner.err.text)
+
+    def test_a_rollback_does_not_take_back_what_another_entry_now_uses(self):
+        store = {"decisions": {"path": f"{self.folder}/store"}}
+        planner = self.serve({"chat": store})
+        (self.folder / "file").write_text("")
+        self.write({"chat": {"journal": {"dir": f"{self.folder}/file/journal"}}, "new": store})
+        planner.err.until("chat: stopped, because its previous config cannot run either: .*decisions.path")
+        until(lambda: planner.names() == ["new"], "only the new entry runs")
+        self.assertIn("journal.dir", planner.refused()["chat"])
 
     def test_the_flag_starts_the_valid_entries(self):
         entries = {"bad": {"itl": -1}, "chat": {}}

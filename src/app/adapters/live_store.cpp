@@ -52,6 +52,7 @@ public:
     }
     [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return another_leads_; }
+    [[nodiscard]] bool hangs() const override { return store_.hangs(); }
     void share_schedules(const std::string& text) override { store_.put_schedules(text); }
     void start(StoreCallbacks callbacks) override {
         callbacks_ = std::move(callbacks);

@@ -59,6 +59,8 @@ public:
     [[nodiscard]] virtual bool another_leads() const { return false; }
     // What is known of it may be old: what others wrote is not heard of now.
     [[nodiscard]] virtual bool stale() const { return false; }
+    // A call has not returned from the disk, and the destructor would wait for it.
+    [[nodiscard]] virtual bool hangs() const { return false; }
     // Acknowledgements of decisions that had not been published, where the store cannot refuse them.
     [[nodiscard]] virtual std::uint64_t acknowledged_ahead() const { return 0; }
     // Answers of the global planner by what they meant; empty without one.

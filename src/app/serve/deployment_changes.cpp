@@ -32,12 +32,6 @@ void set_budget(std::vector<LoadedConfig>& list, const DeploymentShare& from) {
     }
 }
 
-// Why `list` cannot run under the budget of `share`; empty if it can.
-std::string conflict_under(std::vector<LoadedConfig> list, const DeploymentShare& share) {
-    set_budget(list, share);
-    return list.empty() ? "" : boost::algorithm::join(deployment_conflicts(list), "; ");
-}
-
 // The deployments that stay, with their previous configurations. A file that was cut short ends in a broken
 // entry and lacks the later ones, which must not count as removed.
 std::vector<LoadedConfig> still_listed(const std::vector<LoadedConfig>& running,
@@ -106,6 +100,11 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
 const LoadedConfig* find_deployment(const std::vector<LoadedConfig>& list, std::string_view name) {
     const auto found = std::ranges::find(list, name, name_of);
     return found == list.end() ? nullptr : &*found;
+}
+
+std::string conflict_under(std::vector<LoadedConfig> list, const DeploymentShare& share) {
+    set_budget(list, share);
+    return list.empty() ? "" : boost::algorithm::join(deployment_conflicts(list), "; ");
 }
 
 AcceptedDeployments accept_deployments(const std::vector<LoadedConfig>& running,

@@ -21,6 +21,9 @@ struct ChangedSettings {
 
 [[nodiscard]] const LoadedConfig* find_deployment(const std::vector<LoadedConfig>&, std::string_view name);
 
+// Why `list` cannot run under the budget of `share`; empty if it can.
+[[nodiscard]] std::string conflict_under(std::vector<LoadedConfig> list, const DeploymentShare& share);
+
 using Refusals = std::map<std::string, std::string, std::less<>>;  // the cause, by deployment
 
 struct AcceptedDeployments {

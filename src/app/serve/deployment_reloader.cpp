@@ -146,8 +146,9 @@ void DeploymentReloader::apply(DeploymentReview review, bool all) {
 }
 
 void DeploymentReloader::update(const LoadedConfig& before, const LoadedConfig& after, bool all) {
-    if (!all && changed_settings(before, after).while_running.empty()) return;
-    (*find_served(parts_.deployments, name_of(after)))->reload(after);
+    ServedDeployment& deployment = **find_served(parts_.deployments, name_of(after));
+    deployment.resize_journal(after.config.journal);
+    if (all || !changed_settings(before, after).while_running.empty()) deployment.reload(after);
 }
 
 void DeploymentReloader::stop(const std::string& name,
@@ -166,13 +167,18 @@ void DeploymentReloader::release(std::unique_ptr<ServedDeployment> deployment) {
     stopped->deployment->stop_store([this, stopped] {
         stopped->deployment->begin_to_finish();
         stopped->deployment->release_journal();
-        stopped->linger.expires_after(linger_time);
-        stopped->linger.async_wait([this, stopped](const boost::system::error_code& error) {
-            if (error) return;
-            stopped->deployment->finish_report(std::chrono::steady_clock::now());
-            stopped_.erase(stopped);
-        });
+        destroy_later(stopped);
         finish_step();
+    });
+}
+
+void DeploymentReloader::destroy_later(std::list<Stopped>::iterator stopped) {
+    stopped->linger.expires_after(linger_time);
+    stopped->linger.async_wait([this, stopped](const boost::system::error_code& error) {
+        if (error) return;
+        if (stopped->deployment->store_hangs()) return destroy_later(stopped);
+        stopped->deployment->finish_report(std::chrono::steady_clock::now());
+        stopped_.erase(stopped);
     });
 }
 
@@ -206,8 +212,12 @@ void DeploymentReloader::start(const Start& next, Result<RestoredPlanner> planne
     spdlog::error("configuration: refused {}: {}", name, opened.error().message);
     parts_.refused[name] = failed_[name] = opened.error().message;
     const auto listed = std::ranges::find(listed_, name, name_of);
-    if (next.previous) {
-        *listed = next.previous->given;
+    if (next.previous) *listed = next.previous->given;
+    // Another entry may have taken its workload or its store in the same reload.
+    const std::string conflict = next.previous ? conflict_under(listed_, DeploymentShare{}) : "";
+    if (!conflict.empty())
+        spdlog::error("{}: stopped, because its previous config cannot run either: {}", name, conflict);
+    if (next.previous && conflict.empty()) {
         prepare({*next.previous, {}});
     } else {
         listed_.erase(listed);

@@ -63,6 +63,7 @@ private:
     void update(const LoadedConfig& before, const LoadedConfig& after, bool all);
     void stop(const std::string& name, std::vector<std::unique_ptr<ServedDeployment>>& stopping);
     void release(std::unique_ptr<ServedDeployment>);
+    void destroy_later(std::list<Stopped>::iterator);
     void prepare(Start);
     void start(const Start&, Result<RestoredPlanner>);
     void finish_step();

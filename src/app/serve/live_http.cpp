@@ -34,8 +34,7 @@ Result<net::Access> open_access(const AppConfig& config) {
 }
 
 Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, const LoadedConfig& loaded,
-                                                 const net::Access& access, Handles handles,
-                                                 std::size_t deployments) {
+                                                 const net::Access& access, Handles handles) {
     const AppConfig& config = loaded.config;
     auto live = std::make_unique<LiveHttp>();
     live->probes_ = probe_routes();
@@ -45,7 +44,6 @@ Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, 
         net::HttpServerOptions options;
         options.host = address->host;
         options.port = static_cast<std::uint16_t>(address->port);
-        options.connections_max *= deployments;
         if (auto started = live->listen(loop, live->http_, options, std::move(handles.all)); !started)
             return tl::unexpected{started.error()};
     }
@@ -53,6 +51,10 @@ Result<std::unique_ptr<LiveHttp>> LiveHttp::open(boost::asio::io_context& loop, 
         return tl::unexpected{opened.error()};
     if (auto opened = live->open_system(loop, loaded); !opened) return tl::unexpected{opened.error()};
     return live;
+}
+
+void LiveHttp::set_deployments(std::size_t count) {
+    if (http_) http_->set_connections_max(net::HttpServerOptions{}.connections_max * count);
 }
 
 Result<void> LiveHttp::listen(boost::asio::io_context& loop, std::optional<net::HttpServer>& server,

@@ -37,9 +37,10 @@ public:
         Handle system;
     };
     // Fails where an address cannot be used; the message names the setting.
-    // `deployments`: as many as have clients of their own.
     static Result<std::unique_ptr<LiveHttp>> open(boost::asio::io_context&, const LoadedConfig&,
-                                                  const net::Access&, Handles, std::size_t deployments);
+                                                  const net::Access&, Handles);
+    // Each has clients of its own, so the limit of connections grows with their number.
+    void set_deployments(std::size_t count);
 
     // Of http.listen, as it is really served; "off" without one.
     [[nodiscard]] std::string address() const { return http_ ? http_->address() : "off"; }

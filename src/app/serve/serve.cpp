@@ -149,6 +149,7 @@ private:
         if (!opened) return tl::unexpected{opened.error()};
         open_updates(*deployment);
         deployment->listen_at(http_->address());
+        http_->set_deployments(deployments_.size() + 1);
         return deployment;
     }
 
@@ -185,9 +186,10 @@ private:
             handles = {handle(&runtime::Api::handle), handle(&runtime::Api::handle_health),
                        handle(&runtime::Api::handle_dashboard), handle(&runtime::Api::handle_system)};
         }
-        auto opened = LiveHttp::open(io_, first(), *access_, std::move(handles), deployments_.size());
+        auto opened = LiveHttp::open(io_, first(), *access_, std::move(handles));
         if (!opened) return tl::unexpected{opened.error()};
         http_ = std::move(*opened);
+        http_->set_deployments(deployments_.size());
         return {};
     }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
-#include <numeric>
 #include <string>
 #include <utility>
 
@@ -103,10 +102,11 @@ void ServeBudget::seat(const std::vector<LoadedConfig>& list, budget::ArbiterCon
     } else if (regroups) {
         finish();
         folder_.reset();
-        // A change over HTTP may have come between the review of the list and this call.
+        // A rollback, or a change over HTTP, can bring back minimums that no longer fit. The arbiter then
+        // learns them from the planners, and grants only what is free.
         if (const auto taken = shared_->regroup(config); !taken) {
-            spdlog::error("{}; using the minimums as the budget", taken.error().message);
-            config.most = std::accumulate(config.minimum.begin(), config.minimum.end(), Gpus{0});
+            spdlog::error("{}; some deployments stay below their minimum", taken.error().message);
+            std::ranges::fill(config.minimum, Gpus{0});
             config.least = std::min(config.least, config.most);
             (void)shared_->regroup(config);
         }

@@ -297,6 +297,13 @@ void ServedDeployment::reload(LoadedConfig loaded) {
     if (!changes_between(before, service_->planner().config()).empty()) api_->control().next_revision();
 }
 
+void ServedDeployment::resize_journal(const JournalConfig& journal) {
+    constexpr unsigned mb = 20;
+    if (!folder_) return;
+    folder_->set_limits(static_cast<std::uint64_t>(journal.segment_mb) << mb,
+                        static_cast<std::uint64_t>(journal.kept_mb) << mb);
+}
+
 void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
     const PlannerConfig before = service_->planner().config();
     if (auto taken = service_->reconfigure(changes_between(before, wanted)); !taken)

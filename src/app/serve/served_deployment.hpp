@@ -67,6 +67,8 @@ public:
 
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
     void reload(LoadedConfig);
+    // Its share of the journals' space follows the number of deployments.
+    void resize_journal(const JournalConfig&);
     // Runs a task on the loop, from any thread, unless this object is gone by then.
     [[nodiscard]] std::function<void(std::function<void()>)> poster();
     // It was added to a running process, and has not been ready yet.
@@ -78,6 +80,7 @@ public:
     // Sources and timers end; nothing is decided any more.
     void quiet();
     void stop_store(std::function<void()> done) { store_->stop(std::move(done)); }
+    [[nodiscard]] bool store_hangs() const { return store_->hangs(); }
     // Begins the last report, for all deployments before the first is waited for.
     void begin_to_finish() { watch_->begin_to_finish(); }
     // Waits for what is written.

@@ -162,6 +162,8 @@ std::string HttpServer::address() const { return impl_->address; }
 
 std::uint16_t HttpServer::port() const { return impl_->port; }
 
+void HttpServer::set_connections_max(std::size_t count) { impl_->context->options.connections_max = count; }
+
 const HttpServerCounts& HttpServer::counts() const {
     impl_->context->counts.connections_open = impl_->context->sessions.size();
     return impl_->context->counts;

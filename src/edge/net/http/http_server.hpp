@@ -78,6 +78,8 @@ public:
     [[nodiscard]] std::uint16_t port() const;
 
     [[nodiscard]] const HttpServerCounts& counts() const;
+    // Open connections stay.
+    void set_connections_max(std::size_t);
 
     // Stops accepting, answers whoever waits with 503, lets begun answers end, and calls `stopped` on the
     // loop when the last connection is closed, at the latest (by force) after `bound`.

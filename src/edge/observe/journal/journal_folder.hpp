@@ -86,6 +86,8 @@ public:
     // A new segment at the next pause between two tasks: what comes now does not follow from what came
     // before.
     void part() { ask_(); }
+    // Replaces the options of these names.
+    void set_limits(std::uint64_t segment_bytes, std::uint64_t kept_bytes);
 
     // Waits until everything appended so far is on the disk; false when that took longer than `limit`.
     bool flush(std::chrono::milliseconds limit);

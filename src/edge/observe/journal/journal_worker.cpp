@@ -81,6 +81,7 @@ void JournalWorker::run() {
 }
 
 void JournalWorker::work() {
+    if (const std::uint64_t bytes = new_kept_bytes_.exchange(0); bytes > 0) writer_.set_kept_bytes(bytes);
     if (failing_) {
         failing_ = !writer_.retry();
         // Whatever was wrong, a fresh segment shows where it ended, and a replay can begin there.

@@ -62,6 +62,7 @@ public:
 
     // Any thread.
     void stop();
+    void set_kept_bytes(std::uint64_t bytes) { new_kept_bytes_ = bytes; }
     [[nodiscard]] DiskTrouble trouble() const;
     [[nodiscard]] std::future<void>& ended() { return ended_; }
 
@@ -91,7 +92,8 @@ private:
     std::atomic<bool> dropping_{false};
     std::atomic<bool> stopping_{false};
     std::atomic<bool> woken_{false};
-    std::atomic<std::uint64_t> trouble_{0};  // what in the upper, errno in the lower half
+    std::atomic<std::uint64_t> trouble_{0};         // what in the upper, errno in the lower half
+    std::atomic<std::uint64_t> new_kept_bytes_{0};  // 0: unchanged
     std::counting_semaphore<> bell_{0};
     std::promise<void> end_;
     std::future<void> ended_;

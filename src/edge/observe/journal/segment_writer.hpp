@@ -42,6 +42,9 @@ public:
     [[nodiscard]] bool sync();
     [[nodiscard]] bool retry();
 
+    // Applies from the next sync.
+    void set_kept_bytes(std::uint64_t bytes) { kept_bytes_ = bytes; }
+
     [[nodiscard]] std::size_t unsynced() const { return unsynced_.size(); }
     // Why the last call failed. With `remove` nothing failed but that an old segment could not be deleted.
     [[nodiscard]] const DiskTrouble& trouble() const { return trouble_; }
