@@ -217,6 +217,18 @@ Result<void> SharedBudget::change(Gpus most, Gpus least) {
     return {};
 }
 
+budget::Permission SharedBudget::permission_for(std::size_t member, Gpus targets) {
+    const auto number = static_cast<std::int64_t>(member);
+    if (targets > arbiter_.held(number) && arbiter_.settled()) {
+        if (targets > ceiling(member) || split_.pauses_growth(now())) return budget::Permission::settling;
+        // Another deployment may hold more than its limit, with replicas that the arbiter did not grant.
+        Gpus all = targets - arbiter_.held(number);
+        for (std::int64_t i = 0; i < std::ssize(seats_); ++i) all = all + arbiter_.held(i);
+        if (all > arbiter_.config().most) return budget::Permission::above_limit;
+    }
+    return call({{}, budget::Proposed{number, targets}}).permission;
+}
+
 bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     Seat& seat = seats_[member];
     const plan::Planner& planner = seat.member.service->planner();
@@ -230,11 +242,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         targets[role] = wanted.value_or(std::max(standing, scale.observed[role].value_or(standing)));
         all = all + targets[role] * unit_of(planner, role);
     }
-    const auto number = static_cast<std::int64_t>(member);
-    const bool must_wait =
-        all > ceiling(member) || (all > arbiter_.held(number) && split_.pauses_growth(now()));
-    const budget::Permission permission =
-        must_wait ? budget::Permission::settling : call({{}, budget::Proposed{number, all}}).permission;
+    const budget::Permission permission = permission_for(member, all);
     if (permission != budget::Permission::granted) {
         ++refused_[std::string{to_string(permission)}];
         return false;

@@ -95,6 +95,7 @@ private:
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool update_ask(std::size_t member);
     void observe_leaders();
+    [[nodiscard]] budget::Permission permission_for(std::size_t member, Gpus targets);
     [[nodiscard]] bool permits(std::size_t member, const ScaleTo&);
     [[nodiscard]] std::optional<budget::Ask> ask_of(Seat&) const;
     budget::Answer call(budget::Call);

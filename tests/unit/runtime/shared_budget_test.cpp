@@ -159,6 +159,22 @@ TEST_SUITE("unit") {
         CHECK(pool.shared->arbiter().held(0).count() >= ordered);
     }
 
+    TEST_CASE("shared budget: a limit is no permission while another deployment still runs on its GPUs") {
+        Pool pool{8};
+        pool.run(16.0, 200'000);
+        REQUIRE(pool.shared->arbiter().limit(0).count() == 4);
+        budget::Ask started_by_others = *pool.shared->ask(1);
+        started_by_others.role.decode = {Gpus{1}, Replicas{1}, Replicas{1}, Replicas{6}, Replicas{6}};
+        static_cast<void>(pool.shared->arbiter().ask(1, started_by_others, pool.clock.at));
+        REQUIRE(pool.shared->arbiter().limit(0).count() == 4);
+        ScaleTo growth;
+        growth.decode = Replicas{3};
+        CHECK(!pool.all[0]->rig.service.may_propose(growth));
+        growth.decode = Replicas{2};
+        CHECK(pool.all[0]->rig.service.may_propose(growth));
+        CHECK(pool.shared->refused().contains("above_limit"));
+    }
+
     TEST_CASE("shared budget: a smaller one is asked back, one below the minimums is refused") {
         Pool pool{6};
         pool.run(400.0, 500'000);
