@@ -41,6 +41,7 @@ public:
     }
     [[nodiscard]] bool may_act() const override { return leads_; }
     [[nodiscard]] bool another_leads() const override { return !leads_ && !leader_.holder().empty(); }
+    [[nodiscard]] bool hangs() const override { return false; }
     [[nodiscard]] bool stale() const override { return store_.stale(); }
     [[nodiscard]] std::uint64_t acknowledged_ahead() const override {
         return store_.future_acknowledgements();

@@ -46,6 +46,7 @@ public:
     }
     [[nodiscard]] bool may_act() const override { return behind_->may_act(); }
     [[nodiscard]] bool another_leads() const override { return behind_->another_leads(); }
+    [[nodiscard]] bool hangs() const override { return behind_->hangs(); }
     [[nodiscard]] bool stale() const override { return behind_->stale() || store_->stale(); }
     [[nodiscard]] std::uint64_t acknowledged_ahead() const override { return behind_->acknowledged_ahead(); }
     [[nodiscard]] std::map<std::string, std::uint64_t, std::less<>> consents() const override {

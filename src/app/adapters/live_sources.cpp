@@ -82,6 +82,9 @@ public:
     void prepare_to_end() override {
         if (nats_) nats_->prepare_to_end();
     }
+    void end_in_the_background() override {
+        if (nats_) nats_->end_in_the_background();
+    }
     void set_namespaces(const std::vector<std::string>& names) override {
         if (names == namespaces_) return;
         namespaces_ = names;

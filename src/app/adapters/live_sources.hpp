@@ -63,6 +63,8 @@ public:
 
     // Threads that take a while to end begin to: before all sources of a process are closed, one by one.
     virtual void prepare_to_end() = 0;
+    // The destructor then does not wait for them.
+    virtual void end_in_the_background() {}
 
 protected:
     LiveSources() = default;

@@ -27,6 +27,7 @@ public:
         on_lead_ = std::move(callbacks.on_lead);
         on_lead_(true);
     }
+    [[nodiscard]] bool hangs() const override { return false; }
     void set_candidate(bool candidate) override { on_lead_(candidate); }
     void stop(std::function<void()> done) override { done(); }
 
@@ -147,16 +148,22 @@ Result<std::unique_ptr<LiveStore>> make_plain_store(boost::asio::io_context& io,
     return make_etcd_store(io, config, identity);
 }
 
+bool uses_lease(const AppConfig& config) {
+    return config.deployment.environment == DeployedBy::kubernetes &&
+           config.decisions.store != StoreKind::etcd && config.kubernetes.leader_election.value_or(true);
+}
+
 }  // namespace
 
+Result<std::string> check_lease(const AppConfig& config) {
+    return uses_lease(config) ? check_lease_rights(config) : std::string{};
+}
+
 Result<std::unique_ptr<LiveStore>> make_store(boost::asio::io_context& io, const AppConfig& config,
-                                              const std::string& identity) {
+                                              const std::string& identity, const std::string& lease_denial) {
     auto store = make_plain_store(io, config, identity);
     if (!store) return store;
-    const bool can_elect =
-        config.deployment.environment == DeployedBy::kubernetes && config.decisions.store != StoreKind::etcd;
-    if (can_elect && config.kubernetes.leader_election.value_or(true))
-        return with_lease(io, config, std::move(*store));
+    if (uses_lease(config)) return with_lease(io, config, lease_denial, std::move(*store));
     if (config.kubernetes.leader_election.value_or(false)) {
         spdlog::warn(
             "kubernetes.leader_election has no effect: a Lease is used only with environment kubernetes and "

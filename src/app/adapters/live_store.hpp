@@ -60,7 +60,7 @@ public:
     // What is known of it may be old: what others wrote is not heard of now.
     [[nodiscard]] virtual bool stale() const { return false; }
     // A call has not returned from the disk, and the destructor would wait for it.
-    [[nodiscard]] virtual bool hangs() const { return false; }
+    [[nodiscard]] virtual bool hangs() const = 0;
     // Acknowledgements of decisions that had not been published, where the store cannot refuse them.
     [[nodiscard]] virtual std::uint64_t acknowledged_ahead() const { return 0; }
     // Answers of the global planner by what they meant; empty without one.
@@ -75,8 +75,13 @@ public:
     virtual void stop(std::function<void()> done) = 0;
 };
 
-// `identity`: who we are, for those who stand by.
+// Why the store may not use its Lease; empty if it may, or needs none. Fails if the Lease is required.
+// Blocks on the API server, so never call it on a running loop.
+[[nodiscard]] Result<std::string> check_lease(const AppConfig&);
+
+// `identity`: who we are, for those who stand by. `lease_denial`: from check_lease().
 [[nodiscard]] Result<std::unique_ptr<LiveStore>> make_store(boost::asio::io_context&, const AppConfig&,
-                                                            const std::string& identity);
+                                                            const std::string& identity,
+                                                            const std::string& lease_denial);
 
 }  // namespace dynaplan::app

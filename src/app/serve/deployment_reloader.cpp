@@ -155,6 +155,7 @@ void DeploymentReloader::stop(const std::string& name,
                               std::vector<std::unique_ptr<ServedDeployment>>& stopping) {
     const auto found = find_served(parts_.deployments, name);
     (*found)->on_change = nullptr;
+    (*found)->end_sources_in_the_background();
     (*found)->quiet();
     stopping.push_back(std::move(*found));
     parts_.deployments.erase(found);
@@ -185,21 +186,30 @@ void DeploymentReloader::destroy_later(std::list<Stopped>::iterator stopped) {
 void DeploymentReloader::prepare(Start next) {
     ++steps_;
     boost::asio::post(worker_, [this, next = std::move(next)] {
-        const auto planner = std::make_shared<Result<RestoredPlanner>>(
-            prepare_planner(completed(next.wanted.given, next.wanted.facts).config));
-        boost::asio::post(parts_.io, [this, next, planner] {
+        const auto made = std::make_shared<Result<Prepared>>(
+            prepared(completed(next.wanted.given, next.wanted.facts).config));
+        boost::asio::post(parts_.io, [this, next, made] {
             if (stopping_) return;
-            start(next, std::move(*planner));
+            start(next, std::move(*made));
             finish_step();
         });
     });
 }
 
-void DeploymentReloader::start(const Start& next, Result<RestoredPlanner> planner) {
+Result<DeploymentReloader::Prepared> DeploymentReloader::prepared(const AppConfig& config) {
+    auto denial = check_lease(config);
+    if (!denial) return tl::unexpected{denial.error()};
+    auto planner = prepare_planner(config);
+    if (!planner) return tl::unexpected{planner.error()};
+    return Prepared{std::move(*planner), std::move(*denial)};
+}
+
+void DeploymentReloader::start(const Start& next, Result<Prepared> made) {
     const auto& [given, facts] = next.wanted;
     const std::string name = name_of(given);
-    auto opened = planner ? parts_.open(completed(given, facts), std::move(*planner), facts)
-                          : tl::unexpected{planner.error()};
+    auto opened =
+        made ? parts_.open(completed(given, facts), std::move(made->planner), facts, made->lease_denial)
+             : tl::unexpected{made.error()};
     if (opened) {
         ServedDeployment& deployment = *parts_.deployments.emplace_back(std::move(*opened));
         deployment.added_late = true;

@@ -26,8 +26,8 @@ namespace dynaplan::app {
 
 class DeploymentReloader {
 public:
-    using Open = std::function<Result<std::unique_ptr<ServedDeployment>>(const LoadedConfig&, RestoredPlanner,
-                                                                         const GraphFacts&)>;
+    using Open = std::function<Result<std::unique_ptr<ServedDeployment>>(
+        const LoadedConfig&, RestoredPlanner, const GraphFacts&, const std::string& lease_denial)>;
     struct Parts {
         boost::asio::io_context& io;
         std::vector<std::unique_ptr<ServedDeployment>>& deployments;
@@ -52,6 +52,10 @@ private:
         Version wanted;
         std::optional<Version> previous;  // runs again if `wanted` cannot start
     };
+    struct Prepared {  // what blocks, and is therefore made off the loop
+        RestoredPlanner planner;
+        std::string lease_denial;
+    };
     struct Stopped {
         std::unique_ptr<ServedDeployment> deployment;
         boost::asio::steady_timer linger;
@@ -65,7 +69,8 @@ private:
     void release(std::unique_ptr<ServedDeployment>);
     void destroy_later(std::list<Stopped>::iterator);
     void prepare(Start);
-    void start(const Start&, Result<RestoredPlanner>);
+    static Result<Prepared> prepared(const AppConfig&);
+    void start(const Start&, Result<Prepared>);
     void finish_step();
 
     Parts parts_;

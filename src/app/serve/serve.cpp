@@ -84,7 +84,9 @@ public:
             const auto& share = loaded_.list[i].share;
             deployments_.push_back(
                 std::make_unique<ServedDeployment>(share ? share->name : "", loaded_.list[i], parts()));
-            if (auto opened = deployments_.back()->open(std::move(restored[i]), facts[i]); !opened)
+            const auto denial = check_lease(loaded_.list[i].config);
+            if (!denial) return named(i, denial.error());
+            if (auto opened = deployments_.back()->open(std::move(restored[i]), facts[i], *denial); !opened)
                 return named(i, opened.error());
         }
         for (const auto& deployment : deployments_) open_updates(*deployment);
@@ -142,9 +144,10 @@ private:
     }
 
     Result<std::unique_ptr<ServedDeployment>> open_late(const LoadedConfig& loaded, RestoredPlanner restored,
-                                                        const GraphFacts& facts) {
+                                                        const GraphFacts& facts,
+                                                        const std::string& lease_denial) {
         auto deployment = std::make_unique<ServedDeployment>(name_of(loaded), loaded, parts());
-        auto opened = deployment->open(std::move(restored), facts);
+        auto opened = deployment->open(std::move(restored), facts, lease_denial);
         if (opened) opened = deployment->open_sources();
         if (!opened) return tl::unexpected{opened.error()};
         open_updates(*deployment);

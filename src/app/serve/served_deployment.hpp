@@ -54,7 +54,8 @@ public:
 
     // Everything that can be refused is refused here and in open_sources(), before the first decision. Fails
     // with what is wrong. `facts`: of environment kubernetes; they are part of the configuration already.
-    Result<void> open(RestoredPlanner restored, const GraphFacts& facts);
+    // `lease_denial`: from check_lease().
+    Result<void> open(RestoredPlanner restored, const GraphFacts& facts, const std::string& lease_denial);
     // The address that is really served, for the state.
     void listen_at(const std::string& address) { around_.listen = address; }
     Result<void> open_sources();
@@ -76,6 +77,10 @@ public:
 
     void prepare_to_end() {
         if (sources_) sources_->prepare_to_end();
+    }
+    // Before quiet(), where the loop goes on and must not wait for the threads of sources.
+    void end_sources_in_the_background() {
+        if (sources_) sources_->end_in_the_background();
     }
     // Sources and timers end; nothing is decided any more.
     void quiet();

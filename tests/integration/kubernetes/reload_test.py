@@ -1,6 +1,8 @@
 """Deployments that are added, renamed and removed while the process runs."""
 
 import json
+import os
+import urllib.request
 
 from harness.nodes import NodeCase
 from harness.support import until
@@ -40,3 +42,29 @@ class Reload(NodeCase):
         until(lambda: not self.api.get("leases", "code-dynaplan")["spec"].get("holderIdentity"), "the Lease of code is released")
         self.assertLessEqual(self.peak.gpus, 5)
         self.assertEqual(planner.stop(), 0)
+
+    def test_a_slow_api_server_or_disk_of_one_deployment_stops_no_other(self):
+        self.create_pool("chat", 1, room=4)
+        self.create_pool("code", 1, room=4)
+        self.grant(RULES)
+        planner = self.launch(["serve", "--config", str(self.write(entry("chat", "chat")))], {"KUBECONFIG": self.kubeconfig()})
+        answered = []
+
+        def ask_planner_first(method, path):
+            if "code-dynaplan" in path and not answered:
+                answered.append(False)
+                with urllib.request.urlopen(planner.url + "/healthz", timeout=8):
+                    answered[0] = True
+
+        self.proxy.choose = ask_planner_first
+        self.write(entry("chat", "chat"), entry("code", "code", decisions={"path": str(self.folder / "code")}))
+        planner.err.until("code: acquired leadership")
+        self.assertEqual(answered, [True])
+
+        os.mkfifo(self.folder / "code" / "schedules")  # opening it blocks
+        planner.err.until("disk is not responding")
+        self.write(entry("chat", "chat"))
+        planner.err.until("code: removed")
+        ticks = 'dynaplan_tick_seconds_count{deployment="chat"}'
+        before = planner.metric(ticks)
+        until(lambda: planner.metric(ticks) >= before + 6, "chat goes on")

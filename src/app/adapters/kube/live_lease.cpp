@@ -74,6 +74,7 @@ public:
     [[nodiscard]] bool another_leads() const override {
         return status_ == Status::standby && (local_->another_leads() || !election_.other_holder().empty());
     }
+    [[nodiscard]] bool hangs() const override { return local_->hangs(); }
 
     void share_schedules(const std::string& text) override {
         if (status_ == Status::alone) return local_->share_schedules(text);
@@ -108,8 +109,8 @@ public:
         stopping_ = true;
         on_stopped_ = std::move(done);
         stop_timer_.expires_after(release_timeout);
-        stop_timer_.async_wait([this](const boost::system::error_code& error) {
-            if (!error) stop_local();
+        stop_timer_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
+            if (!error && !alive.expired()) stop_local();
         });
         step();
     }
@@ -209,8 +210,8 @@ private:
         const bool must_resign = stopping_ && !next_state_ && election_.leads(now);
         timer_.expires_after(must_resign ? milliseconds{0}
                                          : std::chrono::ceil<milliseconds>(election_.next_poll(now) - now));
-        timer_.async_wait([this](const boost::system::error_code& error) {
-            if (!error) step();
+        timer_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
+            if (!error && !alive.expired()) step();
         });
     }
 
@@ -263,14 +264,16 @@ private:
     std::string logged_holder_;
     boost::asio::steady_timer timer_;
     boost::asio::steady_timer stop_timer_;
+    // Destroying a timer does not cancel a wait that has already expired.
+    std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
 };
 
 // A prefill planner and a decode planner can share a graph, so each has its own Lease.
-std::string lease_name(const AppConfig& config, const std::string& graph) {
+connector::LeaseAddress lease_address(const AppConfig& config, const wire::GraphAddress& graph) {
     const Mode mode = config.planner.mode;
     const bool one_role = mode == Mode::prefill || mode == Mode::decode;
-    return config.kubernetes.lease_name.value_or(graph + "-dynaplan" +
-                                                 (one_role ? '-' + std::string{to_string(mode)} : ""));
+    const std::string suffix = one_role ? '-' + std::string{to_string(mode)} : "";
+    return {graph.name_space, config.kubernetes.lease_name.value_or(graph.name + "-dynaplan" + suffix)};
 }
 
 // A restarted container has the same pod name and pid, so the suffix is random.
@@ -282,29 +285,35 @@ std::string holder_identity(const AppConfig& config) {
 
 }  // namespace
 
-Result<std::unique_ptr<LiveStore>> with_lease(boost::asio::io_context& io, const AppConfig& config,
-                                              std::unique_ptr<LiveStore> local) {
+Result<std::string> check_lease_rights(const AppConfig& config) {
     const KubernetesConfig& settings = config.kubernetes;
     const auto access = kube_access(settings, process_environment());
     if (!access) return tl::unexpected{access.error()};
     const wire::GraphAddress graph = graph_address(config, *access);
-    const connector::LeaseAddress lease{graph.name_space, lease_name(config, graph.name)};
-    net::KubeClientOptions options = kube_client_options(settings);
-    const auto denial = connector::lease_denial(*access, options, lease, graph, {workload_names(config)});
+    auto denial = connector::lease_denial(*access, kube_client_options(settings),
+                                          lease_address(config, graph), graph, {workload_names(config)});
     if (!denial) return failure("kubernetes: " + denial.error().message);
     if (!denial->empty() && settings.leader_election.value_or(false))
         return failure("kubernetes.leader_election: " + *denial);
+    return denial;
+}
 
+Result<std::unique_ptr<LiveStore>> with_lease(boost::asio::io_context& io, const AppConfig& config,
+                                              const std::string& denial, std::unique_ptr<LiveStore> local) {
+    const KubernetesConfig& settings = config.kubernetes;
+    const auto access = kube_access(settings, process_environment());
+    if (!access) return tl::unexpected{access.error()};
+    net::KubeClientOptions options = kube_client_options(settings);
     // The election has its own retries, and one lost request must not use up the leader's time.
     options.request_timeout =
         std::min(options.request_timeout, std::chrono::ceil<milliseconds>(settings.lease_duration / 3));
     options.backoff.attempts_max = 1;
     auto client = net::KubeClient::create(io, *access, std::move(options));
     if (!client) return failure("kubernetes: " + client.error().message);
-    LeaseElection::Options election{lease, holder_identity(config), settings.lease_duration,
-                                    !denial->empty()};
+    LeaseElection::Options election{lease_address(config, graph_address(config, *access)),
+                                    holder_identity(config), settings.lease_duration, !denial.empty()};
     return std::unique_ptr<LiveStore>{std::make_unique<LiveLeaseStore>(
-        io, std::move(*client), std::move(election), *denial, std::move(local))};
+        io, std::move(*client), std::move(election), denial, std::move(local))};
 }
 
 }  // namespace dynaplan::app

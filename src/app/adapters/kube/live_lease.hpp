@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include <boost/asio/io_context.hpp>
 
@@ -14,9 +15,12 @@
 
 namespace dynaplan::app {
 
-// Blocks while it checks the rights on the Lease, so call it before the loop runs. Fails if they are missing
-// and kubernetes.leader_election is true.
+// Which rights on the Lease are missing; empty if none is. That fails if kubernetes.leader_election is true.
+// Blocks.
+Result<std::string> check_lease_rights(const AppConfig&);
+
+// `denial`: from check_lease_rights().
 Result<std::unique_ptr<LiveStore>> with_lease(boost::asio::io_context&, const AppConfig&,
-                                              std::unique_ptr<LiveStore> local);
+                                              const std::string& denial, std::unique_ptr<LiveStore> local);
 
 }  // namespace dynaplan::app
