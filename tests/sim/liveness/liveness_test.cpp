@@ -1,4 +1,5 @@
-// LIVENESS_SEEDS sets the number of seeds, and LIVENESS_FIRST the first one.
+// LIVENESS_SEEDS sets the number of seeds, and LIVENESS_FIRST the first one. LIVENESS_TIMELINE=SECONDS adds
+// the explanations at that interval to the log of a failing seed.
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
@@ -22,19 +23,22 @@ std::uint64_t setting(const char* name, std::uint64_t fallback) {
 TEST_CASE("the planner makes progress under any mix of faults, and converges after them") {
     const std::uint64_t first = setting("LIVENESS_FIRST", 0);
     const std::uint64_t seeds = setting("LIVENESS_SEEDS", 200);
+    const auto timeline_s = static_cast<int>(setting("LIVENESS_TIMELINE", 0));
     std::set<Reason> refusals;
     std::int64_t overloaded_s = 0;
     std::set<std::uint64_t> chosen;
     if (first == 0) chosen = {218, 629, 756};  // these have found faults that are rare
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) chosen.insert(seed);
     for (const std::uint64_t seed : chosen) {
+        const liveness::Player play_faulty = liveness::start(seed, true, timeline_s);
+        const liveness::Player play_calm = liveness::start(seed, false, timeline_s);
         liveness::Outcome faulty;
         liveness::Outcome calm;
         std::int64_t apart = 0;
         // Most runs converge early. The policy's longest memory is 3 hours.
         for (const int end_s : {2700, 5400, 18000}) {
-            faulty = liveness::run(seed, true, end_s);
-            calm = liveness::run(seed, false, end_s);
+            faulty = play_faulty(end_s);
+            calm = play_calm(end_s);
             apart = std::max(std::abs(faulty.ready.prefill - calm.ready.prefill),
                              std::abs(faulty.ready.decode - calm.ready.decode));
             if (apart <= 1 || !faulty.violation.empty() || !calm.violation.empty()) break;

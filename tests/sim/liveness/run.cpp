@@ -76,7 +76,7 @@ public:
              (config_.enable_throughput_scaling ? ", traffic" : ""));
     }
 
-    Outcome play(int end_s) {
+    Outcome play(int end_s, int timeline_s) {
         for (; t_ < end_s && out_.violation.empty(); ++t_) {
             while (!agenda_.empty() && agenda_.begin()->first <= t_)
                 agenda_.extract(agenda_.begin()).mapped()();
@@ -90,16 +90,18 @@ public:
             check_refusals();
             for (const Role role : roles_) check_progress(role);
             restart_when_grown();
+            if (timeline_s > 0 && t_ % timeline_s == 0) note_explanations();
         }
         for (const Role role : roles_) out_.ready[role] = pools_[role].ready();
-        note("end: " + explanation(Role::prefill) + "\n" + explanation(Role::decode));
+        note_explanations();
         return out_;
     }
 
 private:
     [[nodiscard]] TimePoint now() const { return at_seconds(t_); }
-    [[nodiscard]] std::string explanation(Role role) const {
-        return leader_ ? wire::explanation_of(role, leader_->last_tick()) : "";
+    void note_explanations() {
+        if (!leader_) return;
+        for (const Role role : roles_) note(wire::explanation_of(role, leader_->last_tick()));
     }
     void note(const std::string& text) {
         out_.log += std::to_string(t_) + " s";
@@ -465,6 +467,10 @@ private:
 
 }  // namespace
 
-Outcome run(std::uint64_t seed, bool with_faults, int end_s) { return Run{seed, with_faults}.play(end_s); }
+Player start(std::uint64_t seed, bool with_faults, int timeline_s) {
+    return [run = std::make_shared<Run>(seed, with_faults), timeline_s](int end_s) {
+        return run->play(end_s, timeline_s);
+    };
+}
 
 }  // namespace dynaplan::liveness

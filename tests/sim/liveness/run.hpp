@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 
@@ -18,7 +19,11 @@ struct Outcome {
     std::int64_t overloaded_s = 0;
 };
 
-// The set-up and the load depend on the seed alone.
-Outcome run(std::uint64_t seed, bool with_faults, int end_s);
+// Continues a run until the given second.
+using Player = std::function<Outcome(int end_s)>;
+
+// The set-up and the load depend on the seed alone. If `timeline_s` is positive, the log explains the
+// planner's state at that interval.
+Player start(std::uint64_t seed, bool with_faults, int timeline_s);
 
 }  // namespace dynaplan::liveness
