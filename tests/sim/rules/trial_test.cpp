@@ -184,3 +184,15 @@ TEST_CASE("trial: the example of the manual") {
     CHECK(fleet.target == 9);
     CHECK(fleet.ticks.back().reason == Reason::growth_ineffective);
 }
+
+TEST_CASE("trial: one that a maximum refuses does not keep the size of a symptom that has passed") {
+    Fleet fleet{aggregated_sample(9, 10)};
+    fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{10}}}});
+    fleet.serve(9.9, 300.0, [&] { reject_share(fleet, 0.7); });
+    fleet.serve(9.9, 1500.0, [&] { reject_share(fleet, 0.03); });
+    fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1000}}}});
+    fleet.serve(9.9, 60.0, [&] { reject_share(fleet, 0.03); });
+    INFO(fleet.history());
+    CHECK(fleet.target > 10);
+    CHECK(fleet.peak(0.0) <= 14);
+}

@@ -15,9 +15,7 @@ constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes 
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
-bool settled(const GrowthInput& r) {
-    return r.tick->ready >= r.tick->counted_replicas && !r.tick->restraint.load_growth_blocked;
-}
+bool settled(const GrowthInput& r) { return !r.starting() && !r.tick->restraint.load_growth_blocked; }
 
 bool in_unexplained_breach(const GrowthInput& r) {
     return r.tick->breach && settled(r) && !r.need_explains();
@@ -223,7 +221,7 @@ Growth GrowthCheck::of(const GrowthInput& r) const {
 
 void GrowthCheck::resume() {
     window_ = {};
-    late_s_ = 0.0;
+    late_s_ = std::min(late_s_, 0.0);
     if (trial_) trial_->settled_s = 0.0;
 }
 

@@ -27,6 +27,7 @@ struct GrowthInput {
     bool refused = false;     // a budget or the maximum stopped the last order
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
+    [[nodiscard]] bool starting() const { return tick->ready < tick->counted_replicas; }
     [[nodiscard]] bool full() const { return demand->served >= full_share * usable_engines(); }
     [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
 };

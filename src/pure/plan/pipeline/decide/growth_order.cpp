@@ -97,17 +97,21 @@ void GrowthCheck::order(Roles roles) {
     const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
     trial.before.steady_growth = window_.steady_queue_growth(span);
     trial.before_peak = window_.peak(span);
+    const bool can_grow = std::ranges::any_of(roles, [&](const GrowthInput& r) {
+        return trial.suspect[r.tick->role] && (!r.refused || r.starting());
+    });
     for (const GrowthInput& r : roles) {
         const RoleTick& tick = *r.tick;
         const Role role = tick.role;
-        // One role may grow while the suspect waits for its replicas.
-        trial.ready[role] = std::min(trial.ready[role], tick.ready);
+        // One role may grow while the suspect waits for its replicas. Engines that are heard again are no
+        // growth.
+        if (!tick.restraint.ready_unknown) trial.ready[role] = std::min(trial.ready[role], tick.ready);
         const double before = static_cast<double>(trial.ready[role].count()) * tick.ranks;
         double& used = trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
         // Requests stay late for a while after the load that delayed them has gone.
         if (late && seen(trial.symptom)) used = std::max(used, earlier[role]);
-        // The other role gets the same requests, unless they are only late.
-        if (late && !trial.suspect[role]) continue;
+        // The other role gets the same requests, unless they are only late or no suspect can take more.
+        if ((late || !can_grow) && !trial.suspect[role]) continue;
         // A trial does not multiply what the one just before it ordered beyond the need.
         const double proved = follows_a_trial() ? r.capacity->engines_for(r.demand->served) : HUGE_VAL;
         const double engines = std::clamp(max_growth_factor * proved, (1.0 + least_growth_share) * before,

@@ -1,4 +1,6 @@
 // How a trial ends.
+#include <functional>
+
 #include "plan/pipeline/decide/growth_check.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -17,7 +19,9 @@ constexpr double same_load_share = 0.8;     // of the work before; less is a fal
 constexpr double other_load_factor = 1.5;   // of the work before; a daily wave rises less during a trial
 constexpr double as_full_share = 0.15;      // utilization varies this much at one limit
 constexpr Seconds cure_memory{1800.0};      // later, the limit itself may have changed
-constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long
+constexpr Seconds refused_after{600.0};     // a trial that gets no replica holds the others this long,
+constexpr Seconds longest_start{3600.0};    // or this long while its replicas are starting
+constexpr double overloaded_late_share = 0.25;  // of the requests; a full role that copes has far fewer
 
 // The relative noise of a difference between two counts of random arrivals.
 double noise_between(double before, double after) {
@@ -28,6 +32,11 @@ double noise_between(double before, double after) {
 bool mostly_backlogged(const GrowthInput& r) {
     return !r.tick->fleet.hot &&
            2.0 * static_cast<double>(r.tick->fleet.backlogged) > r.tick->ready_engines();
+}
+
+bool overloaded(Role role, const Observation& seen) {
+    return seen.utilization[role] >= full_share &&
+           seen.level[Symptom::late_requests] >= overloaded_late_share;
 }
 
 }  // namespace
@@ -59,12 +68,16 @@ bool GrowthCheck::before_growth(Roles roles) {
         for (const Role role : all_roles) trial_->suspect[role] = trial.suspect[role] || now[role];
     }
     order(roles);
+    const bool expired = roles.front().tick->now - trial.since >=
+                         (any_suspect(std::mem_fn(&GrowthInput::starting)) ? longest_start : refused_after);
     const bool untestable =
-        roles.front().tick->now - trial.since >= refused_after && !any_suspect([](const GrowthInput& r) {
+        expired && !any_suspect([](const GrowthInput& r) {
             return !r.refused || r.capacity->engines_for(r.demand->forecast) >= r.tick->ready_engines();
         });
-    if (!untestable && !(seen(symptom) && returned_at_cured_load(roles))) return false;
-    return fail(roles, trial.before);
+    if (untestable || (seen(symptom) && returned_at_cured_load(roles))) return fail(roles, trial.before);
+    // If the symptom lasts, the next trial has the suspects and the size that fit it now.
+    if (expired) trial_.reset();
+    return false;
 }
 
 // A symptom that comes and goes by itself can end just when replicas are ready. It gives itself away by
@@ -131,6 +144,7 @@ bool GrowthCheck::judge(Roles roles, double growth) {
     }
     if (!helped) return fail(roles, after);
     // Saturated engines have shown their limit themselves, and a role without replicas explains any symptom.
+    // A time without the symptom, such as that before a sudden breach, shows no limit.
     const bool explained =
         trial.symptom == Symptom::saturation || std::ranges::any_of(roles, [&](const GrowthInput& r) {
             return trial.ready[r.tick->role] == Replicas{0};
@@ -139,7 +153,7 @@ bool GrowthCheck::judge(Roles roles, double growth) {
         const Role role = r.tick->role;
         // If this role was as full without the symptom, the replicas of the other one have helped.
         const bool cleared = !more && returned_at_cured_load({&r, 1});
-        if (!explained && !cleared && trial.suspect[role] && r.tick->ready > trial.ready[role])
+        if (!explained && !absent && !cleared && trial.suspect[role] && r.tick->ready > trial.ready[role])
             limit_[role].learn(std::max(trial.before.utilization[role], after.utilization[role]),
                                r.demand->served, !follows_a_trial());
     }
@@ -196,9 +210,14 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
     trial_.reset();
 }
 
-// Returns false if the engines are overloaded or still work off a backlog, which explains the symptom.
+// Returns false if the engines are or were overloaded, or still work off a backlog, which explains the
+// symptom.
 bool GrowthCheck::fail(Roles roles, const Observation& after) {
-    if (late_s_ < 0.0 || std::ranges::any_of(roles, mostly_backlogged)) {
+    const auto explains = [&](const GrowthInput& r) {
+        const Role role = r.tick->role;
+        return mostly_backlogged(r) || overloaded(role, trial_->before) || overloaded(role, after);
+    };
+    if (late_s_ < 0.0 || std::ranges::any_of(roles, explains)) {
         end(roles, after);
         return false;
     }
@@ -209,7 +228,8 @@ bool GrowthCheck::fail(Roles roles, const Observation& after) {
     const bool first_try = baselines_[trial_->symptom] <= 0.0;
     for (const Symptom s : all_symptoms) {
         const double level = std::max({after.level[s], trial_->before_peak[s], peak[s], level_now(s)});
-        if (s == trial_->symptom || after.level[s] > tolerated_[s]) baselines_.set(s, level);
+        const bool lasts = after.level[s] > std::max(tolerated_[s], expected_share * trial_->before.level[s]);
+        if (s == trial_->symptom || lasts) baselines_.set(s, level);
     }
     // The other role may be the cause, and a refused order proves little.
     const PerRole<bool> possible = suspects(trial_->symptom, roles, false);
