@@ -172,11 +172,16 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
 }
 
 // A decision names every role, so it would cut one that has no known count to the engines heard so far.
+// If none is heard, it would repeat the count of a failed decision, for which the budget has kept no room.
 void Guard::await_counts(Restraint& r, TimePoint now) const {
     const bool uncounted = std::ranges::any_of(all_roles, [&](Role each) {
-        return has_role(mode_, each) && !fleet(each).desired() && ready_unknown(fleet(each).inventory(), now);
+        const RoleFleet& replicas = fleet(each);
+        const bool early =
+            now < settled_at_ + first_reports || (replicas.ready() == Replicas{0} && settling(now));
+        return early && has_role(mode_, each) && !replicas.desired() &&
+               ready_unknown(replicas.inventory(), now);
     });
-    if (!uncounted || !concluded_ || listed() || r.frozen || now >= settled_at_ + first_reports) return;
+    if (!uncounted || !concluded_ || listed() || r.frozen) return;
     r.closed = Reason::engines_missing;
     r.frozen = true;
 }

@@ -12,10 +12,14 @@ constexpr double max_startup_s = 3600.0;  // no forecast reaches further
 
 // A role takes GPUs from the other one for its present load or a schedule, not for a margin or a trial.
 std::optional<Replicas> claim_of(const RoleStages& c) {
-    if (!c.demand.measured || c.demand.traffic.floor)
-        return std::max(c.recommended.needed, c.recommended.scheduled.replicas);
-    return std::max(std::optional{c.tick.replicas_for(c.capacity.engines_for(c.demand.load))},
-                    c.recommended.scheduled.replicas);
+    std::optional<Replicas> claim = c.recommended.needed;
+    if (c.demand.measured && !c.demand.traffic.floor)
+        claim = c.tick.replicas_for(c.capacity.engines_for(c.demand.load));
+    // Full engines that turn requests away show no more load than they serve.
+    if (c.demand.measured && c.demand.load >= full_share * c.tick.ready_engines() &&
+        (c.tick.breach || c.growth.symptom))
+        claim = std::max(claim, std::optional{c.tick.ready + Replicas{1}});
+    return std::max(claim, c.recommended.scheduled.replicas);
 }
 
 }  // namespace

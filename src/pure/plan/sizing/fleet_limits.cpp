@@ -78,14 +78,18 @@ void divide(Plans& plans, const Resource& gpus, const PlannerConfig& config) {
     const auto claim = [&](Role role) { return *std::max(plans[role].claim, std::optional{Replicas{1}}); };
     const Budget budget{Gpus{config.max_gpu_budget}, minimum, {plans.prefill.gpus, plans.decode.gpus}};
     const auto share = budget_pair_reference(budget, {claim(Role::prefill), claim(Role::decode)});
+    const auto takes = [&](Role role) {
+        const RolePlan& other = plans[other_of(role)];
+        const double due = static_cast<double>(share[role].count()) / short_factor;
+        return other.may_yield && other.claim && plans[role].claim &&
+               static_cast<double>(plans[role].current.count()) < due;
+    };
     PerRole<Replicas> least;
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
-        const RolePlan& other = plans[other_of(role)];
         Replicas stays = gpus.total(plans, &RolePlan::current) <= gpus.limit ? plan.current : plan.ready;
-        const double due = static_cast<double>(share[other_of(role)].count()) / short_factor;
-        if (plan.may_yield && plan.claim && other.claim && static_cast<double>(other.current.count()) < due)
-            stays = std::min(stays, share[role]);
+        if (takes(other_of(role))) stays = std::min(stays, share[role]);
+        if (takes(role)) stays = share[role];
         least[role] = std::max(std::min(stays, plan.target), minimum[role]);
     }
     lower(plans, gpus, gpus.fit(least) ? least : minimum, {});
