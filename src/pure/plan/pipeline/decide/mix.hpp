@@ -45,7 +45,7 @@ struct MixDemand {
     double forecast = 0.0;  // with headroom, not rounded
     double present = 0.0;   // what must not wait for a slow start
     double load = 0.0;
-    bool surges = false;  // overloaded, or the count is far above the load
+    bool surges = false;  // overloaded, or the count is far above the load or about to fall
     Amounts least{};
 };
 

@@ -125,8 +125,13 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
         if (ready[i] > plan[i]) leaving = i;
     }
     const double serving = capacity_of(market.offers, ready);
-    if (!leaving || serving >= wanted.capacity - 1.0 ||
-        capacity_of(market.offers, plan) < better_mixture_factor * serving)
+    const double planned = capacity_of(market.offers, plan);
+    if (!leaving || serving >= std::min(planned, wanted.unrounded) - replica_rounding) return;
+    // While the others can carry the load, a step costs no request. Later it does.
+    Counts others = ready;
+    --others[*leaving];
+    if (capacity_of(market.offers, others) < load &&
+        (serving >= wanted.capacity - 1.0 || planned < better_mixture_factor * serving))
         return;
     const auto spare = static_cast<std::int64_t>(amounts_of(market.offers, ready)[replica_resource] -
                                                  std::max(1.0, wanted.least[replica_resource]));
