@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <numeric>
 #include <string>
 #include <vector>
@@ -71,8 +72,15 @@ struct Pool {
 
     // Requests per second of one replica within the targets.
     [[nodiscard]] double capacity() const { return role == Role::prefill ? 8.0 : 6.0; }
+    [[nodiscard]] bool too_few(std::int64_t replicas, int rate) const {
+        return rate > 1.2 * capacity() * static_cast<double>(replicas);
+    }
     [[nodiscard]] std::int64_t ready() const { return std::ranges::count_if(pods, &Pod::ready); }
     [[nodiscard]] bool rolling() const { return std::ranges::any_of(pods, &Pod::outdated); }
+    [[nodiscard]] std::int64_t queued() const {
+        return std::transform_reduce(pods.begin(), pods.end(), std::int64_t{0}, std::plus{},
+                                     std::mem_fn(&Pod::queued));
+    }
 
     // Works like a Deployment with a surge of one pod.
     void reconcile(double now) {

@@ -43,6 +43,7 @@ struct Watch {
     int relieved_at = 0;
     int capped_for = 0;
     int overloaded_for = 0;
+    std::int64_t gpus_before = 1;  // per replica, a second ago
 };
 
 class Run final : private port::Fleet {
@@ -204,7 +205,8 @@ private:
         switch (fault_.between(0, 10)) {
             case 0:
                 pool.pods.front() = {++pool.next_id, fault_.one_in(2) ? never : t_ + pool.startup_s};
-                --watch_[role].promised;
+                // Counts do not show a crash if another replica starts before the planner sees them again.
+                if (leader_ && (bus_ || inventory_)) --watch_[role].promised;
                 return note(name + " crash");
             case 1:
                 pool.unschedulable = true;
@@ -249,10 +251,13 @@ private:
     void advance() {
         arrivals_.push_back(rate_ + load_.between(-2, 2));
         std::vector<Event> reports;
+        std::int64_t requests = arrivals_.back();
         for (const Role role : roles_) {
             Pool& pool = pools_[role];
             pool.reconcile(t_);
-            pool.serve(arrivals_.back(), t_, reports);
+            const std::int64_t queued = pool.queued();
+            pool.serve(requests, t_, reports);
+            requests -= pool.queued() - queued;  // those that wait for prefill reach decode later
             if (inventory_)
                 tell({now(), InventoryRead{role, Replicas{pool.ready()}, Replicas{pool.desired},
                                            pool.rolling(), Gpus{pool.gpus}}});
@@ -356,7 +361,7 @@ private:
         for (const Role role : roles_) {
             const Pool& pool = pools_[role];
             const std::int64_t count = target[role].value_or(Replicas{pool.desired}).count();
-            const bool busy = watch_[role].overloaded_for >= evident_s;
+            const bool busy = watch_[role].overloaded_for >= evident_s && pool.too_few(pool.ready(), rate_);
             const std::int64_t kept = busy ? std::min(pool.ready(), pool.desired) : 0;
             gpus += std::max(count, kept) * pool.gpus;
             shrinks = shrinks || count < kept;
@@ -374,7 +379,8 @@ private:
             const std::int64_t visible = inventory_ ? pool.desired : std::min(pool.desired, pool.ready());
             const std::int64_t count = target[role].value_or(Replicas{visible}).count();
             require(!target[role] || count >= 1, "no order is below the minimum");
-            gpus += count * pool.gpus;
+            // The planner may have decided just before it read this second's inventory.
+            gpus += count * std::min(pool.gpus, watch_[role].gpus_before);
             grows = grows || count > pool.desired;
         }
         require(!grows || gpus <= config_.max_gpu_budget, "no order exceeds the budget");
@@ -382,8 +388,14 @@ private:
 
     void check_refusals() {
         if (!leader_) return;
-        for (const Hold& hold : leader_->last_tick().holds)
-            require(hold.reason != Reason::growth_ineffective, "growth that helps is not held");
+        for (const Hold& hold : leader_->last_tick().holds) {
+            if (hold.reason != Reason::growth_ineffective) continue;
+            // Prefill passes are paced here, which can look like saturation. Replicas do not cure that.
+            const auto why = leader_->last_tick().why.role[roles_.front()].value_or(RoleWhy{});
+            const Stages stages = why.stages.value_or(Stages{});
+            require(stages.baselines.size() == 1 && stages.baselines[0].symptom == Symptom::saturation,
+                    "growth that helps is not held");
+        }
         for (const std::vector<Hold>& holds : std::exchange(leader_->refusals, {})) {
             const auto hold = std::ranges::find_if(holds, [](const Hold& h) {
                 return h.reason == Reason::store_unavailable || h.reason == Reason::fleet_not_ready ||
@@ -403,13 +415,12 @@ private:
     void check_progress(Role role) {
         const Pool& pool = pools_[role];
         Watch& watch = watch_[role];
+        watch.gpus_before = pool.gpus;
         // A promise is kept once the planner has had the chance to see its replicas.
         const bool visible = leader_ && (bus_ || inventory_) && pool.ready() >= watch.promised;
         watch.met_for = visible && t_ > watch.promised_at ? watch.met_for + 1 : 0;
         if (watch.met_for > 10 || t_ > watch.promised_at + deadline_s) watch.promised = 0;
-        const auto too_few = [&](std::int64_t replicas) {
-            return rate_ > 1.2 * pool.capacity() * static_cast<double>(replicas);
-        };
+        const auto too_few = [&](std::int64_t replicas) { return pool.too_few(replicas, rate_); };
         // FPMs do not show rejected requests, so then any starting replica has to count as enough.
         const bool guessing = t_ < pool.rejected_at + 10.0 && watch.promised > pool.ready();
         const bool can_act =
