@@ -125,8 +125,9 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
                           c.tick.stuck == Replicas{0};
         const double missed = growth_.misses_are_baseline() ? 0.0 : std::min(1.0, misses.ttft + misses.itl);
         if (!config_.pools.empty()) state(role).mix.spend(down ? 1.0 : missed, allowed_misses(role, config_));
-        const Reason reason = c.limited.result.reason;
-        state(role).refused = reason == Reason::budget_capped || reason == Reason::maximum_applied;
+        constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
+                                    Reason::gpu_budget_guard_hold, Reason::power_budget_clamped};
+        state(role).refused = std::ranges::count(limits, c.limited.result.reason) > 0;
     }
 }
 

@@ -72,24 +72,34 @@ void lower_growth(Plans& plans, const Resource& resource, std::optional<Reason> 
 // clearly below its share.
 void divide(Plans& plans, const Resource& gpus, const PlannerConfig& config) {
     constexpr double short_factor = 1.15;  // chance moves a share by less
-    const PerRole<Replicas> minimum{config.minimum(Role::prefill), config.minimum(Role::decode)};
+    PerRole<Replicas> minimum{config.minimum(Role::prefill), config.minimum(Role::decode)};
+    // A role without a replica stops the other one too.
+    PerRole<Replicas> serving;
+    for (const Role role : all_roles)
+        serving[role] = std::max(minimum[role], std::min(plans[role].target, Replicas{1}));
+    if (gpus.fit(serving)) minimum = serving;
     const auto fixed = [&](Role role) { return plans[role].frozen && gpus.each[role] > 0.0; };
     if (std::ranges::any_of(all_roles, fixed) || !gpus.fit(minimum)) return lower_growth(plans, gpus, {});
     const auto claim = [&](Role role) { return *std::max(plans[role].claim, std::optional{Replicas{1}}); };
     const Budget budget{Gpus{config.max_gpu_budget}, minimum, {plans.prefill.gpus, plans.decode.gpus}};
-    const auto share = budget_pair_reference(budget, {claim(Role::prefill), claim(Role::decode)});
+    const PerRole<Replicas> claims{claim(Role::prefill), claim(Role::decode)};
+    const auto share = budget_pair_reference(budget, claims);
+    const auto number = [](Replicas n) { return static_cast<double>(n.count()); };
     const auto takes = [&](Role role) {
         const RolePlan& other = plans[other_of(role)];
-        const double due = static_cast<double>(share[role].count()) / short_factor;
-        return other.may_yield && other.claim && plans[role].claim &&
-               static_cast<double>(plans[role].current.count()) < due;
+        const double current = number(plans[role].current);
+        // If the other role would then be as short, it would take the GPUs back.
+        const bool evens =
+            number(claims[role]) * (number(other.current) - 1.0) > number(claims[other_of(role)]) * current;
+        return other.may_yield && other.claim && plans[role].claim && evens &&
+               short_factor * current < number(share[role]);
     };
     PerRole<Replicas> least;
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
         Replicas stays = gpus.total(plans, &RolePlan::current) <= gpus.limit ? plan.current : plan.ready;
         if (takes(other_of(role))) stays = std::min(stays, share[role]);
-        if (takes(role)) stays = share[role];
+        if (takes(role) && gpus.fit(claims)) stays = share[role];
         least[role] = std::max(std::min(stays, plan.target), minimum[role]);
     }
     lower(plans, gpus, gpus.fit(least) ? least : minimum, {});

@@ -154,3 +154,20 @@ TEST_CASE("fleet limits: growth never exceeds a budget, and a frozen role never 
             REQUIRE(result.first * gpus.first + result.second * gpus.second <= std::min(most, powered));
     }
 }
+
+TEST_CASE("allocator: a claim takes spare GPUs, but no last replica and none that would be taken back") {
+    const auto claimed = [](Counts current, Counts wish, Counts claim) {
+        PerRole<RolePlan> plans = plans_of(current, wish);
+        plans.prefill.claim = Replicas{claim.first};
+        plans.decode.claim = Replicas{claim.second};
+        plans.prefill.may_yield = plans.decode.may_yield = true;
+        PlannerConfig config = bounds(-1, current.first + current.second);
+        config.min_endpoint = 0;
+        return allocated(plans, config);
+    };
+    CHECK(claimed({1, 5}, {2, 5}, {2, 2}) == Counts{2, 4});
+    CHECK(claimed({1, 3}, {1, 4}, {1, 4}) == Counts{1, 3});
+    CHECK(claimed({2, 2}, {2, 12}, {1, 12}) == Counts{1, 3});
+    CHECK(claimed({2, 2}, {3, 2}, {3, 1}) == Counts{3, 1});
+    CHECK(claimed({3, 1}, {4, 2}, {4, 2}) == Counts{3, 1});
+}

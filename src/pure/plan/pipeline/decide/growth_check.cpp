@@ -12,6 +12,7 @@ constexpr double no_pause_share = 0.9;          // of their time; the rest is ji
 constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front
 constexpr double starved_share = 0.25;          // of the capacity
 constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes the largest trial by then
+constexpr Seconds longest_trial{7200.0};  // ends one that cannot be measured, or whose fleet never settles
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
@@ -98,6 +99,7 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         window_.mean(0.0).level[Symptom::late_requests] <= tolerated_[Symptom::late_requests] &&
         std::ranges::none_of(roles, [](const GrowthInput& r) { return r.tick->fleet.breach; }))
         trial_.reset();
+    if (trial_ && now - trial_->since > longest_trial) trial_.reset();
     bool failed = false;
     if (trial_ && interval) {
         trial_->seconds += interval->seconds;
@@ -169,6 +171,7 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
 
     const bool of_engines = symptom == Symptom::late_requests || symptom == Symptom::saturation;
     if (of_engines && choose(named)) return chosen;
+    if (first_try && choose([](const GrowthInput& r) { return r.full(); })) return chosen;
     if (symptom == Symptom::late_requests) {
         choose([](const GrowthInput&) { return true; });
         return chosen;
@@ -178,8 +181,7 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
         if (r.tick->role == Role::prefill) return named(r) && r.demand->busy_share >= busy_enough_share;
         return named(r) && nearly_full(r);
     };
-    if (first_try && (choose([](const GrowthInput& r) { return r.full(); }) || choose(named_and_loaded)))
-        return chosen;
+    if (first_try && choose(named_and_loaded)) return chosen;
     if (!choose(busy(no_pause_share))) choose(busy(busy_enough_share));
     return chosen;
 }

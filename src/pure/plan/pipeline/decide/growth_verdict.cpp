@@ -215,7 +215,8 @@ void GrowthCheck::end(Roles roles, const Observation& after) {
 bool GrowthCheck::fail(Roles roles, const Observation& after) {
     const auto explains = [&](const GrowthInput& r) {
         const Role role = r.tick->role;
-        return mostly_backlogged(r) || overloaded(role, trial_->before) || overloaded(role, after);
+        return mostly_backlogged(r) ||
+               (trial_->suspect[role] && (overloaded(role, trial_->before) || overloaded(role, after)));
     };
     if (late_s_ < 0.0 || std::ranges::any_of(roles, explains)) {
         end(roles, after);

@@ -129,8 +129,13 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
     if (!leaving || serving >= std::min(planned, wanted.unrounded) - replica_rounding) return;
     // While the others can carry the load, a step costs no request. Later it does.
     Counts others = ready;
+    double gpus = HUGE_VAL;  // of the smallest replica that waits for room
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        if (plan[i] > ready[i]) gpus = std::min(gpus, market.offers[i].takes[gpu_resource]);
+    }
     --others[*leaving];
-    if (capacity_of(market.offers, others) < load &&
+    const bool makes_room = market.offers[*leaving].takes[gpu_resource] >= gpus;
+    if ((!makes_room || capacity_of(market.offers, others) < load) &&
         (serving >= wanted.capacity - 1.0 || planned < better_mixture_factor * serving))
         return;
     const auto spare = static_cast<std::int64_t>(amounts_of(market.offers, ready)[replica_resource] -
