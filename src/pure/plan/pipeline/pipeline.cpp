@@ -110,6 +110,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
         RoleState& s = state(role);
         RoleTick& tick = stages[role].tick = tick_of(role, in, stages[role].market);
         tick.released = released;
+        tick.backlog_share = std::clamp(ratio(-upstream_requests, work.prefill.requests), 0.0, 1.0);
         if (closes && !whole) s.demand.restart(elapsed, tick);
         if (!closes || !whole) continue;
         if (const auto arrivals =

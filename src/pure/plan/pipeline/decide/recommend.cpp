@@ -95,8 +95,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         raise(tick.counted_replicas, Reason::scaling_in_progress);
         // A load that fills the ready replicas needs one more, whatever was ordered for it and has not come.
         const bool overdue = tick.ready < tick.counted_replicas && !tick.restraint.closed;
-        const double load = overdue ? std::max(demand.load, demand.served) : demand.load;
-        if (demand.measured && load >= full_share * capacity.usable_share * tick.ready_engines() &&
+        if (demand.measured && demand.load >= full_share * capacity.usable_share * tick.ready_engines() &&
             !tick.restraint.load_growth_blocked)
             raise((overdue ? tick.counted_replicas : tick.ready) + Replicas{1}, Reason::latency_breach);
     }

@@ -39,6 +39,7 @@ struct RoleTick {
     FleetSummary fleet;
     bool breach = false;                // of the fleet: sudden and severe, or lasting
     double released = 0.0;              // requests that have just left a queue in front of the engines
+    double backlog_share = 0.0;         // of the requests from prefill, by which its queue has just fallen
     bool uncovering = false;            // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
