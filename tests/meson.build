@@ -55,7 +55,7 @@ sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/len
   include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)
 # Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
 decision_table = executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp',
-  include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep], build_by_default: false)
+  include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep])
 rule_table = executable('rule_table', 'tools/rule_table.cpp', include_directories: include_directories('.'),
   dependencies: [trial_dep, cli_dep, fmt_dep])
 test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)

@@ -288,9 +288,9 @@ int run(const Options& o) {
     if (o.scrapes) compare_scrapes(cases, o.seeds);
     if (o.capacity) compare_capacity(cases);
     if (o.scrapes || o.capacity) return 0;
-    std::vector<app::Job> jobs;
+    std::vector<app::RunJob> jobs;
     jobs.reserve(cases.size());
-    for (Case& c : cases) jobs.emplace_back([&c, &o] { measure(c, o.seeds); });
+    for (Case& c : cases) jobs.emplace_back([&c, &o](const trial::Watcher&) { measure(c, o.seeds); });
     app::watch_interrupt();
     if (!app::run_all(jobs, o.threads)) return 130;
     print_tables(cases, o);

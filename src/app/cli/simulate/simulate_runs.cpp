@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cmath>
 #include <cstddef>
-#include <functional>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -15,8 +14,6 @@
 namespace dynaplan::app {
 
 namespace {
-
-using RunJob = std::function<void(const trial::Watcher&)>;
 
 // A bar over the shares of all jobs, which any thread may advance.
 class JobsBar {
@@ -39,30 +36,6 @@ private:
     double done_ = 0.0;
     Progress progress_;
 };
-
-// Runs jobs on `threads` threads, or on all processors for 0. Each job writes to a place of its own. Returns
-// false if interrupted.
-bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads) {
-    std::atomic<std::size_t> next{0};
-    JobsBar bar{jobs.size()};
-    const auto work = [&] {
-        for (std::size_t i = next++; i < jobs.size() && !interrupted(); i = next++) {
-            jobs[i]([&](double share) {
-                bar.advance(i, share);
-                return !interrupted();
-            });
-            bar.advance(i, 1.0);
-        }
-    };
-    const std::int64_t processors = std::max<std::int64_t>(std::thread::hardware_concurrency(), 1);
-    const std::int64_t wanted = threads > 0 ? threads : processors;
-    std::vector<std::jthread> others;
-    for (std::int64_t i = 1; i < std::min(wanted, static_cast<std::int64_t>(jobs.size())); ++i)
-        others.emplace_back(work);
-    work();
-    others.clear();  // waits for them
-    return !interrupted();
-}
 
 // Each baseline is tuned on the first seed, and the other seeds reuse what was found.
 void add_baselines(const trial::Setup& setup, std::uint64_t seed, Comparison::Baselines& b,
@@ -113,6 +86,28 @@ bool add_comparable_static(const trial::Setup& setup, const trial::Outcome& poli
 }
 
 }  // namespace
+
+bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads) {
+    std::atomic<std::size_t> next{0};
+    JobsBar bar{jobs.size()};
+    const auto work = [&] {
+        for (std::size_t i = next++; i < jobs.size() && !interrupted(); i = next++) {
+            jobs[i]([&](double share) {
+                bar.advance(i, share);
+                return !interrupted();
+            });
+            bar.advance(i, 1.0);
+        }
+    };
+    const std::int64_t processors = std::max<std::int64_t>(std::thread::hardware_concurrency(), 1);
+    const std::int64_t wanted = threads > 0 ? threads : processors;
+    std::vector<std::jthread> others;
+    for (std::int64_t i = 1; i < std::min(wanted, static_cast<std::int64_t>(jobs.size())); ++i)
+        others.emplace_back(work);
+    work();
+    others.clear();  // waits for them
+    return !interrupted();
+}
 
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
     const auto seeds = static_cast<std::size_t>(options.seeds);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -45,6 +46,12 @@ struct Comparison {
     std::optional<Baselines> baselines;
     bool interrupted = false;  // nothing of the rest is to be used then
 };
+
+using RunJob = std::function<void(const trial::Watcher&)>;
+
+// Runs jobs on `threads` threads, or on all processors for 0. Each job writes to a place of its own. Returns
+// false if interrupted.
+bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads);
 
 // All contestants have the same traffic. Shows progress on a terminal.
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options);
