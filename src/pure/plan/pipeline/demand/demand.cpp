@@ -106,8 +106,8 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         arrivals.load = coverage * (load + queued * cost.per_waiting);
         // Full engines hide admissions, which overprices a request. The backlog then counts by its share.
         if (fleet.breach && tick.backlog_share > 0.0) {
-            const double own = coverage * (load + (queued - upstream_requests) * cost.per_waiting);
-            arrivals.load = std::max(arrivals.load, own * (1.0 - tick.backlog_share));
+            const double own = load + std::min(0.0, queued - upstream_requests) * cost.per_waiting;
+            arrivals.load = std::max(arrivals.load, coverage * own * (1.0 - tick.backlog_share));
         }
         // Requests that waited in front of the engines are no rise of the load when a trial lets them in.
         const double rise = arrivals.load - series_.mean(series_.steps_in(level_window_s)) * work.elapsed;
