@@ -1,5 +1,6 @@
 // UNATTENDED_FIRST is the first seed, and UNATTENDED_SEEDS their number. UNATTENDED_TIMELINE=SECONDS prints
 // each run at that interval. UNATTENDED_POOL_SEEDS is the number of seeds with pools.
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
@@ -129,6 +130,15 @@ TEST_CASE("a disturbed fleet stays bounded, is cured if it can be, and returns t
     std::vector<std::uint64_t> seeds(setting("UNATTENDED_SEEDS", 100));
     std::iota(seeds.begin(), seeds.end(), setting("UNATTENDED_FIRST", 0));
     check(seeds);
+}
+
+TEST_CASE("rare: a lifted limit of the router buys no replicas for its old batch size") {
+    constexpr std::uint64_t seed = 780;  // the load needs at most 5 decode replicas
+    const Deployment deployment{seed / seeds_per_twin};
+    const Run disturbed = run(deployment, draw_disturbances(deployment, seed));
+    double peak = 0.0;
+    for (const Step& step : disturbed.steps) peak = std::max(peak, step.role.decode.target);
+    CHECK(peak <= 15.0);
 }
 
 TEST_CASE("rare combinations keep the rules too") {

@@ -85,6 +85,8 @@ bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, c
         if (std::ranges::any_of(roles, &GrowthInput::need_explains))
             late_s_ = -roles.front().tick->startup.count() - outcome_window_s;
         for (const GrowthInput& r : roles) {
+            if (r.tick->ready > Replicas{0})
+                limit_[r.tick->role].observe(interval->utilization[r.tick->role]);
             if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
         }
     }

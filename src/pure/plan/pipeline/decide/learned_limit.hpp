@@ -38,6 +38,12 @@ public:
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
         load_ *= factor;
     }
+    // A limit that has only taken over was lifted if the engines serve clearly more. It must not buy replicas
+    // for the load that this lets in.
+    void observe(double utilization) {
+        constexpr double lifted_factor = 1.5;  // one interval at a limit varies less
+        if (load_ <= 0.0 && utilization > lifted_factor * share()) *this = {};
+    }
     [[nodiscard]] double share() const {
         if (!(share_ > 0.0 && relax_s_ > 0.0)) return 1.0;
         return std::min(1.0, share_ * std::exp(std::pow(age_s_ / relax_s_, 2.0)));
