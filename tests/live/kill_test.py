@@ -29,6 +29,8 @@ SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02",
             f"decisions.timeout_s={TIMEOUT_S}",
             "policy.engine_silent_s=0.15")  # ends the wait for all engines after a restart within one short life
 MORE_LIVES = 50
+# The policy stops ordering for a breach that it has answered, and remembers that across restarts. A new journal makes it forget.
+LIVES_PER_JOURNAL = 10
 
 
 class Run:
@@ -38,6 +40,7 @@ class Run:
         self.random = random.Random(arguments.seed)
         self.record = Record()
         self.address = ""
+        self.journal = "journal-0"
         self.kills = {"any time": 0, "after a breach": 0, "while starting": 0}
         self.restart_s: list[float] = []
 
@@ -46,9 +49,10 @@ class Run:
 
     def life(self, engines: Engines, buses: list[str]) -> None:
         how = self.random.choice(list(self.kills))
+        self.journal = f"journal-{sum(self.kills.values()) // LIVES_PER_JOURNAL}"
         self.kills[how] += 1
         began = time.monotonic()
-        with Planner(self.program, self.folder, buses, *self.settings, wait=False) as planner:
+        with Planner(self.program, self.folder, buses, *self.settings, journal=self.journal, wait=False) as planner:
             if how == "while starting":
                 time.sleep(self.random.uniform(0.0, START_S + (self.store.lease_s or 0.0)))
             else:
@@ -80,7 +84,7 @@ class Run:
         self.record.listed(planner.decisions())
 
     def last_life(self, buses: list[str]) -> None:
-        with Planner(self.program, self.folder, buses, *self.settings) as planner:
+        with Planner(self.program, self.folder, buses, *self.settings, journal=self.journal) as planner:
             planner.state_when("the planner leads", lambda s: s["leader"])
             until("all decisions have ended", lambda: all(d["state"] in TERMINAL for d in planner.decisions()),
                   TIMEOUT_S + BOUND_S)
@@ -99,7 +103,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
         for scheduler in schedulers:
             scheduler.start()
         # The engines start with their first reader.
-        with Planner(this.program, folder, buses, *this.settings):
+        with Planner(this.program, folder, buses, *this.settings, journal=this.journal):
             engines.started()
         for _ in range(arguments.kills):
             this.life(engines, buses)
@@ -113,7 +117,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
         engines.summary(quit_now=True)
         this.last_life(buses)
     counts = this.record.check_end()
-    segments = replay_each(arguments.program, folder / "journal")
+    segments = sum(replay_each(arguments.program, journal) for journal in folder.glob("journal-*"))
     did = {what: sum(s.did[what] for s in schedulers) for what in schedulers[0].did}
     print(f"kills: {this.kills}, seed {arguments.seed}; schedulers: {did}")
     print("| store | kills | decisions | acknowledged | failed | timed out | superseded | segments replayed | restart to lead, longest s |")
