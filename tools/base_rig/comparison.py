@@ -24,6 +24,11 @@ class Statement:
     def client(self, load: Load) -> Summary:
         return load.counted(self.at - self.window_s, self.at)
 
+    def known_to_client(self, load: Load) -> Summary:
+        """Without the requests whose outcome still depended on later tokens."""
+        return load.summary([request for request in self.client(load).requests
+                             if request.ended <= self.at or request.ttft_ms > load.ttft_target_ms])
+
 
 class Statements:
     """Call `poll` often: a statement's window ends at about the time when it first appears in /v1/state."""
@@ -54,13 +59,15 @@ class Agreement:
     client: float
     mean_gap: float
     max_gap: float
+    known_gap: float  # the mean gap to the outcomes that were known at the end of each window
 
 
 def compare(statements: Sequence[Statement], load: Load) -> Agreement | None:
-    pairs = [(statement.attainment, client.attainment) for statement in statements
-             if len((client := statement.client(load)).requests) >= MIN_REQUESTS]
+    statements = [statement for statement in statements if len(statement.client(load).requests) >= MIN_REQUESTS]
+    pairs = [(statement.attainment, statement.client(load).attainment) for statement in statements]
     if not pairs:
         return None
     gaps = [abs(stated - actual) for stated, actual in pairs]
+    known_gaps = [abs(statement.attainment - statement.known_to_client(load).attainment) for statement in statements]
     return Agreement(len(pairs), statistics.fmean(pair[0] for pair in pairs), statistics.fmean(pair[1] for pair in pairs),
-                     statistics.fmean(gaps), max(gaps))
+                     statistics.fmean(gaps), max(gaps), statistics.fmean(known_gaps))

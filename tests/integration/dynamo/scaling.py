@@ -28,7 +28,7 @@ def demo(rig: Rig) -> None:
     sizes, agreement = outcome.sizes, outcome.agreement
     rig.expect("scales up and down", sizes[0] < max(sizes) > sizes[-1], sizes)
     rig.expect("90% of requests are in time once scale-ups are ready", outcome.once_ready.attainment >= 0.9, outcome.once_ready)
-    rig.expect("the measured attainment is within 5 points of the client's", agreement and agreement.mean_gap <= 0.05, agreement)
+    rig.expect("the measured attainment is within 5 points of what the client knew", agreement and agreement.known_gap <= 0.05, agreement)
 
 
 def steady(rig: Rig, rate: float, *, prefill: int = 0, worker: Sequence[str] = (), **config: object) -> None:
