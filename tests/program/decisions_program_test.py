@@ -220,7 +220,7 @@ class Carrying(LiveCase):
         decision = planner.decision(0)
         self.assertEqual(decision["state"], "acknowledged")
         seen = dict(line.split("=", 1) for line in self.file("seen").splitlines())
-        seen.pop("DYNAPLAN_DATA", None)  # of whoever runs the tests
+        seen = dict(seen.items() - os.environ.items())  # without those of whoever runs the tests
         self.assertEqual(json.loads(seen.pop("DYNAPLAN_DECISION")), {**decision, "state": "published"})
         self.assertEqual(seen, {"DYNAPLAN_DECISION_ID": "0", "DYNAPLAN_PREFILL": "", "DYNAPLAN_DECODE": str(decision["decode"]),
                                 "DYNAPLAN_REASON": "scale_up", "DYNAPLAN_REMOVE_PREFILL_WORKERS": "", "DYNAPLAN_REMOVE_DECODE_WORKERS": "",
