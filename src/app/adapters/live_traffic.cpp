@@ -297,8 +297,8 @@ std::vector<std::string> traffic_problems(const AppConfig& c) {
     if (!c.traffic.accept_length) return problems;
     if (c.planner.preset == Preset::dynamo) {
         problems.emplace_back(
-            "traffic.accept_length: is not supported with preset dynamo, which uses the queries of Dynamo's "
-            "April 2026 planner");
+            "traffic.accept_length: is not supported with preset dynamo, which uses the queries of Dynamo "
+            "1.1's planner");
     } else if (!c.traffic.scrape_urls.empty()) {
         problems.emplace_back(
             "traffic.accept_length: requires engine metrics from Prometheus; set "

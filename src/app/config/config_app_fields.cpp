@@ -69,7 +69,7 @@ std::vector<AppField> metric_rows() {
                                                  "Verify the TLS certificate of Prometheus."),
         row<&C::metrics, &M::pulling_ca_bundle>("", "metric_pulling_prometheus_ca_bundle",
                                                 {.environment = "PROMETHEUS_CA_BUNDLE"},
-                                                "CA bundle for verifying Prometheus. The file must exist."),
+                                                "CA bundle for Prometheus. It turns verification on."),
         row<&C::metrics, &M::pulling_request_timeout_s>(
             "", "metric_pulling_prometheus_request_timeout_seconds",
             {.unit = "s",
@@ -190,8 +190,8 @@ std::vector<AppField> bus_rows() {
                                          "Connect to the ZeroMQ event plane through discovered brokers."),
         row<&C::bus, &B::broker_drop_repeats>(
             "bus", "broker_drop_repeats", {},
-            "With several brokers, deduplicate messages by publisher and sequence number. Disable for April "
-            "2026 publishers, whose ranks share both."),
+            "With several brokers, deduplicate messages by publisher and sequence number. Disable for Dynamo "
+            "1.1 publishers, whose ranks share both."),
         row<&C::discovery, &DiscoveryConfig::backend>(
             "discovery", "backend", {.environment = "DYN_DISCOVERY_BACKEND"},
             "How workers are discovered. engines: from their FPMs. static: from discovery.workers, or "

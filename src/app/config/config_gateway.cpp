@@ -74,7 +74,7 @@ std::vector<AppField> gateway_rows() {
             "docs/guides/gateways.md."),
         row_of<AppConfig, section, &G::prometheus_url>(
             "gateway", "prometheus_url", {},
-            "Prometheus to query instead of gateway.scrape_urls. It uses the login and TLS settings of "
+            "Prometheus to query instead of gateway.scrape_urls. It uses the login and ssl_verify of "
             "metric_pulling_prometheus_endpoint only if it has the same scheme, host and port, or if there "
             "is no traffic source."),
         row_of<AppConfig, section, &G::push>(

@@ -25,7 +25,7 @@ constexpr double noise_max = 1e12;
 std::vector<Field> scaling_rows() {
     return {
         row<&C::preset>("", "preset", {},
-                        "Selects the policy and some defaults. dynamo reproduces Dynamo's April 2026 "
+                        "Selects the policy and some defaults. dynamo reproduces Dynamo 1.1's "
                         "planner; dynaplan corrects its known weaknesses."),
         row<&C::mode>("", "mode", {},
                       "Roles to scale: separate prefill and decode engines (disagg), only one of the two, or "
