@@ -77,8 +77,9 @@ def bare_share(arguments: argparse.Namespace) -> float:
 def measure(arguments: argparse.Namespace, folder: pathlib.Path) -> dict:
     n = arguments.engines
     with engines_of(arguments, arguments.seconds) as engines:
+        # The engines are about 70% utilized. The minimum rules out a scale-down, so any proposal is a fault.
         with Planner(arguments.program, folder, engines.endpoints(arguments.publishers),
-                     f"journal.segment_mb={SEGMENT_MB}") as planner:
+                     f"journal.segment_mb={SEGMENT_MB}", f"min_endpoint={n}") as planner:
             engines.started()
             samples = Samples(planner)
             end = time.monotonic() + arguments.seconds
