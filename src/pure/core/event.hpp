@@ -54,6 +54,8 @@ struct InventoryRead {  // what the fleet's operator says about a role
     std::optional<std::int64_t> watts{};
     std::string pool{};        // that these counts are of; may be empty if the role has one pool or none
     Replicas unschedulable{};  // of a pool's expected replicas, those that no node has room for
+    // How many replicas that are not ready a lower count removes before it removes a ready one. Empty: all.
+    std::optional<Replicas> unready_removed_first{};
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};

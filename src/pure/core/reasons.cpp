@@ -55,6 +55,7 @@ constexpr std::array<std::string_view, reason_count> names{
     "pool_fallback",
     "pool_change",
     "pools_unavailable",
+    "safety_limit",
 };
 }  // namespace
 

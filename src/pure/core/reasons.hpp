@@ -60,8 +60,9 @@ enum class Reason : std::uint8_t {
     pool_fallback,
     pool_change,
     pools_unavailable,
+    safety_limit,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::pools_unavailable) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::safety_limit) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

@@ -25,6 +25,10 @@ std::string_view to_string(Symptom symptom) {
     return enum_name(symptom, {"rejections", "queue", "late_requests", "saturation", "traffic_count"});
 }
 
+std::string_view to_string(SafetyLimit limit) {
+    return enum_name(limit, {"serving_replicas", "not_zero", "growth"});
+}
+
 std::string_view to_string(Bottleneck bottleneck) {
     return enum_name(bottleneck, {"compute", "itl", "ttft", "sequences", "kv_cache"});
 }

@@ -51,6 +51,15 @@ std::string_view to_string(Symptom);
 // The reason of the recommend stage while a trial orders replicas.
 Reason order_reason(Symptom);
 
+// A check of the last stage, which does not know why a count was chosen.
+enum class SafetyLimit : std::uint8_t {
+    serving_replicas,  // no decision removes a serving replica that the present load needs
+    not_zero,          // a role is not left without a replica while requests arrive
+    growth             // a role stays within twice the need of its highest load, unless it serves more
+};
+inline constexpr int safety_limit_count = static_cast<int>(SafetyLimit::growth) + 1;
+std::string_view to_string(SafetyLimit);
+
 struct EngineBreach {
     BreachKind kind{};
     double value = 0.0;  // in ms, or in requests for `queue`
@@ -59,9 +68,10 @@ struct EngineBreach {
 
 // The parts of the forecast margin, which add up to it.
 struct MarginParts {
-    double drift = 0.0;   // for an ordinary rise
-    double rises = 0.0;   // after rises that the forecast missed
-    double losses = 0.0;  // after replicas were lost
+    double drift = 0.0;  // these three are 0, and stay for the programs that read them
+    double rises = 0.0;
+    double losses = 0.0;
+    double error = 0.0;  // the forecast, times the gain, times the forecast error
 };
 
 // Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
@@ -73,13 +83,14 @@ struct DemandResult {
     bool traffic_disagrees = false;   // the last traffic reading contradicts the engines and is not used
     std::optional<double> waiting{};  // requests in front of the engines; empty without a source
     std::optional<double> rejected_rps{};
-    std::optional<double> margin{};  // the part of `forecast` that covers past rises and lost replicas
+    std::optional<double> margin{};  // the part of `forecast` that covers its error
     std::optional<MarginParts> margin_parts{};
     std::optional<double>
         burst_floor{};                 // the load of recurring bursts, which the forecast does not go below
     bool rejected_at_engines = false;  // `rejected_rps` is their count, with requests that got no token
     std::optional<double> isl{};       // mean tokens of a request, as far as this role's engines show them
     std::optional<double> osl{};
+    std::optional<double> forecast_error{};  // the mean of some hours, as a share of the forecast
 };
 
 // A batch limit that was given for the engines, and the one that they show.
@@ -94,7 +105,7 @@ struct CapacityResult {
     std::optional<double> attainment;   // 0..1, recent SLO attainment for the targets of this role
     AttainmentSource attainment_source = AttainmentSource::estimated;
     std::optional<double> estimated_attainment{};  // from FPMs, also while `attainment` is measured
-    std::optional<double> gain{};                  // the error budget's factor on drift and headroom
+    std::optional<double> gain{};                  // the margin over the forecast error
     // 0..1. A trial has shown that a replica serves only this load; `utilization` includes it.
     std::optional<double> learned_limit{};
     // The largest batch that was seen, if the stated capacity needs a larger one.
@@ -132,6 +143,12 @@ struct BaselineResult {
     TimePoint retry_at{};
 };
 
+// A safety limit has changed the count of `limit`.
+struct SafetyResult {
+    SafetyLimit limit{};
+    Replicas proposed{};  // by the earlier stages; with pools, the sum of all
+};
+
 struct Stages {
     DemandResult demand;
     CapacityResult capacity;
@@ -152,6 +169,7 @@ struct Stages {
     std::string reference_pool{};
     Replicas without_pool{};  // workers that belong to no pool of the configuration
     Replicas in_two_pools{};  // workers that two pools have claimed; each counts in the first
+    std::optional<SafetyResult> safety{};
 };
 
 }  // namespace dynaplan

@@ -91,17 +91,19 @@ struct Restraint {
     std::optional<TimePoint> since;
     std::optional<TimePoint> deadline;
     // Desired replicas that count against the budget, but not as capacity.
-    Replicas lost{};     // were ready before
-    Replicas overdue{};  // did not start before their deadline
+    Replicas lost{};          // were ready before
+    Replicas overdue{};       // did not start before their deadline
+    Replicas unready_kept{};  // not ready, and a lower count removes a serving replica before them
 };
 
 // What the planner knows of one pool's replicas at a tick.
 struct PoolFacts {
     Replicas desired{};
     Replicas ready{};
-    Replicas lost{};     // were ready before
-    Replicas overdue{};  // by the pool's own start-up times, or not schedulable
-    Replicas workers{};  // that have reported
+    Replicas lost{};          // were ready before
+    Replicas overdue{};       // by the pool's own start-up times, or not schedulable
+    Replicas workers{};       // that have reported
+    Replicas unready_kept{};  // as in Restraint
     bool rolling = false;
     bool may_come = false;  // the overdue ones are late only by a start-up time that was never measured
     std::optional<Seconds> startup;  // measured

@@ -151,6 +151,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     if (inventory.ready || (counted(role, now) && s.ready > Replicas{0})) {
         r.lost = s.fleet.lost();
         r.overdue = s.fleet.overdue(now);
+        r.unready_kept = s.fleet.unready_kept();
     }
     if (const auto since = s.fleet.rolling_since(); since && !r.closed && now < *since + s.fleet.deadline())
         r.shrink_blocked = Reason::scaling_in_progress;

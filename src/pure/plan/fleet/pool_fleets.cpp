@@ -139,6 +139,7 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     facts.may_come = !pool.startup && deadline_ <= Seconds{0.0} && facts.overdue > Replicas{0} &&
                      facts.lost + pool.unschedulable == Replicas{0} &&
                      fleet.starting_since() > now - least_stock_wait;
+    facts.unready_kept = std::min(fleet.unready_kept(), missing);
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = gpus(index);

@@ -46,7 +46,7 @@ void RoleFleet::take(const InventoryRead& read, TimePoint now) {
         follow_rolling_flag(read);
         if ((inventory_.rolling || read.rolling) && !rolling_is_any_change_) rolled_at_ = now;
     }
-    inventory_ = {read.ready, read.expected, read.rolling, now};
+    inventory_ = {read.ready, read.expected, read.rolling, now, read.unready_removed_first};
     const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
     if (read.gpus || withdrawn) gpus_ = read.gpus;
     if (read.watts || withdrawn) watts_ = read.watts;
@@ -150,6 +150,13 @@ void RoleFleet::write_off_unavailable(TimePoint now) {
 }
 
 Replicas RoleFleet::missing() const { return std::max(none, desired().value_or(none) - ready()); }
+
+// Replicas that were ordered after the inventory was read are the first to go.
+Replicas RoleFleet::unready_kept() const {
+    if (!inventory_.unready_removed_first) return none;
+    const Replicas listed = inventory_.expected.value_or(ready() + missing());
+    return std::clamp(listed - ready() - *inventory_.unready_removed_first, none, missing());
+}
 
 // Replicas of the goal that are not ready, starting or lost. Negative if too many are listed.
 Replicas RoleFleet::unaccounted() const {

@@ -22,9 +22,11 @@ struct Inventory {
     std::optional<Replicas> expected;
     bool rolling = false;
     TimePoint at{};
+    std::optional<Replicas> unready_removed_first{};
     template <class Archive>
     void archive(Archive& a) {
         a(ready, expected, rolling, at);
+        if (Archive::reading || unready_removed_first) a.added(unready_removed_first);
     }
 };
 
@@ -80,6 +82,8 @@ public:
     [[nodiscard]] Replicas lost() const {
         return std::max(Replicas{0}, std::min(lost_, missing()) - replaced_);
     }
+    // The replicas that are not ready, and that a lower count removes only after a serving one.
+    [[nodiscard]] Replicas unready_kept() const;
     // The lost replicas, once they have been lost for longer than the deadline.
     [[nodiscard]] Replicas long_lost(TimePoint now) const {
         return now >= lost_at_ + deadline() ? lost() : Replicas{0};
