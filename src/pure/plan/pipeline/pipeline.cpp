@@ -29,12 +29,11 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     PerRole<RoleStages> stages;
     const std::optional<PerRole<Work>> interval = measure(in, stages);
     read_traffic(scheduled, in, stages, result);
-    const bool requested = in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
     for (const Role role : roles_) {
         RoleState& s = state(role);
         RoleStages& c = stages[role];
         c.demand = s.demand.run(c.tick, advice(role), config_);
-        if (requested && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
+        if (requested(in) && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
         if (c.tick.rules.has(Rule::learned_limit))
             c.capacity.usable_share = growth_.usable_share(role, c.demand.load);
@@ -50,7 +49,6 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
             c.tick.counted_replicas)
             rise = std::max(rise.value_or(1.0), ratio(c.demand.load_until_next_order, c.demand.load));
     }
-    PerRole<LimitInput> wanted;
     for (const Role role : roles_) {
         RoleState& s = state(role);
         RoleStages& c = stages[role];
@@ -61,22 +59,23 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         c.stabilized = s.stabilize.run(c.recommended.result, c.demand, c.capacity, c.tick, config_);
         c.scale_down_at = s.stabilize.next_scale_down();
         c.held = hold(c.stabilized, c.recommended.ready_suffice, c.demand, c.tick, config_, result.holds);
-        wanted[role] = {&c.tick,
-                        c.held,
-                        claim_of(c),
-                        c.demand.traffic.idle,
-                        c.demand.basis == DemandBasis::idle,
-                        can_wake(c.tick),
-                        c.recommended.scheduled.replicas};
+        c.limited = limit_role({&c.tick, c.held, c.demand.traffic.idle, c.demand.basis == DemandBasis::idle,
+                                can_wake(c.tick), c.recommended.scheduled.replicas},
+                               config_);
+        bound_growth(c);
     }
     if (!config_.pools.empty()) {
-        const PerRole<PooledResult> mixed = mix(stages, wanted, in);
+        const PerRole<PooledResult> mixed = mix(stages, in);
         finish(stages, scheduled, result);
         finish_pools(stages, mixed, in, result);
         return result;
     }
-    PerRole<Limited> limited = limit(wanted, plans, config_);
-    for (const Role role : roles_) stages[role].limited = std::move(limited[role]);
+    for (const Role role : roles_) {
+        Limited& limited = stages[role].limited;
+        plans[role].wish = plans[role].target = limited.without_budget = limited.result.replicas;
+        plans[role].claim = claim_of(stages[role]);
+    }
+    limit_roles(stages, plans, in);
     finish(stages, scheduled, result);
     return result;
 }

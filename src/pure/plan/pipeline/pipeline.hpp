@@ -1,10 +1,12 @@
-// The default scaling policy. It sizes each role by the work that its engines report, in six stages:
-// demand, capacity, recommend, stabilize, hold and limit. With pools, the stage mix comes before limit.
+// The default scaling policy. It sizes each role by the work that its engines report, in seven stages:
+// demand, capacity, recommend, stabilize, hold, limit and safety. With pools, the stage mix comes before
+// limit.
 #pragma once
 
 #include <vector>
 
 #include "plan/pipeline/decide/pool_limits.hpp"
+#include "plan/pipeline/decide/safety.hpp"
 #include "plan/pipeline/decide/stabilize.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/scaling_policy.hpp"
@@ -16,7 +18,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 11; }
+    [[nodiscard]] std::uint32_t revision() const override { return 12; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
@@ -76,13 +78,14 @@ private:
         RecommendStage recommend;
         StabilizeStage stabilize;
         MixStage mix;
+        GrowthBound bound;
         double ranks = 1.0;
         bool refused = false;  // a budget or the maximum stopped the last order
         template <class Archive>
         void archive(Archive& a) {
             a(meter, demand, capacity, recommend, stabilize, ranks);
             a.added(refused);
-            if (Archive::reading || !meter.pools().empty()) a.added(mix);
+            a.added(mix, bound);
         }
     };
     [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
@@ -101,8 +104,13 @@ private:
     void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<RoleStages>&, TickResult&);
     void finish(const PerRole<RoleStages>&, const ScheduledTick&, TickResult&);
-    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const PerRole<LimitInput>&,
-                                            const TickInput&);
+    [[nodiscard]] bool requested(const TickInput& in) const {
+        return in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
+    }
+    void bound_growth(RoleStages&);
+    void keep_serving(PerRole<RoleStages>&, PerRole<std::vector<Workload>>&, const TickInput&) const;
+    void limit_roles(PerRole<RoleStages>&, PerRole<RolePlan>&, const TickInput&) const;
+    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const TickInput&);
     void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&,
                       TickResult&);
     void apply_targets();

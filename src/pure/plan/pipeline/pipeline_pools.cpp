@@ -33,17 +33,29 @@ double foreign_workers(const Market& market, const TickInput& in, Role role) {
     return static_cast<double>(std::max(Replicas{0}, count).count());
 }
 
+std::vector<Workload> workloads_of(const Market& market, const Counts& target, const TickInput& in,
+                                   const PlannerConfig& config) {
+    std::vector<Workload> workloads;
+    workloads.reserve(target.size());
+    for (std::size_t i = 0; i < target.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        const Offer& offer = market.offers[i];
+        workloads.push_back({in.pools[pool.index].desired, Replicas{pool.ready}, Replicas{pool.unready_kept},
+                             Replicas{config.pools[pool.index].max_replicas.value_or(INT64_MAX)},
+                             !pool.is_short, offer.level * offer.pace, offer.takes, Replicas{target[i]}});
+    }
+    return workloads;
+}
+
 }  // namespace
 
-PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<LimitInput>& wanted,
-                                    const TickInput& in) {
+PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput& in) {
     // A decision names every pool, so it must not be made from the engines that were heard first.
     const bool uncounted = std::ranges::any_of(
         roles_, [&](Role role) { return in.restraint[role].ready_unknown && !stages[role].tick.expected; });
     PerRole<PooledRole> roles;
     for (const Role role : roles_) {
         RoleStages& c = stages[role];
-        c.limited = limit_role(wanted[role], config_);
         c.market.closed = c.held.frozen || uncounted;
         if (uncounted && !c.held.frozen) c.limited.result = {c.tick.desired(), Reason::engines_missing};
         const auto gpus = static_cast<double>(capabilities_[role].num_gpu.value_or(Gpus{0}).count());
@@ -54,19 +66,27 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const PerRole<L
         state(role).mix.follow(roles[role].demand);
     }
     PerRole<PooledResult> mixed = limit_pools(roles, config_);
+    PerRole<std::vector<Workload>> workloads;
     for (const Role role : roles_) {
         RoleStages& c = stages[role];
         PooledResult& result = mixed[role];
         if (c.market.closed) {
             for (std::size_t i = 0; i < c.market.pools.size(); ++i)
                 result.proposal.target[i] = in.pools[c.market.pools[i].index].desired.count();
-            continue;
         }
+        workloads[role] = workloads_of(c.market, result.proposal.target, in, config_);
+        if (c.market.closed) continue;
+        c.cut_by_budget = std::ranges::count(result.proposal.reasons, PoolReason::budget) > 0;
         const Replicas granted = state(role).mix.commit(c.market, roles[role].demand, result.proposal);
         const Reason reason = result.limited_by.value_or(Reason::budget_capped);
         clamp_to(c.limited, granted, clamp_of(reason), reason);
         if (result.proposal.lacks_stock && granted == c.tick.desired())
             c.limited.result.reason = Reason::pools_unavailable;
+    }
+    keep_serving(stages, workloads, in);
+    for (const Role role : roles_) {
+        std::ranges::transform(workloads[role], mixed[role].proposal.target.begin(),
+                               [](const Workload& w) { return w.target.count(); });
     }
     return mixed;
 }
@@ -92,6 +112,7 @@ void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<Poo
         if (capacity == 1.0) continue;
         // These remember counts in the old unit.
         s.stabilize = {};
+        s.bound = {};
         growth_.drop_trial();
     }
 }

@@ -23,6 +23,7 @@ struct TestPool {
     int stock = 1000;  // replicas above it are taken away
     std::int64_t slots = 0;
     bool tells_unschedulable = false;
+    int down = 0;  // replicas with the lowest indexes, in a workload that removes the highest index first
 
     int desired = 0;
     std::vector<std::string> ready{};
@@ -56,7 +57,9 @@ public:
         config.decode_engine_num_gpu = 1;
         config.max_gpu_budget = 200;
         config.startup_time = Seconds{60.0};
-        for (const TestPool& pool : pools) config.pools.push_back(pool.config);
+        for (const TestPool& pool : pools) {
+            if (!pool.config.name.empty()) config.pools.push_back(pool.config);
+        }
         REQUIRE(set_fields(config, settings, false) == std::vector<std::string>{});
         return config;
     }
@@ -126,7 +129,8 @@ private:
         decisions.push_back(scale);
         Replicas sum{0};
         for (TestPool& pool : pools) {
-            const std::optional<Replicas> count = count_of(scale.pools, pool.config.name);
+            const std::optional<Replicas> count =
+                pool.config.name.empty() ? scale.decode : count_of(scale.pools, pool.config.name);
             pool.desired = static_cast<int>(count.value_or(Replicas{pool.desired}).count());
             sum = sum + count.value_or(Replicas{0});
         }
@@ -147,7 +151,7 @@ private:
 
     void reconcile(TestPool& pool) {
         for (; !pool.starting.empty() && pool.starting.front() <= t; pool.starting.pop_front()) join(pool);
-        const int placed = std::min(pool.desired, pool.stock);
+        const int placed = std::min(std::max(0, pool.desired - pool.down), pool.stock);
         while (std::ssize(pool.ready) + std::ssize(pool.starting) < placed)
             pool.starting.push_back(t + pool.startup_s);
         while (std::ssize(pool.ready) + std::ssize(pool.starting) > placed && !pool.starting.empty())
@@ -155,6 +159,8 @@ private:
         for (; std::ssize(pool.ready) > placed; pool.ready.pop_back())
             feed(EngineLeft{Role::decode, {pool.ready.back(), 0}});
         const Replicas unschedulable{pool.tells_unschedulable ? pool.desired - placed : 0};
+        std::optional<Replicas> removed_first;
+        if (pool.down > 0) removed_first = Replicas{std::ssize(pool.starting)};
         feed(InventoryRead{Role::decode,
                            Replicas{std::ssize(pool.ready)},
                            Replicas{pool.desired},
@@ -162,7 +168,8 @@ private:
                            {},
                            watts,
                            pool.config.name,
-                           unschedulable});
+                           unschedulable,
+                           removed_first});
     }
 
     // The router keeps the requests in flight equal, or takes turns. Requests that do not fit are dropped.

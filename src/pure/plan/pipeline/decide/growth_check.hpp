@@ -92,6 +92,8 @@ public:
     // The engines' load may rise only because a trial lets more requests reach them.
     [[nodiscard]] bool uncovers_demand(TimePoint now, Seconds startup) const;
 
+    // Long enough to even out random arrivals.
+    [[nodiscard]] Observation recent() const { return window_.mean(outcome_window_s); }
     // Requests that left the queue in front of the engines in the last interval.
     [[nodiscard]] double released() const {
         const Observation last = window_.mean(0.0);

@@ -39,19 +39,25 @@ Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTi
         demand.basis != DemandBasis::idle)
         blind = Reason::insufficient_data;  // the cost of prefill is unknown
 
-    // A scale-down removes the replicas that are not ready first. Any other count comes on top of them. Stuck
-    // replicas are named first, but a scheduler may not heed that, so every count comes on top of those.
+    // A scale-down removes the replicas that are not ready first, as far as the workload does. Any other
+    // count comes on top of them. Stuck replicas are named first, but a scheduler may not heed that.
     const Replicas desired = tick.desired();
+    const Replicas kept = restraint.unready_kept;
     const bool keeps_all = in.replicas > tick.ready || in.replicas >= tick.counted_replicas;
-    in.replicas = in.replicas + (keeps_all ? tick.unavailable : std::min(tick.stuck, tick.unavailable));
+    if (keeps_all) {
+        in.replicas = in.replicas + tick.unavailable;
+    } else if (in.replicas > Replicas{0} || tick.stuck > Replicas{0}) {
+        in.replicas = std::min(desired, in.replicas + std::min(tick.stuck, tick.unavailable) + kept);
+    }
     if (restraint.overdue > Replicas{0} && ready_suffice && config.load_scaling_down_sensitivity > 0)
-        in = {std::min(in.replicas, tick.ready + restraint.lost + tick.stuck), Reason::scale_down};
+        in = {std::min(in.replicas, tick.ready + std::max(restraint.lost, kept) + tick.stuck),
+              Reason::scale_down};
 
     if (restraint.closed) {
         const Held held{{desired, *restraint.closed}, restraint.frozen};
         if (restraint.closed == Reason::paused || restraint.closed == Reason::standby) return held;
         // Replicas that have not started may be taken back, and so may a scale to zero.
-        const Replicas least = std::max({in.replicas, tick.ready, config.minimum(tick.role)});
+        const Replicas least = std::max({in.replicas, tick.ready + kept, config.minimum(tick.role)});
         if (least < desired && !blind) return {{least, in.reason}, false, true};
         if (restraint.frozen && desired == Replicas{0} && in.replicas > desired) return {in, false, true};
         if (restraint.frozen || in.replicas <= desired) return held;

@@ -63,20 +63,4 @@ std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& con
             std::max(from + step, Replicas{from.count() * factor})};
 }
 
-PerRole<Limited> limit(const PerRole<LimitInput>& in, PerRole<RolePlan>& plans, const PlannerConfig& config) {
-    PerRole<Limited> out;
-    for (const Role role : all_roles) {
-        if (in[role].tick == nullptr) continue;
-        out[role] = limit_role(in[role], config);
-        plans[role].wish = plans[role].target = out[role].without_budget = out[role].result.replicas;
-        plans[role].claim = in[role].needed;
-    }
-    limit_fleet(plans, config, Division::pending);
-    for (const Role role : all_roles) {
-        const Reason reason = plans[role].limited_by.value_or(Reason::budget_capped);
-        clamp_to(out[role], plans[role].target, clamp_of(reason), reason);
-    }
-    return out;
-}
-
 }  // namespace dynaplan::plan::pipeline

@@ -9,12 +9,11 @@
 namespace dynaplan::plan::pipeline {
 
 struct LimitInput {
-    const RoleTick* tick = nullptr;  // null: the mode does not have the role
+    const RoleTick* tick = nullptr;
     Held held;
-    std::optional<Replicas> needed;  // decides which role gets GPUs when the budget is short
-    bool idle = false;               // traffic is known to have stopped
-    bool resting = false;            // the engines are idle
-    std::optional<bool> can_wake;    // a request would bring the role back from zero; empty: no source says
+    bool idle = false;             // traffic is known to have stopped
+    bool resting = false;          // the engines are idle
+    std::optional<bool> can_wake;  // a request would bring the role back from zero; empty: no source says
     std::optional<Replicas> scheduled{};  // is ordered in one step
 };
 
@@ -29,6 +28,5 @@ struct Limited {
 void clamp_to(Limited&, Replicas, ClampStage, Reason);
 // The step size and the minimum, without the maximum and the budgets.
 [[nodiscard]] Limited limit_role(const LimitInput&, const PlannerConfig&);
-[[nodiscard]] PerRole<Limited> limit(const PerRole<LimitInput>&, PerRole<RolePlan>&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -93,13 +93,18 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
     const std::span<const PoolSpeed> all = speeds.all();
     const PoolIndex reference = speeds.reference();
     const PoolSpeed* unit = reference && all[*reference].request_load > 0.0 ? &all[*reference] : nullptr;
-    // If no pool can meet the targets, the role does what it can with any of them.
-    const bool any_usable =
-        std::ranges::any_of(all, [](const PoolSpeed& s) { return s.known() && !s.too_slow; });
+    // If no pool that has stock can meet the targets, the role does what it can with any of them.
+    bool any_usable = false;
+    bool any_fast = false;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const bool fast = all[i].known() && !all[i].too_slow;
+        any_fast = any_fast || fast;
+        any_usable = any_usable || (fast && (!records_[i].is_short() || in.pools[i].ready > Replicas{0}));
+    }
     const bool power = config.enable_power_awareness && config.total_gpu_power_limit;
     Market market;
     market.reference = reference;
-    market.all_too_slow = !any_usable && std::ranges::any_of(all, &PoolSpeed::too_slow);
+    market.all_too_slow = !any_fast && std::ranges::any_of(all, &PoolSpeed::too_slow);
     market.pools.reserve(config_.size());
     market.offers.reserve(config_.size());
     for (std::size_t i = 0; i < config_.size(); ++i) {
@@ -115,6 +120,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
                                       std::llround(ratio(static_cast<double>(speed.stuck), speed.ranks))));
         pool.ready = facts.ready.count() - pool.stuck;
         pool.desired = facts.desired.count() - pool.stuck;
+        pool.unready_kept = facts.unready_kept.count();
         pool.most = std::max<std::int64_t>(
             0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
         // A rolling update draws power that the counts do not show.

@@ -18,7 +18,8 @@ struct PoolView {
     std::int64_t ready = 0;
     std::int64_t desired = 0;
     std::int64_t stuck = 0;
-    std::int64_t most = 0;  // if it had stock
+    std::int64_t unready_kept = 0;  // a lower count removes a serving replica before these
+    std::int64_t most = 0;          // if it had stock
     bool is_short = false;
     bool may_come = false;  // it is short only by an assumed start-up time
     bool known = false;     // its speed

@@ -323,6 +323,10 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     if (stranded) placement.reserve(probes);
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        if (kept[i] > 0) placement.raise(i, std::min({kept[i] + pool.unready_kept, pool.desired, pool.most}));
+    }
     // Their fallback would have to start from the beginning.
     for (std::size_t i = 0; i < offers.size(); ++i) {
         if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));

@@ -103,11 +103,16 @@ Reason limit_reason(const Market& market, const MixProposal& unlimited, const Mi
 
 }  // namespace
 
-PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& config) {
+Amounts budget_of(const PlannerConfig& config) {
     Amounts budget{HUGE_VAL, HUGE_VAL, HUGE_VAL};
     if (config.max_gpu_budget >= 0) budget[gpu_resource] = static_cast<double>(config.max_gpu_budget);
     if (config.enable_power_awareness && config.total_gpu_power_limit)
         budget[watt_resource] = static_cast<double>(*config.total_gpu_power_limit);
+    return budget;
+}
+
+PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& config) {
+    Amounts budget = budget_of(config);
     PerRole<PooledResult> out;
     PerRole<Claim> claims;
     for (const Role role : roles_in(config.mode)) {

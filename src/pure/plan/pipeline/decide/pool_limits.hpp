@@ -19,6 +19,7 @@ struct PooledResult {
     double gpus_without_budget = 0.0;
 };
 
+[[nodiscard]] Amounts budget_of(const PlannerConfig&);
 // A role whose market is closed keeps its counts.
 [[nodiscard]] PerRole<PooledResult> limit_pools(PerRole<PooledRole>, const PlannerConfig&);
 

@@ -56,6 +56,8 @@ public:
     void restart(Seconds gap, const RoleTick&);
     // The unit of load has changed.
     void scale(double factor);
+    // Of the last days, as a mean of minutes.
+    [[nodiscard]] double highest_load() const { return days_.highest(); }
     [[nodiscard]] double request_load() const { return request_cost_.load; }
 
     template <class Archive>

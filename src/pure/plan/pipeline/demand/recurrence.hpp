@@ -1,6 +1,7 @@
 // Detects that the load repeats, and then looks one period back to see what comes next.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <vector>
@@ -17,6 +18,7 @@ public:
 
     // The highest load expected within `seconds`; empty while the load does not repeat.
     [[nodiscard]] std::optional<double> peak_ahead(double seconds) const;
+    [[nodiscard]] double highest() const { return buckets_.empty() ? 0.0 : std::ranges::max(buckets_); }
 
     template <class Archive>
     void archive(Archive& a) {

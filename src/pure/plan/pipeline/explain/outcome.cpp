@@ -7,6 +7,7 @@ namespace {
 // The reason of a role in the terms that decisions and Dynamo's gauges use. The stages hold the details.
 Reason summary_of(const RoleStages& c) {
     const auto [count, reason] = c.limited.result;
+    if (reason == Reason::safety_limit) return reason;
     if (c.recommended.result.reason == Reason::scale_from_zero && count > c.tick.desired())
         return Reason::scale_from_zero;
     if (count == c.tick.desired()) {
@@ -37,7 +38,7 @@ Reason load_reason_of(const RoleStages& c, const PlannerConfig& config) {
 int urgency_of(const RoleStages& c) {
     const Replicas count = c.limited.result.replicas;
     if (count != c.tick.desired()) return count > c.tick.desired() ? 4 : 3;
-    if (c.recommended.result.replicas > c.tick.counted_replicas || c.growth.hold) return 2;
+    if (c.recommended.result.replicas > c.tick.counted_replicas || c.growth.hold || c.safety) return 2;
     return summary_of(c) == Reason::no_change ? 0 : 1;
 }
 
@@ -85,6 +86,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.stabilize = c.stabilized;
     s.hold = c.held.result;
     s.limit = c.limited.result;
+    s.safety = c.safety;
     s.schedule = c.recommended.scheduled.range;
     return s;
 }
@@ -156,8 +158,8 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     if (c.held.result.replicas != c.recommended.result.replicas + tick.unavailable)
         why.clamps.insert(why.clamps.begin(), ClampStage::guard);
     if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
-    const bool wanted_change =
-        c.recommended.result.replicas != tick.counted_replicas || c.growth.hold || tick.restraint.closed;
+    const bool wanted_change = c.recommended.result.replicas != tick.counted_replicas || c.growth.hold ||
+                               tick.restraint.closed || c.safety;
     if (c.limited.result.replicas == tick.desired() && wanted_change) why.held = c.limited.result.reason;
 
     out.diagnostics.engine_rps[role] = why.engine_rps;

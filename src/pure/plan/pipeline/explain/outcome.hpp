@@ -21,6 +21,8 @@ struct RoleStages {
     std::optional<TimePoint> scale_down_at;
     Held held;
     Limited limited;
+    bool cut_by_budget = false;  // or by the maximum
+    std::optional<SafetyResult> safety;
 };
 
 // Call with TickResult::measured set.

@@ -75,6 +75,7 @@ void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in,
         for (std::size_t i = 0; i < own.size(); ++i)
             out.pools[stages[role].market.pools[i].index] = {own[i].name, own[i].replicas};
     }
+    if (out.reason == Reason::safety_limit) return;
     if (resized && (!falls_back || out.reason == Reason::scale_from_zero)) return;
     out.reason = falls_back ? Reason::pool_fallback : Reason::pool_change;
     out.diagnostics.load_decision_reason = out.reason;

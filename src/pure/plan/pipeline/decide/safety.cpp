@@ -1,0 +1,89 @@
+#include "plan/pipeline/decide/safety.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr Seconds load_memory{30.0 * 3600.0};  // holds yesterday's peak, also if today's comes later
+constexpr std::int64_t growth_factor = 2;      // covers the margin, a backlog and a trial together
+constexpr Replicas few{3};                     // a small role needs these for the same
+constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
+constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
+
+double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
+    double capacity = 0.0;
+    for (const Workload& w : workloads)
+        capacity += w.capacity * static_cast<double>(w.serving_with(w.*count).count());
+    return capacity;
+}
+
+// Returns false if a maximum or a budget has no room.
+bool raise(Workload& workload, Replicas count, Amounts& spare) {
+    Amounts left = spare;
+    for (std::size_t r = 0; r < resource_count; ++r)
+        left[r] -= workload.takes[r] * static_cast<double>((count - workload.target).count());
+    if (count > workload.most || std::ranges::min(left) < 0.0) return false;
+    workload.target = count;
+    spare = left;
+    return true;
+}
+
+bool keep_needed_replicas(std::span<Workload> workloads, double load, Amounts& spare) {
+    const double needed = std::min(load, capacity_with(workloads, &Workload::desired)) - replica_rounding;
+    bool changed = false;
+    for (Workload& w : workloads) {
+        while (w.serving_with(w.target) < w.serving_with(w.desired) &&
+               capacity_with(workloads, &Workload::target) < needed &&
+               raise(w, std::max(w.target, w.unready_kept) + Replicas{1}, spare))
+            changed = true;
+    }
+    return changed;
+}
+
+bool start_one_replica(std::span<Workload> workloads, Amounts& spare) {
+    const auto will_serve = [](const Workload& w) {
+        return w.serving_with(w.target) > Replicas{0} || (w.can_start && w.target > Replicas{0});
+    };
+    if (std::ranges::any_of(workloads, will_serve)) return false;
+    return std::ranges::any_of(workloads,
+                               [&](Workload& w) { return w.can_start && raise(w, Replicas{1}, spare); });
+}
+
+}  // namespace
+
+Replicas Workload::serving_with(Replicas count) const {
+    return std::clamp(count - unready_kept, Replicas{0}, ready);
+}
+
+std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double load, bool requests_arrive,
+                                        Amounts& spare) {
+    if (keep_needed_replicas(workloads, load, spare)) return SafetyLimit::serving_replicas;
+    if (requests_arrive && start_one_replica(workloads, spare)) return SafetyLimit::not_zero;
+    return std::nullopt;
+}
+
+// Each proof must exceed the work of the last one, so a load that only comes and goes proves one step at
+// most.
+void GrowthBound::observe(TimePoint now, Replicas need, Replicas ready, double served) {
+    needs_.add(now, need);
+    needs_.forget_before(now - load_memory);
+    if (proved_ && now - proved_->at > load_memory) proved_.reset();
+    const auto bound = static_cast<double>(most().value_or(ready).count());
+    if (!before_ || static_cast<double>(ready.count()) <= near_bound_share * bound) {
+        before_ = {now, ready, served};
+    } else if (ready > before_->ready &&
+               served > served_more_factor * std::max(before_->work, proved_.value_or(Served{}).work)) {
+        proved_ = {now, ready, served};
+    }
+}
+
+std::optional<Replicas> GrowthBound::most() const {
+    const std::optional<Replicas> need = needs_.largest(TimePoint::min());
+    if (!need) return std::nullopt;
+    return std::max(Replicas{growth_factor * need->count()} + few,
+                    Replicas{growth_factor * proved_.value_or(Served{}).ready.count()});
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,68 @@
+// The last stage: three limits that know the measured load, the replicas and the workloads, but not why a
+// count was chosen. They also stop faults of the earlier stages that nobody has found yet.
+//
+// 1. No decision removes a serving replica that the present load needs.
+// 2. While requests arrive, a role is not left at zero if any of its pools can start a replica.
+// 3. A role grows to at most twice what its highest load needs, plus a few, unless growth has raised the
+//    work served. Without stored state, the highest load is the present one, so a restart only tightens this.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "core/stages.hpp"
+#include "plan/fleet/recent_peak.hpp"
+#include "plan/pipeline/decide/mix_search.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// A role, or one of its pools.
+struct Workload {
+    Replicas desired{};
+    Replicas ready{};
+    Replicas unready_kept{};  // a lower count removes a serving replica before these
+    Replicas most{};
+    bool can_start = true;
+    double capacity = 1.0;  // the load that one replica carries
+    Amounts takes{};        // for one replica
+    Replicas target{};      // of the decision
+
+    [[nodiscard]] Replicas serving_with(Replicas count) const;
+};
+
+// Limits 1 and 2. Raises targets as far as `spare` allows, and deducts what that takes. Returns the limit
+// that has changed a target.
+[[nodiscard]] std::optional<SafetyLimit> keep_serving(std::span<Workload>, double load, bool requests_arrive,
+                                                      Amounts& spare);
+
+// Limit 3.
+class GrowthBound {
+public:
+    // `need` is for the measured load, with queued and rejected requests, and without any learned limit.
+    // `served` is the work of about the last minute, in any unit.
+    void observe(TimePoint now, Replicas need, Replicas ready, double served);
+    // Empty until a load has been measured.
+    [[nodiscard]] std::optional<Replicas> most() const;
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(needs_, before_, proved_);
+    }
+
+private:
+    struct Served {
+        TimePoint at{};
+        Replicas ready{};
+        double work = 0.0;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(at, ready, work);
+        }
+    };
+
+    RecentPeak needs_;
+    std::optional<Served> before_;  // the role came close to the bound
+    std::optional<Served> proved_;  // it served more with these replicas
+};
+
+}  // namespace dynaplan::plan::pipeline
