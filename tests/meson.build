@@ -56,6 +56,14 @@ sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/len
 # Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
 decision_table = executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp',
   include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep])
+fluid_day_dep = declare_dependency(include_directories: include_directories('.'), dependencies: [trial_dep],
+  link_with: static_library('fluid_day', files('tools/fluid_day.cpp', 'tools/fluid_fleet.cpp'),
+    include_directories: include_directories('.'), dependencies: [trial_dep]))
+# Likewise: build/tests/production_table.
+production_table = executable('production_table', 'tools/production_table.cpp', 'data/data_files.cpp',
+  cpp_args: ['-DDYNAPLAN_DATA_DEFAULT="@0@"'.format(meson.project_source_root() / '..' / 'shared' / 'data')],
+  dependencies: [fluid_day_dep, cli_dep, fmt_dep])
+test('production table', production_table, args: ['--seeds', '1', '--only', 'small'], suite: 'data', timeout: 120)
 rule_table = executable('rule_table', 'tools/rule_table.cpp', include_directories: include_directories('.'),
   dependencies: [trial_dep, cli_dep, fmt_dep])
 test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)
@@ -118,4 +126,4 @@ pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
 endforeach
-alias_target('benchmarks', bench, bus_bench, tick_bench, pool_tick_bench, decision_table, rule_table, sizing_table)
+alias_target('benchmarks', bench, bus_bench, tick_bench, pool_tick_bench, decision_table, production_table, rule_table, sizing_table)
