@@ -64,8 +64,8 @@ production_table = executable('production_table', 'tools/production_table.cpp', 
   cpp_args: ['-DDYNAPLAN_DATA_DEFAULT="@0@"'.format(meson.project_source_root() / '..' / 'shared' / 'data')],
   dependencies: [fluid_day_dep, cli_dep, fmt_dep])
 test('production table', production_table, args: ['--seeds', '1', '--only', 'small'], suite: 'data', timeout: 120)
-rule_table = executable('rule_table', 'tools/rule_table.cpp', include_directories: include_directories('.'),
-  dependencies: [trial_dep, cli_dep, fmt_dep])
+rule_table = executable('rule_table', 'tools/rule_loads.cpp', 'tools/rule_table.cpp',
+  dependencies: [fluid_day_dep, cli_dep, fmt_dep, dependency('threads')])
 test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
