@@ -44,9 +44,7 @@ Deployment::Deployment(std::uint64_t number) : seed{number} {
     // Some engines run out of slots before they reach the ITL target.
     slots = std::round(batch * (random.chance(0.2) ? between(random, 0.6, 0.9) : between(random, 1.5, 2.5)));
 
-    double replicas_per_rps = 0.0;
-    for (const Role role : roles_in(mode)) replicas_per_rps += 1.0 / capacity(role);
-    peak_rate = usual_utilization * size / replicas_per_rps;
+    set_peak_load(usual_utilization * size);
     shape = static_cast<Shape>(random.bits() % 3);
     lowest_share = shape == Shape::level ? 1.0 : between(random, 0.35, 0.7);
     peak_at_s = between(random, 0.0, run_s);
@@ -57,6 +55,12 @@ Deployment::Deployment(std::uint64_t number) : seed{number} {
     quick_starts = random.chance(0.3) ? 0.2 : 0.0;
     acknowledges_when_ready = random.chance(0.25);
     fits_predictors = random.chance(0.1);
+}
+
+void Deployment::set_peak_load(double replicas) {
+    double replicas_per_rps = 0.0;
+    for (const Role role : roles_in(mode)) replicas_per_rps += 1.0 / capacity(role);
+    peak_rate = replicas / replicas_per_rps;
 }
 
 double Deployment::rate_at_batch(double batch) const {
@@ -76,6 +80,7 @@ double Deployment::capacity(Role role) const {
 }
 
 double Deployment::rate(double at_s) const {
+    if (shape == Shape::rise && at_s >= peak_at_s) return peak_rate;
     const double from_peak_s = std::abs(at_s - peak_at_s);
     const double height = shape == Shape::daily
                               ? (1.0 + std::cos(std::numbers::pi * from_peak_s / (12.0 * hour_s))) / 2.0
@@ -98,6 +103,8 @@ PlannerConfig Deployment::config() const {
     c.itl = Seconds{itl_s};
     c.enable_throughput_scaling = false;
     if (!fits_predictors) c.load_predictor = LoadPredictor::constant;
+    c.min_endpoint = min_replicas;
+    c.max_endpoint = max_replicas;
     c.max_gpu_budget = gpu_budget;
     for (const Pool& pool : pools) c.pools.push_back(pool.config);
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
@@ -107,13 +114,15 @@ PlannerConfig Deployment::config() const {
 std::string Deployment::describe() const {
     std::ostringstream text;
     text.precision(3);
-    text << to_string(mode) << ", " << enum_name(shape, {"level", "daily", "ramping"}) << " load of";
+    text << to_string(mode) << ", " << enum_name(shape, {"level", "daily", "ramping", "rising"})
+         << " load of";
     for (const Role role : roles_in(mode))
         text << ' ' << peak_rate / capacity(role) << (role == Role::prefill ? 'P' : 'D');
     text << " at " << peak_rate << " requests/s, reads "
          << enum_name(source, {"engines only", "a gateway", "a frontend"}) << ", starts in "
          << std::round(startup_s) << " s" << (acknowledges_when_ready ? ", acknowledges when ready" : "")
          << (fits_predictors ? ", predictor auto" : "");
+    if (wander > 0.0) text << ", wanders by " << 100.0 * wander << '%';
     return text.str();
 }
 

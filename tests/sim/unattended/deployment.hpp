@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,8 @@ enum class Source : std::uint8_t {
     frontend  // also the latency, which includes the wait in its queue
 };
 
-enum class Shape : std::uint8_t { level, daily, ramp };
+// A `rise` is a ramp that stays at its peak. No seed draws it.
+enum class Shape : std::uint8_t { level, daily, ramp, rise };
 
 // A pass takes fixed_s, plus request_s for each request that decodes, plus its share of the prompts.
 struct Speed {
@@ -61,9 +63,11 @@ struct Deployment {
     [[nodiscard]] double batch_at_rate(double rate) const;
     // The most requests/s that a replica serves within the targets.
     [[nodiscard]] double capacity(Role) const;
-    // The mean requests/s of the whole fleet.
+    // The mean requests/s of the whole fleet, without the wander.
     [[nodiscard]] double rate(double at_s) const;
     [[nodiscard]] double load(Role role, double at_s) const { return rate(at_s) / capacity(role); }
+    // Sets the peak rate at which the loads of all roles add up to `replicas`.
+    void set_peak_load(double replicas);
     // With the speed and the start-up time of the pool.
     [[nodiscard]] Deployment in_pool(const Pool&) const;
     [[nodiscard]] PlannerConfig config() const;
@@ -77,13 +81,18 @@ struct Deployment {
     double isl = 0.0;
     double osl = 0.0;
     PerRole<Speed> speed;
-    double slots = 0.0;  // max_num_seqs
+    double slots = 0.0;          // max_num_seqs
+    bool equal_batches = false;  // all engines run the mean batch, and their gauges show it
 
     Shape shape = Shape::level;
     double peak_rate = 0.0;
     double lowest_share = 1.0;  // of the peak rate
     double peak_at_s = 0.0;
     double ramp_s = 0.0;  // from the lowest rate to the peak, and again down
+    // A random factor on the rate that reverts to 1: its standard deviation, and its time constant.
+    double wander = 0.0;
+    double wander_memory_s = 0.0;
+    double length_s = run_s;
 
     double startup_s = 0.0;
     double startup_spread = 0.0;  // deviation of the logarithm
@@ -91,6 +100,8 @@ struct Deployment {
     bool acknowledges_when_ready = false;
     bool fits_predictors = false;  // as by default; that triples the time of a run
 
+    std::int64_t min_replicas = 1;  // of each role
+    std::optional<std::int64_t> max_replicas;
     std::vector<Pool> pools;
     std::int64_t gpu_budget = -1;
     bool reports_unschedulable = false;

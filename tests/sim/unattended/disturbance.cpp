@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <iterator>
 #include <limits>
 #include <sstream>
 
@@ -12,13 +13,8 @@ namespace dynaplan::unattended {
 
 namespace {
 
-constexpr double usual_trial = 1.5;
-constexpr double largest_trial = 4.0;
 constexpr double backlog_order = 3.0;  // a shortage leaves a backlog, and the order for it overshoots
 constexpr double last_end_s = run_s - 2.0 * hour_s;
-
-// A trial that would serve the rejected requests too, with some headroom.
-double trial_for(double served_share) { return std::max(usual_trial, 1.15 / served_share); }
 
 // Two of these in a run would be recurring load, which the planner may remember.
 bool makes_load_jump(const Disturbance& d) {
@@ -185,19 +181,45 @@ std::vector<Disturbance> draw_disturbances(const Deployment& deployment, std::ui
     return Drawer{deployment, seed}.all();
 }
 
+bool Disturbance::active(double at_s, double within_s) const {
+    if (at_s < begin_s || at_s >= end_s + within_s) return false;
+    if (episodes.empty()) return true;
+    const auto next = std::ranges::upper_bound(episodes, at_s, {}, &Episode::begin_s);
+    return next != episodes.begin() && at_s < std::prev(next)->end_s + within_s;
+}
+
+void Disturbance::recur(double every_s, double length_s, double irregularity, std::uint64_t seed) {
+    sim::Random random = sim::Random{seed}.fork(7);
+    const auto about = [&](double time_s) {
+        const double factor = between(random, 1.0 - irregularity, 1.0 + irregularity);
+        return step_s * std::max(1.0, std::round(factor * time_s / step_s));
+    };
+    episodes.clear();
+    double at_s = begin_s;
+    while (at_s < end_s) {
+        episodes.push_back({at_s, std::min(end_s, at_s + about(length_s))});
+        at_s = episodes.back().end_s + about(every_s - length_s);
+    }
+}
+
 std::string Disturbance::describe() const {
     std::ostringstream text;
     text.precision(4);
-    text << enum_name(kind, {"replica_limit", "rate_limit", "concurrency_limit", "quota", "late_requests",
-                             "stuck_gauge", "leaking_gauge", "flapping_gauge", "huge_gauge",
-                             "not_finite_gauge", "engine_outage", "gateway_outage", "rolling_update",
-                             "frozen_engines", "night", "spike", "lost_replicas", "maximum", "restart"});
+    text << enum_name(
+        kind, {"replica_limit", "rate_limit",     "concurrency_limit", "quota",          "late_requests",
+               "stuck_gauge",   "leaking_gauge",  "flapping_gauge",    "huge_gauge",     "not_finite_gauge",
+               "engine_outage", "gateway_outage", "rolling_update",    "frozen_engines", "night",
+               "spike",         "lost_replicas",  "maximum",           "restart",        "stalled_gateway",
+               "even_arrivals", "slow_readers"});
     if (size != 0.0 && kind != Kind::gateway_outage) text << ' ' << size;
     if (kind == Kind::gateway_outage && size == 0.0) text << " (passes no requests)";
     if (is_gauge()) text << " (" << enum_name(gauge, {"waiting", "pending", "rejected"}) << ')';
     if (kind == Kind::flapping_gauge) text << " (every " << std::round(period_s) << " s)";
     if (queue_s > 0.0) text << " (queues " << std::round(queue_s) << " s)";
     if (role == Role::prefill) text << " (prefill)";
+    if (on_top) text << " (on top of the load)";
+    if (loses_state) text << " (loses all state)";
+    if (!episodes.empty()) text << ' ' << episodes.size() << " times";
     text << " in minutes " << std::floor(begin_s / minute_s) << '-' << std::ceil(end_s / minute_s);
     return text.str();
 }

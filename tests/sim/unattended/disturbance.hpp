@@ -1,6 +1,7 @@
 // What goes wrong in a run, and what the rules allow the planner to spend on it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -29,11 +30,26 @@ enum class Kind : std::uint8_t {
     spike,              // factor on the load
     lost_replicas,      // share of the role's replicas
     maximum,            // replicas of the role
-    restart,            // the planner is down, and continues from its checkpoint
+    restart,            // the planner is down, and continues from its checkpoint unless it `loses_state`
+    stalled_gateway,    // it queues all requests, and releases them at the end
+    even_arrivals,      // they have no random noise
+    slow_readers,       // share of the tokens that the ITL histogram shows far above the target
 };
+// The kinds that draw_disturbances() draws.
 inline constexpr int kind_count = static_cast<int>(Kind::restart) + 1;
 
 enum class Gauge : std::uint8_t { waiting, pending, rejected };
+
+// Values of Disturbance::trial.
+inline constexpr double usual_trial = 1.5;
+inline constexpr double largest_trial = 4.0;
+// A trial that would serve the rejected requests too, with some headroom.
+inline double trial_for(double served_share) { return std::max(usual_trial, 1.15 / served_share); }
+
+struct Episode {
+    double begin_s = 0.0;
+    double end_s = 0.0;
+};
 
 struct Disturbance {
     // Replicas cure it.
@@ -48,7 +64,11 @@ struct Disturbance {
     [[nodiscard]] bool limits_router() const {
         return kind == Kind::rate_limit || kind == Kind::concurrency_limit;
     }
-    [[nodiscard]] bool active(double at_s) const { return at_s >= begin_s && at_s < end_s; }
+    // Whether it is present at this time, or was less than `within_s` before.
+    [[nodiscard]] bool active(double at_s, double within_s = 0.0) const;
+    // Fills the time from begin_s to end_s with episodes. Each pause and each length differs from the given
+    // one by a random share of up to `irregularity`.
+    void recur(double every_s, double length_s, double irregularity = 0.0, std::uint64_t seed = 0);
     [[nodiscard]] std::string describe() const;
 
     Kind kind{};
@@ -63,6 +83,10 @@ struct Disturbance {
     double need = 1.0;          // factor on the replicas that `role` really needs
     double trial = 1.0;         // factor on the twin's replicas that an order for it may reach
     std::int64_t replicas = 0;  // that it froze
+    bool on_top = false;        // the requests that a quota rejects come on top of the load
+    bool loses_state = false;
+    double noise = 0.0;  // of a limit per replica: its standard deviation from step to step, as a share
+    std::vector<Episode> episodes{};  // in order; without any, it is present all the time
 };
 
 // None for one seed in 20, and otherwise 1 to 6, which mostly overlap. All end 2 hours before the run does.

@@ -40,7 +40,8 @@ Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<Eve
       noise_{noise_of(deployment, pool.config)},
       startups_{noise_.fork(1)} {
     if (!has_role(p_.mode, role_) || !pool.dependable) return;
-    target_ = std::llround(std::ceil(1.2 * p_.load(role_, 0.0)));
+    target_ = std::clamp<std::int64_t>(std::llround(std::ceil(1.2 * p_.load(role_, 0.0))), p_.min_replicas,
+                                       p_.max_replicas.value_or(INT64_MAX));
     while (ready() < target_) join();
     count_working();
     if (role_ == Role::decode) batch_ = p_.batch_at_rate(p_.rate(0.0) / working_);
@@ -138,8 +139,10 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
     const double engines = std::max(working_, 1.0);
     const double started = served.started / engines;
     const double spare =
-        std::max(0.0, role_ == Role::decode ? limit_ / std::max(batch_, empty_batch) - 1.0
-                                            : room(0.0) / std::max(served.started, 1e-9) - 1.0);
+        p_.equal_batches
+            ? 0.0
+            : std::max(0.0, role_ == Role::decode ? limit_ / std::max(batch_, empty_batch) - 1.0
+                                                  : room(0.0) / std::max(served.started, 1e-9) - 1.0);
     const bool idle = started <= 0.0 && batch_ <= 0.0;
     double left = working_;
     double u = 0.0;
@@ -161,7 +164,8 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
                                               : decode_totals(started * share, batch_ * share);
         // The gauge shows one moment, unless a limit holds the batch.
         const double moment = std::min(std::sqrt(t.running), spare * batch_) * (2.0 * noise_.uniform() - 1.0);
-        t.running = std::floor(std::max(0.0, t.running + moment) + 1e-6 + 0.999 * noise_.uniform());
+        const double round_up = p_.equal_batches ? 0.5 : 0.999 * noise_.uniform();
+        t.running = std::floor(std::max(0.0, t.running + moment) + 1e-6 + round_up);
         if (role_ == Role::decode) t.running = std::min(t.running, std::ceil(std::max(limit_, batch_)));
         if (t.decodes > 0.0) {
             const double pass_s = t.seconds / t.passes;

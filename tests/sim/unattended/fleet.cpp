@@ -16,6 +16,7 @@ constexpr double dusk_s = 15.0 * minute_s;  // the load takes this long to go at
 constexpr double health_check_s = 30.0;
 constexpr double queue_without_engines_s = 30.0;  // of arrivals wait at the gateway while no engine works
 constexpr double late_ttft = 3.0;                 // times the target
+constexpr double slow_itl = 10.0;                 // times the target
 // A quarter of the requests each has this factor on the mean TTFT.
 constexpr std::array ttft_quarters{0.6, 0.85, 1.15, 1.4};
 
@@ -36,6 +37,13 @@ LatencyHistogram buckets_around(double target_s) {
     return sim::empty_histogram(std::move(bounds));
 }
 
+void slow_down(LatencyHistogram& itl, double share, Seconds latency) {
+    double tokens = 0.0;
+    for (double& count : itl.counts) tokens += std::exchange(count, (1.0 - share) * count);
+    itl.sum_ms *= 1.0 - share;
+    sim::observe(itl, latency, share * tokens);
+}
+
 // The factor on a role's need that the policy may keep after a loss.
 double loss_margin(std::int64_t lost, std::int64_t left) {
     return 1.0 + std::min(0.75, 1.5 * static_cast<double>(lost) / std::max(1.0, static_cast<double>(left)));
@@ -48,7 +56,8 @@ Fleet::Fleet(const Deployment& deployment, std::vector<Disturbance>& disturbance
       disturbances_{disturbances},
       engines_{{deployment, Role::prefill, events_}, {deployment, Role::decode, events_}},
       arrivals_{sim::Random{deployment.seed}.fork(4)},
-      chance_{sim::Random{deployment.seed}.fork(5)} {}
+      chance_{sim::Random{deployment.seed}.fork(5)},
+      wander_{sim::Random{deployment.seed}.fork(6)} {}
 
 void Fleet::run_until(TimePoint until, std::vector<Event>& out) {
     while (at_seconds(next_s_) <= until) {
@@ -90,6 +99,7 @@ void Fleet::step() {
         events_.emplace_back(DiscoveryChanged{true});
     }
     listed_ = heard;
+    wander();
     serve();
     for (Disturbance& d : disturbances_) begin_or_end(d);
     for (const Role role : roles_in(p_.mode)) engines_[role].reconcile(now_s_);
@@ -130,8 +140,15 @@ void Fleet::inform_planner() {
     }
 }
 
+// One step of an Ornstein-Uhlenbeck process with a standard deviation of 1.
+void Fleet::wander() {
+    if (p_.wander <= 0.0) return;
+    const double kept = std::exp(-step_s / p_.wander_memory_s);
+    deviations_ = kept * deviations_ + std::sqrt(1.0 - kept * kept) * wander_.normal();
+}
+
 double Fleet::offered_rate() const {
-    double rate = p_.rate(now_s_);
+    double rate = p_.rate(now_s_) * std::max(0.0, 1.0 + p_.wander * deviations_);
     if (const Disturbance* spike = active(Kind::spike)) rate *= spike->size;
     if (const Disturbance* outage = active(Kind::gateway_outage)) rate *= outage->size;
     if (const Disturbance* night = active(Kind::night))
@@ -140,19 +157,30 @@ double Fleet::offered_rate() const {
 }
 
 double Fleet::batch_limit() const {
-    if (const Disturbance* limit = active(Kind::replica_limit)) return limit->size;
+    if (const Disturbance* limit = active(Kind::replica_limit)) return limit->size * limit_factor_;
     if (const Disturbance* limit = active(Kind::concurrency_limit))
         return limit->size / std::max(1.0, engines_.decode.working());
     return HUGE_VAL;
 }
 
-// Returns the requests that the gateway sends to the engines.
-double Fleet::admit() {
+void Fleet::arrive() {
     Requests& r = requests_ = {};
     r.arrived = poisson(arrivals_, offered_rate() * step_s);
-    if (const Disturbance* quota = active(Kind::quota))
+    if (active(Kind::even_arrivals) != nullptr) r.arrived = offered_rate() * step_s;
+    if (const Disturbance* quota = active(Kind::quota); quota != nullptr && quota->on_top) {
+        r.rejected = poisson(chance_, r.arrived * quota->size / (1.0 - quota->size));
+        r.arrived += r.rejected;
+    } else if (quota != nullptr) {
         r.rejected = std::min(r.arrived, poisson(chance_, quota->size * r.arrived));
+    }
     r.eligible = r.arrived - r.rejected;
+}
+
+// Returns the requests that the gateway sends to the engines.
+double Fleet::admit() {
+    Requests& r = requests_;
+    if (const Disturbance* limit = active(Kind::replica_limit); limit != nullptr && limit->noise > 0.0)
+        limit_factor_ = chance_.lognormal(limit->noise);
 
     double room = HUGE_VAL;
     double queue_s = 0.0;
@@ -168,6 +196,10 @@ double Fleet::admit() {
         room = 0.0;
         queue_s = queue_without_engines_s;
     }
+    if (active(Kind::stalled_gateway) != nullptr) {
+        room = 0.0;
+        queue_s = run_s;
+    }
     const double admitted = std::min(queue_ + r.eligible, room);
     queue_ = std::max(0.0, queue_ + r.eligible - admitted);
     const double overflow = std::max(0.0, queue_ - queue_s * p_.rate(now_s_));
@@ -177,6 +209,7 @@ double Fleet::admit() {
 }
 
 void Fleet::serve() {
+    arrive();
     const double admitted = admit();
     const std::size_t before_scrapes = events_.size();
     const bool health_check = active(Kind::night) != nullptr && std::fmod(now_s_, health_check_s) == 0.0;
@@ -189,6 +222,8 @@ void Fleet::serve() {
         requests_.gave_up += served.gave_up;
     }
     requests_.started = served.started;
+    if (const Disturbance* slow = active(Kind::slow_readers))
+        slow_down(itl, slow->size, Seconds{slow_itl * p_.itl_s});
     const Disturbance* late = active(Kind::late_requests);
     late_share_ = late != nullptr && served.started > 0.0
                       ? std::min(1.0, poisson(chance_, late->size * served.started) / served.started)

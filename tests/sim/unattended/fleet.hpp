@@ -48,8 +48,10 @@ public:
 private:
     void step();
     void begin_or_end(Disturbance&);
+    void wander();
     [[nodiscard]] double offered_rate() const;
     [[nodiscard]] double batch_limit() const;
+    void arrive();
     [[nodiscard]] double admit();
     [[nodiscard]] double shown(Gauge, double value) const;
     void serve();
@@ -63,6 +65,9 @@ private:
     PerRole<RoleEngines> engines_;
     sim::Random arrivals_;
     sim::Random chance_;
+    sim::Random wander_;
+    double deviations_ = 0.0;    // by which the load has wandered
+    double limit_factor_ = 1.0;  // on a limit per replica in this step
     double now_s_ = 0.0;
     double next_s_ = 0.0;
     double queue_ = 0.0;  // at the gateway

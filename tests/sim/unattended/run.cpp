@@ -24,10 +24,11 @@ constexpr double engine_bytes = 8e3;
 // The planner's process. It keeps what the last report said, and can be down.
 class Process {
 public:
-    Process(const Deployment& deployment, Run& run) : planner_{deployment.config()}, run_{run} {}
+    Process(const Deployment& deployment, Run& run)
+        : config_{deployment.config()}, planner_{config_}, run_{run} {}
 
     Effects step(const Event& event) {
-        if (down_) return {};
+        if (down_ != nullptr) return {};
         Effects effects = planner_.step(event);
         for (const Effect& effect : effects) {
             if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) take(*report, effect.at);
@@ -36,8 +37,15 @@ public:
         return effects;
     }
 
-    void set_down(bool down, TimePoint now) {
-        if (!std::exchange(down_, down) || down) return;
+    // `restart` is the one that keeps the planner down now, or null.
+    void set_down(const Disturbance* restart, TimePoint now) {
+        const Disturbance* ended = std::exchange(down_, restart);
+        if (ended == nullptr || restart != nullptr) return;
+        if (ended->loses_state) {
+            planner_ = plan::Planner{config_};
+            said = {};
+            return;
+        }
         if (auto loaded = save_and_load(now)) planner_ = std::move(*loaded);
         planner_.resume(now);
         resumed_ = true;
@@ -72,6 +80,7 @@ private:
             for (const PoolResult& pool : why->stages->pools) said_of_pool[pool.name] = pool;
             said[role].demand = why->stages->demand;
             said[role].capacity = why->stages->capacity;
+            if (why->stages->safety) said[role].safety = why->stages->safety;
             said[role].trial = why->stages->trial;
             said[role].baselines = why->stages->baselines;
             said[role].loss_margin = why->stages->demand.margin_parts.value_or(MarginParts{}).losses;
@@ -84,9 +93,10 @@ private:
                 "finite: " + what + " in minute " + std::to_string(std::llround(seconds_of(now) / minute_s));
     }
 
+    PlannerConfig config_;
     plan::Planner planner_;
     Run& run_;
-    bool down_ = false;
+    const Disturbance* down_ = nullptr;
     bool resumed_ = false;
 };
 
@@ -111,6 +121,7 @@ std::string symptoms_of(const Step& step, double now_s) {
                  << *s.demand.forecast << ' ' << to_string(s.demand.basis) << ' '
                  << to_string(s.capacity.bottleneck);
         if (s.capacity.learned_limit) text << " limit " << *s.capacity.learned_limit;
+        if (s.safety) text << " safety " << to_string(s.safety->limit);
         if (s.trial)
             text << " trial +" << s.trial->replicas.count() << ' ' << to_string(s.trial->symptom) << ' '
                  << s.trial->level;
@@ -132,19 +143,21 @@ Run run(const Deployment& deployment, std::vector<Disturbance> disturbances,
     limits.pools = deployment.config().pools;
     if (deployment.gpu_budget >= 0) limits.budget = Gpus{deployment.gpu_budget};
     trial::ClosedLoop loop{process, fleet, limits};
-    const auto steps = static_cast<std::size_t>(run_s / step_s);
+    const auto steps = static_cast<std::size_t>(deployment.length_s / step_s);
     r.steps.reserve(steps);
     while (r.steps.size() < steps && !(hopeless && !r.steps.empty() && hopeless(r))) {
         const double now_s = step_s * static_cast<double>(r.steps.size());
-        const auto stops = [&](const Disturbance& d) { return d.kind == Kind::restart && d.active(now_s); };
+        const auto restart = std::ranges::find_if(
+            r.disturbances, [&](const Disturbance& d) { return d.kind == Kind::restart && d.active(now_s); });
         loop.run_until(at_seconds(now_s - step_s / 100.0));
-        process.set_down(std::ranges::any_of(r.disturbances, stops), at_seconds(now_s));
+        process.set_down(restart != r.disturbances.end() ? &*restart : nullptr, at_seconds(now_s));
         loop.run_until(at_seconds(now_s));
 
         Step& step = r.steps.emplace_back(Step{fleet.last_step(), process.said});
         for (const Role role : all_roles) {
             step.role[role].ready = static_cast<double>(fleet.engines(role).ready());
             step.role[role].target = static_cast<double>(fleet.engines(role).target());
+            process.said[role].safety.reset();
             process.most_ready[role] = std::max(process.most_ready[role], step.role[role].ready);
         }
         for (const Pool& pool : deployment.pools) {
