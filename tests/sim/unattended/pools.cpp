@@ -5,6 +5,8 @@
 #include <iomanip>
 #include <sstream>
 
+#include "rules.hpp"
+
 namespace dynaplan::unattended {
 
 namespace {
@@ -310,6 +312,7 @@ std::vector<std::string> broken_pool_rules_of_twin(const Deployment& d, const Ru
     if (const std::int64_t moves = most_moves_in_an_hour(d, twin);
         d.shape == Shape::level && moves > allowed_moves)
         judge.broken.push_back("moves: " + std::to_string(moves) + " in an hour");
+    if (const auto limit = first_safety_limit(twin)) judge.broken.push_back(*limit);
     for (std::string& rule : judge.broken) rule.insert(0, "undisturbed, ");
     return judge.broken;
 }

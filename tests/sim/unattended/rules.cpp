@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <sstream>
 #include <utility>
+
+#include "span.hpp"
 
 namespace dynaplan::unattended {
 
@@ -30,57 +31,7 @@ constexpr double noticing_s = 20.0;        // three missed scrapes, and a tick
 constexpr double hold_s = 5.0 * minute_s;
 constexpr double negligible_margin = 0.01;
 
-double time_of(std::size_t step) { return step_s * static_cast<double>(step); }
-std::size_t step_at(double at_s) { return static_cast<std::size_t>(std::max(0.0, at_s) / step_s); }
 bool lingers(const Disturbance& d, double at_s) { return at_s >= d.begin_s && at_s < d.end_s + forgetting_s; }
-
-template <class... Parts>
-std::string sentence(const Parts&... parts) {
-    std::ostringstream text;
-    text.precision(4);
-    (text << ... << parts);
-    return text.str();
-}
-
-// Steps that are judged together.
-struct Span {
-    std::vector<std::size_t> steps;
-
-    [[nodiscard]] double length_s() const { return time_of(steps.size()); }
-    [[nodiscard]] std::string name() const {
-        return sentence(" in minutes ", std::round(time_of(steps.front()) / minute_s), '-',
-                        std::round(time_of(steps.back()) / minute_s));
-    }
-    template <class F>
-    [[nodiscard]] double mean(const F& value_at) const {
-        double sum = 0.0;
-        for (const std::size_t i : steps) sum += value_at(i);
-        return sum / static_cast<double>(steps.size());
-    }
-    [[nodiscard]] double mean_target(const Run& r, Role role) const {
-        return mean([&](std::size_t i) { return r.steps[i].role[role].target; });
-    }
-    [[nodiscard]] double percent_in_time(const Run& r) const {
-        return 100.0 * mean([&](std::size_t i) { return r.steps[i].requests.in_time; }) /
-               mean([&](std::size_t i) { return r.steps[i].requests.eligible; });
-    }
-    [[nodiscard]] double share_with(const Run& r, bool (Step::*has)() const) const {
-        return mean([&](std::size_t i) { return (r.steps[i].*has)() ? 1.0 : 0.0; });
-    }
-};
-
-template <class F>
-Span span_of(const Run& r, double from_s, double to_s, const F& counts) {
-    Span span;
-    for (std::size_t i = step_at(from_s); i < std::min(r.steps.size(), step_at(to_s)); ++i) {
-        if (counts(time_of(i))) span.steps.push_back(i);
-    }
-    return span;
-}
-
-Span span_of(const Run& r, double from_s, double to_s) {
-    return span_of(r, from_s, to_s, [](double /*at_s*/) { return true; });
-}
 
 class Judge {
 public:
@@ -297,16 +248,36 @@ std::vector<std::string> broken_rules(const Deployment& deployment, const Run& r
     return Judge{deployment, run, twin}.verdict();
 }
 
-std::vector<std::string> broken_rules_of_twin(const Deployment& deployment, const Run& twin) {
+double most_replicas_for(double load) { return 1.2 * load + std::sqrt(load) + 1.0; }
+
+std::optional<std::string> first_safety_limit(const Run& twin) {
+    for (std::size_t i = 0; i < twin.steps.size(); ++i) {
+        for (const Role role : all_roles) {
+            const std::optional<SafetyResult>& safety = twin.steps[i].role[role].safety;
+            if (!safety) continue;
+            return sentence("safety limit: ", to_string(safety->limit), " changed ", safety->proposed.count(),
+                            ' ', to_string(role), " replicas in minute ", std::floor(time_of(i) / minute_s));
+        }
+    }
+    return std::nullopt;
+}
+
+std::vector<std::string> broken_rules_of_any_twin(const Run& twin) {
     std::vector<std::string> broken;
     if (!twin.violation.empty()) broken.push_back(twin.violation);
+    if (const auto limit = first_safety_limit(twin)) broken.push_back("undisturbed, " + *limit);
+    return broken;
+}
+
+std::vector<std::string> broken_rules_of_twin(const Deployment& deployment, const Run& twin) {
+    std::vector<std::string> broken = broken_rules_of_any_twin(twin);
     const Span span = span_of(twin, warm_up_s, run_s);
     if (const double percent = span.percent_in_time(twin); percent < promised_percent - attainment_slack)
         broken.push_back(sentence("undisturbed: ", percent, "% in time"));
     for (const Role role : roles_in(deployment.mode)) {
         const double load = span.mean([&](std::size_t i) { return deployment.load(role, time_of(i)); });
         const double mean = span.mean_target(twin, role);
-        if (mean > 1.2 * load + std::sqrt(load) + 1.0)
+        if (mean > most_replicas_for(load))
             broken.push_back(
                 sentence("undisturbed: ", mean, ' ', to_string(role), " replicas for a load of ", load));
     }
