@@ -32,16 +32,26 @@ liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liven
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)
 test('liveness, even arrivals', liveness_test, env: {'LIVENESS_FIRST': '169', 'LIVENESS_SEEDS': '1'}, suite: 'sim', timeout: 300)
 test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)
-unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
+unattended_lib_units = custom_target(command: unify, output: units.format('unattended_lib').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
-    'unattended/fleet.cpp', 'unattended/model_test.cpp', 'unattended/pools.cpp', 'unattended/role_engines.cpp',
-    'unattended/rules.cpp', 'unattended/run.cpp', 'unattended/unattended_test.cpp'))
-unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [trial_dep, test_dep])
-test('unattended', unattended_test, args: sanitized ? ['-tce=rare*,pools*'] : ['-tce=pools*'], env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
+    'unattended/fleet.cpp', 'unattended/pools.cpp', 'unattended/recurring_case.cpp', 'unattended/recurring_rules.cpp',
+    'unattended/role_engines.cpp', 'unattended/rules.cpp', 'unattended/run.cpp'))
+unattended_dep = declare_dependency(dependencies: trial_dep,
+  link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: trial_dep))
+unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
+  input: files('unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
+    'unattended/recurring_test.cpp', 'unattended/unattended_test.cpp'))
+unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
+unattended_others = '-tce=pools*,recurring*'
+test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
   suite: 'sim', timeout: 600)
-test('unattended, many seeds', unattended_test, args: '-tce=pools*', env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
+test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
   suite: ['sim', 'long'], timeout: 7200)
 test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '2' : '30'},
   suite: 'sim', timeout: 600)
 test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
+  suite: ['sim', 'long'], timeout: 7200)
+test('unattended recurring', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '60'},
+  suite: 'sim', timeout: 600)
+test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
   suite: ['sim', 'long'], timeout: 7200)

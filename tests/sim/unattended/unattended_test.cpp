@@ -2,7 +2,6 @@
 // each run at that interval. UNATTENDED_POOL_SEEDS is the number of seeds with pools.
 #include <algorithm>
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <numeric>
 #include <optional>
@@ -14,15 +13,11 @@
 
 #include "pools.hpp"
 #include "rules.hpp"
+#include "setting.hpp"
 
 namespace dynaplan::unattended {
 
 namespace {
-
-std::uint64_t setting(const char* name, std::uint64_t fallback) {
-    const char* text = std::getenv(name);
-    return text != nullptr ? std::stoull(text) : fallback;
-}
 
 std::string summary(std::uint64_t seed, const Deployment& deployment, const Run& run,
                     const std::vector<std::string>& broken) {

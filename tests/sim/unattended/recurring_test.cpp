@@ -1,0 +1,34 @@
+// UNATTENDED_FIRST is the first seed, and UNATTENDED_RECURRING_SEEDS their number.
+#include <cstdint>
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "recurring_rules.hpp"
+#include "setting.hpp"
+
+namespace dynaplan::unattended {
+
+TEST_CASE("recurring symptoms, bursts and restarts leave the fleet bounded, in time, and like its twin") {
+    const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
+    const std::uint64_t seeds = setting("UNATTENDED_RECURRING_SEEDS", 60);
+    std::uint64_t failed = 0;
+    Run twin;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        const RecurringCase c = RecurringCase::of_seed(seed);
+        if (seed == first || seed % seeds_per_twin == 0) twin = run(c.deployment(), {});
+        const RecurringRules rules{c, twin};
+        const std::vector<std::string> broken = rules.broken(rules.run_case());
+        if (broken.empty()) continue;
+        ++failed;
+        std::cout << "seed " << seed << " | " << c.deployment().describe();
+        for (const Disturbance& d : c.disturbances()) std::cout << " | " << d.describe();
+        for (const std::string& rule : broken) std::cout << " | BROKE " << rule;
+        std::cout << "\n    build/tests/sim/unattended_search --case " << c.text() << '\n' << std::flush;
+    }
+    CHECK_MESSAGE(failed == 0, failed, " of ", seeds, " seeds failed");
+}
+
+}  // namespace dynaplan::unattended
