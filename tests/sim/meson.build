@@ -55,3 +55,7 @@ test('unattended recurring', unattended_test, args: '-tc=recurring*', env: {'UNA
   suite: 'sim', timeout: 600)
 test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
   suite: ['sim', 'long'], timeout: 7200)
+unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
+  dependencies: [unattended_dep, cli_dep])
+test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],
+  suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 600)
