@@ -39,10 +39,10 @@ unattended_lib_units = custom_target(command: unify, output: units.format('unatt
 unattended_dep = declare_dependency(dependencies: trial_dep,
   link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: trial_dep))
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
-  input: files('unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
+  input: files('unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
-unattended_others = '-tce=pools*,recurring*'
+unattended_others = '-tce=pools*,recurring*,incident*'
 test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
@@ -55,6 +55,7 @@ test('unattended recurring', unattended_test, args: '-tc=recurring*', env: {'UNA
   suite: 'sim', timeout: 600)
 test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
   suite: ['sim', 'long'], timeout: 7200)
+test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 1200)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
   dependencies: [unattended_dep, cli_dep])
 test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],
