@@ -11,6 +11,8 @@ import re
 import shutil
 import subprocess
 import sys
+import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -94,10 +96,8 @@ class Linters:
         sources = {self.root / file for file in files if file.endswith(".cpp")}
         included = {header.path for path in sources & new for header in unity.read(path).visible}
         units = lint_units.units_of(sources | (new - included), new, self.build)
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            results = list(pool.map(self.clang_tidy, units))
         findings = set()
-        for unit, result in zip(units, results):
+        for unit, result in self.run_units(units):
             if result.returncode:
                 findings.add(f"{unit.arguments[0]}: clang-tidy failed:\n{result.stdout.strip()}")
                 continue
@@ -107,6 +107,19 @@ class Linters:
                 if path in files and (as_pure or path in self.new and not check.startswith("modernize-")):
                     findings.add(f"{path}:{line}: {message}")
         return sorted(findings)
+
+    def run_units(self, units: list[lint_units.Unit]) -> Iterator[tuple[lint_units.Unit, subprocess.CompletedProcess]]:
+        """Prints a line for each unit as it completes. The units with few checks come last, so that the cores finish together."""
+        began = time.monotonic()
+        pool = concurrent.futures.ThreadPoolExecutor(os.cpu_count())
+        try:
+            runs = {pool.submit(self.clang_tidy, unit): unit for unit in sorted(units, key=lambda unit: not unit.has_new_files)}
+            for done, run in enumerate(concurrent.futures.as_completed(runs), 1):
+                name = os.path.relpath(runs[run].arguments[0], self.root)
+                print(f"clang-tidy [{done}/{len(runs)}] {time.monotonic() - began:.0f} s: {name}", flush=True)
+                yield runs[run], run.result()
+        finally:
+            pool.shutdown(cancel_futures=True)
 
     def is_in(self, folder: str, unit: lint_units.Unit) -> bool:
         return unit.arguments[0].startswith((f"{self.root}/{folder}/", f"{self.build}/{folder}/"))
@@ -137,7 +150,8 @@ def main() -> int:
     linters = Linters(root, options.build.resolve(), new)
     if options.files:
         present = {path for path in present if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
-    os.nice(10)  # Tests that run beside this one wait for servers, and should get the processor first.
+    if options.tool != "clang-tidy":  # which runs alone
+        os.nice(10)  # Tests that run beside this one wait for servers, and should get the processor first.
     codes = set()
     for tool in [options.tool] if options.tool else LANGUAGE_OF_TOOL:
         files = linters.files_for(tool, present)

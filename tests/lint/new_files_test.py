@@ -78,6 +78,9 @@ class PlantedFaults(unittest.TestCase):
             self.expect("clang-tidy", {exempt: no_override, **others}, f"{exempt}:2:", "modernize-use-override")
             self.expect("clang-tidy", {exempt: INTEGER_DIVISION, **others})
 
+    def test_clang_tidy_prints_a_line_for_each_unit(self):
+        self.expect("clang-tidy", {"src/a.cpp": INTEGER_DIVISION, "src/b.cpp": ""}, "[1/2]", "[2/2]", " s: src/a.cpp\n", " s: src/b.cpp\n")
+
     def test_a_file_that_does_not_compile_fails(self):
         self.expect("clang-tidy", {"src/planted.cpp": '#include "absent.hpp"\n'}, "clang-tidy failed")
 
