@@ -1,2 +1,4 @@
 test('stored_test', find_program('python3'), args: [files('stored_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
+test('pipeline_11_test', find_program('python3'), args: [files('pipeline_11_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 300)
