@@ -108,6 +108,23 @@ class Checkpoints(WithCopy):
         self.assertGreater(spot["losses_per_day"], on_demand["losses_per_day"])
 
 
+class FalseLimits(WithCopy):
+    def assert_returns_to_its_need(self, name, rps, need):
+        """The fleet follows the planner every 2 minutes. Nothing is rejected or late, and nothing waits."""
+        fleet, counts = self.continued(f"{name}/journal"), []
+        for _ in range(30):
+            counts.append(fleet.run(120, rps)["decode"]["limit"]["replicas"])
+            fleet.resize("decode", counts[-1])
+        self.assertGreater(min(counts), rps / 10, counts)
+        self.assertLessEqual(counts[-1], 1.25 * need + 1, counts)
+
+    def test_a_false_learned_limit_is_gone_after_a_calm_hour(self):
+        self.assert_returns_to_its_need("false-limit", rps=40, need=5)
+
+    def test_a_false_batch_limit_is_gone_after_a_calm_hour(self):
+        self.assert_returns_to_its_need("false-batch-limit", rps=80, need=10)
+
+
 class Serve(WithCopy):
     def assert_restored(self, planner, name, deployment):
         learned, metrics = PLANNERS[name, deployment], planner.call("GET", "/metrics")[1]
