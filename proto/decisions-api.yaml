@@ -910,6 +910,12 @@ components:
         rolling: {type: boolean, default: false}
         pool: {type: string, description: Required if the role has several pools.}
         unschedulable: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: A pool's replicas that no node has room for.}
+        unready_removed_first:
+          description: How many unready replicas a lower count removes before it removes a ready one. If null or left out, all of them.
+          type: integer
+          minimum: 0
+          maximum: 1000000
+          nullable: true
         gpus_per_replica:
           description: What one replica takes from the budget. If null or left out, the last value stays.
           type: integer
@@ -950,6 +956,7 @@ components:
         ready: {$ref: '#/components/schemas/Count'}
         expected: {type: integer, minimum: 0, nullable: true}
         rolling: {type: boolean}
+        unready_removed_first: {type: integer, minimum: 0, description: "As in the last inventory. Absent if that had none, and with pools."}
     Missing: {type: string, enum: [bus, engines, model, store, leader]}
     MissingParts:
       type: object

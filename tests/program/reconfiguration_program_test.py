@@ -257,6 +257,17 @@ class Budgets(Case):
         self.assertEqual(self.api.call("GET", LIMITS), (200, {**wanted, "max_gpu_budget": -1}))
         self.replayed_journal("_budget")
 
+    def test_the_inventory_carries_the_removal_order(self) -> None:
+        self.open()
+        for value in (-1, 1.5, "1", 1_000_001):
+            answer = self.api.call("PUT", "/v1/inventory", {"decode": {"unready_removed_first": value}})[1]
+            self.assertIn("inventory.decode.unready_removed_first: expected a count from 0", answer["error"])
+        for value in (0, None):
+            told = {"ready": 2, "expected": 3, "unready_removed_first": value}
+            self.assertEqual(self.api.call("PUT", "/v1/inventory", {"decode": told})[0], 204)
+            self.assertEqual(self.api.call("GET", "/v1/state")[1]["inventory"]["decode"].get("unready_removed_first"), value)
+        self.assertEqual(self.replayed_journal().count(b'"unready_removed_first":'), 1)
+
     def test_the_inventory_carries_the_cost_of_a_replica(self) -> None:
         self.open()
         for value in (0, 1.5, "4", 1_000_001):

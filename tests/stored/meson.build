@@ -2,3 +2,5 @@ test('stored_test', find_program('python3'), args: [files('stored_test.py'), dyn
   suite: 'integration', timeout: 300)
 test('pipeline_11_test', find_program('python3'), args: [files('pipeline_11_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
+test('stored removal order', find_program('python3'), args: [files('removal_order_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)

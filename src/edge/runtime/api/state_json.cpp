@@ -37,6 +37,7 @@ ordered_json inventory(const Service& service) {
         const plan::Inventory& told = planner.inventory(role);
         one["expected"] = or_null(wire::count_of(told.expected ? told.expected : planner.expected(role)));
         one["rolling"] = told.rolling;
+        if (told.unready_removed_first) one["unready_removed_first"] = told.unready_removed_first->count();
     }
     return out;
 }

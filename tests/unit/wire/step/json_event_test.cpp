@@ -91,6 +91,13 @@ TEST_CASE("json event: null and absent mean unknown") {
     CHECK(joined.engine.dp_rank == 0);
 }
 
+TEST_CASE("json event: a removal order of 0 differs from none, and none is negative") {
+    const std::string start = R"({"t":0,"event":"inventory","role":"decode","unready_removed_first":)";
+    CHECK(body<InventoryRead>(start + "0}").unready_removed_first == Replicas{0});
+    CHECK(!body<InventoryRead>(start + "null}").unready_removed_first);
+    CHECK(refusal(start + "-1}").find("unready_removed_first: must not be negative") != std::string::npos);
+}
+
 TEST_CASE("json event: traffic is known, idle or unknown") {
     const auto knowledge = [](std::string_view fields) {
         const std::string line = R"({"t":9,"event":"traffic",)" + std::string{fields} + "}";
