@@ -17,6 +17,7 @@
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_metadata.hpp"
 #include "wire/kube/pending_pods.hpp"
+#include "wire/kube/removal_order.hpp"
 #include "wire/kube/workload.hpp"
 #include "wire/plane/broker_url.hpp"
 #include "wire/plane/endpoint_name.hpp"
@@ -153,6 +154,12 @@ std::string try_workload(std::string_view name, std::string_view value) {
     pending.update(value, TimePoint{}, Seconds{0.0});
     if (pending.unschedulable(GraphPool{}) > Replicas{1})
         return "more unschedulable replicas than are wanted";
+    GraphPool indexed;
+    indexed.component_kind = "StatefulSet";
+    indexed.replicas = 3;
+    indexed.serving = 1;
+    if (RemovalOrder{value}.unready_removed_first(indexed) > Replicas{2})
+        return "a serving replica counts as unready";
     const auto workload = parse_workload(address, value, value);
     if (!workload) return "";
     const PoolCost cost = CostTracker{CostRules{}}.update({}, workload->pool);

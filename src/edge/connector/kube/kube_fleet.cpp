@@ -139,12 +139,14 @@ void KubeFleet::tell_of(Part& part) {
     if (pool != nullptr) {
         part.cost = part.tracker.update(*last_, *pool);
         read.expected = part.expected = Replicas{pool->replicas};
-        read.ready = pool->serving_known ? std::optional{Replicas{pool->serving}} : std::nullopt;
+        read.ready =
+            wire::has_ready_count(*last_, *pool) ? std::optional{Replicas{pool->serving}} : std::nullopt;
         // A planner that waits for a ready graph also waits for surplus pods to go.
         read.rolling = named || options_.grow_when_not_ready
                            ? wire::is_rolling(*last_, *pool)
                            : wire::counts_of(*last_, part.role, fallback).rolling;
         read.unschedulable = pods_.unschedulable(*pool);
+        read.unready_removed_first = pods_.unready_removed_first(*pool);
     }
     read.gpus = part.cost.gpus;
     read.watts = part.cost.watts;

@@ -11,14 +11,17 @@ void PodChecks::check(const wire::WorkerGraph& graph, const wire::GraphPool& poo
                       std::function<void()> on_change) {
     Pool& state = pools_[pool.name];
     const std::string selector = wire::pod_selector_of(graph, pool);
-    if (pool.serving >= pool.replicas) state.pods = {};
+    if (pool.serving >= pool.replicas) {
+        state.pods = {};
+        state.order = {};
+    }
     if (pool.serving >= pool.replicas || selector.empty() || state.listing) return;
     state.listing = true;
     wire::KubeCall call;
     // With resourceVersion=0, the API server answers from its cache.
-    call.path = "/api/v1/namespaces/" + wire::path_segment(name_space_) +
-                "/pods?resourceVersion=0&fieldSelector=status.phase%3DPending&labelSelector=" +
-                net::percent_encoded(selector);
+    call.path = "/api/v1/namespaces/" + wire::path_segment(name_space_) + "/pods?resourceVersion=0" +
+                (wire::has_indexed_pods(pool) ? "" : "&fieldSelector=status.phase%3DPending") +
+                "&labelSelector=" + net::percent_encoded(selector);
     call.verb = "list";
     call.resource = "pods";
     client_.call(std::move(call), [this, &state, pool, alive = std::weak_ptr{alive_},
@@ -26,7 +29,9 @@ void PodChecks::check(const wire::WorkerGraph& graph, const wire::GraphPool& poo
                                        std::move(on_change)](const net::KubeResult<std::string>& list) {
         if (alive.expired()) return;
         state.listing = false;
-        const Replicas before = state.pods.unschedulable(pool);
+        const auto counts = [&] { return std::pair{unschedulable(pool), unready_removed_first(pool)}; };
+        const auto before = counts();
+        state.order = list ? wire::RemovalOrder{*list} : wire::RemovalOrder{};
         if (list) {
             const Seconds uptime = std::chrono::steady_clock::now().time_since_epoch();
             state.pods.update(*list, TimePoint{} + uptime, grace_);
@@ -37,13 +42,19 @@ void PodChecks::check(const wire::WorkerGraph& graph, const wire::GraphPool& poo
                     "unschedulable pods cannot be seen, so a fallback waits for the pool's start-up time: " +
                     list.error().message);
         }
-        if (state.pods.unschedulable(pool) != before) on_change();
+        if (counts() != before) on_change();
     });
 }
 
 Replicas PodChecks::unschedulable(const wire::GraphPool& pool) const {
     const auto found = pools_.find(pool.name);
     return found == pools_.end() ? Replicas{0} : found->second.pods.unschedulable(pool);
+}
+
+std::optional<Replicas> PodChecks::unready_removed_first(const wire::GraphPool& pool) const {
+    const auto found = pools_.find(pool.name);
+    return found == pools_.end() ? wire::RemovalOrder{}.unready_removed_first(pool)
+                                 : found->second.order.unready_removed_first(pool);
 }
 
 }  // namespace dynaplan::connector

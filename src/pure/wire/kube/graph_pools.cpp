@@ -75,6 +75,8 @@ void read_status(const json& status, GraphPool& pool) {
     pool.updated = count_at(status, {"updatedReplicas"}).value_or(0);
     const auto available = count_at(status, {"availableReplicas"});
     pool.serving = available ? *available : count_at(status, {"readyReplicas"}).value_or(0);
+    pool.present = count_at(status, {"replicas"}).value_or(0);
+    pool.unready = std::max<std::int64_t>(0, pool.present - pool.serving);
     pool.runtime_namespace = text_at(status, {"runtimeNamespace"});
     pool.component_kind = text_at(status, {"componentKind"}).value_or("");
     pool.gpus_per_engine = count_at(status, {"gpusPerEngine"});

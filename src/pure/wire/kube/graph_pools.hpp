@@ -45,7 +45,7 @@ struct GraphPool {
     std::int64_t updated = 0;  // replicas of the current revision
     std::int64_t serving = 0;  // available ones, or where that is not told, ready ones
     std::optional<std::string> runtime_namespace;
-    std::string component_kind;
+    std::string component_kind;                // of the objects behind it, or of its workload
     std::vector<std::string> component_names;  // of the objects behind it
     std::optional<std::int64_t> gpus_per_engine;
     std::optional<std::int64_t> gpus_per_replica;  // includes sidecars and resource claims
@@ -59,6 +59,9 @@ struct GraphPool {
     ArgumentLimits limits{};
     std::string pod_selector{};
     std::string alias{};  // the name of its entry in the setting `pools`
+    // Of its status. Both include the replicas that a lower count is removing.
+    std::int64_t present = 0;
+    std::int64_t unready = 0;
 };
 
 struct WorkerGraph {

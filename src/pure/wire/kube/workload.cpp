@@ -83,6 +83,8 @@ void read_workload_status(const ApiResource& resource, const json& status, Graph
     const auto revision = text_at(status, {"updateRevision"});
     const bool one_revision = revision && revision == text_at(status, {"currentRevision"});
     pool.has_old_replicas = updated < total && !one_revision;
+    pool.present = total;
+    pool.unready = std::max<std::int64_t>(0, total - ready.value_or(0));
     pool.serving_known = ready || omits_zero;
     pool.serving = pool.serving_known ? ready.value_or(0) : pool.replicas;
     if (!pool.has_old_replicas) pool.serving = std::min(pool.serving, pool.replicas);
@@ -146,6 +148,7 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
     Workload workload;
     GraphPool& pool = workload.pool;
     pool.name = address.display_name();
+    pool.component_kind = address.resource.kind;
     pool.scale = ScaleSubresource{address.path() + "/scale", address.resource.plural + "/scale"};
     pool.replicas = count_at(counts, {"spec", "replicas"}).value_or(0);  // 0 is omitted
     read_workload_templates(whole, pool);
