@@ -742,15 +742,17 @@ components:
             basis: {type: string, enum: [unknown, idle, measured, saturation, recurrence, predictor, traffic, unserved, bursts]}
             load: {type: number, description: "Work arriving now, in replicas."}
             forecast: {type: number, description: Peak load expected within the horizon.}
-            margin: {type: number, minimum: 0, description: The part of the forecast that covers rises and lost replicas.}
+            margin: {type: number, minimum: 0, description: The part of the forecast that covers its error.}
             margin_parts:
               type: object
               description: They add up to `margin`.
               required: [drift, rises, losses]
               properties:
-                drift: {type: number, description: For an ordinary rise.}
-                rises: {type: number, description: After rises that the forecast missed.}
-                losses: {type: number, description: After replicas were lost.}
+                drift: {type: number, description: "0, except in records of 0.3.0 and earlier: for an ordinary rise."}
+                rises: {type: number, description: "0, except in those records: after rises that the forecast missed."}
+                losses: {type: number, description: "0, except in those records: after replicas were lost."}
+                error: {type: number, description: "The forecast without the margin, times `gain`, times `forecast_error`."}
+            forecast_error: {type: number, minimum: 0, description: The mean relative distance of the load from the forecast of one startup time earlier.}
             burst_floor: {type: number, description: "The load of recurring bursts, which the forecast does not go below."}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
@@ -765,7 +767,7 @@ components:
             attainment: {type: number, description: "Recent SLO attainment, 0 to 1."}
             attainment_source: {$ref: '#/components/schemas/AttainmentSource'}
             estimated_attainment: {type: number, description: "The estimate from FPMs and unserved demand, also while `attainment` is measured."}
-            gain: {type: number, description: "The error budget's factor on drift and headroom, 0.2 to 3."}
+            gain: {type: number, description: "The factor on the forecast error, 0 to 6. It integrates the misses beyond the error budget."}
             learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
             extrapolated_from: {type: number, description: "The largest lasting batch, if the stated capacity needs a much larger one."}
         recommend: {$ref: '#/components/schemas/StageResult'}
@@ -822,6 +824,13 @@ components:
         reference_pool: {type: string, description: The stages up to `hold` count replicas of this pool.}
         without_pool: {type: integer, minimum: 0, description: Workers in no pool.}
         in_two_pools: {type: integer, minimum: 0, description: Workers in two pools.}
+        safety:
+          type: object
+          description: Present while a safety limit changes the decision.
+          required: [limit, proposed]
+          properties:
+            limit: {type: string, enum: [serving_replicas, not_zero, growth]}
+            proposed: {type: integer, minimum: 0, description: "The count before the safety limit; with pools, their sum."}
     Symptom:
       type: string
       enum: [rejections, queue, late_requests, saturation, traffic_count]

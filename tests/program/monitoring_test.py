@@ -99,6 +99,20 @@ class Monitoring(LiveCase):
                                     "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
         self.promtool("test", "rules", str(path))
 
+    def test_a_safety_limit_fires_on_the_leader_however_briefly_it_acts(self) -> None:
+        limits = {"lasting": ("1x60", "1x60"), "brief": ("0x60", "0x49 1x10"), "past": ("1x10 0x49", "1x60"), "standby": ("1x60", "1x60")}
+        series = []
+        for name, (acts, activations) in limits.items():
+            series += [{"series": f'dynaplan_safety_limit{{limit="growth",instance="{name}"}}', "values": acts},
+                       {"series": f'dynaplan_safety_limit_activations_total{{limit="growth",instance="{name}"}}', "values": activations},
+                       {"series": f'dynaplan_leader{{instance="{name}"}}', "values": f"{int(name != 'standby')}x60"}]
+        firing = {"expr": 'count by (instance) (ALERTS{alertstate="firing",alertname="DynaplanSafetyLimit"})', "eval_time": "58m",
+                  "exp_samples": [{"labels": f'{{instance="{name}"}}', "value": 1} for name in ("lasting", "brief")]}
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
+                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", str(path))
+
     def test_a_pool_that_stays_unavailable_fires_on_the_leader(self) -> None:
         since = {"lasting": "_x9 600x50", "brief": "_x39 2400x20", "returned": "0x50 stale", "standby": "0x60"}
         series = []

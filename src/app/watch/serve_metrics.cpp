@@ -127,6 +127,14 @@ void add_ticks(Exposition& out, const runtime::Service& service) {
     out.counter("dynaplan_ticks_total", "Ticks by kind, role and reason.");
     by_reason(found.load_ticks, "load");
     by_reason(found.throughput_ticks, "throughput");
+    out.counter("dynaplan_safety_limit_activations_total", "Times that each safety limit began to act.");
+    for (const Role role : all_roles) {
+        if (!has_role(service.planner().config().mode, role)) continue;
+        for (std::size_t i = 0; i < found.safety_activations[role].size(); ++i) {
+            out.sample(number(found.safety_activations[role][i]),
+                       {{"role", to_string(role)}, {"limit", to_string(static_cast<SafetyLimit>(i))}});
+        }
+    }
     const auto by_role = [&out](const auto& values, auto as_number) {
         for (const Role role : all_roles) {
             if (values[role]) out.sample(as_number(*values[role]), {{"role", to_string(role)}});

@@ -24,10 +24,14 @@ void add_sizing_metrics(observe::Exposition& out, const std::optional<Diagnostic
                out.sample(parts->drift, {{"role", role}, {"part", "drift"}});
                out.sample(parts->rises, {{"role", role}, {"part", "rises"}});
                out.sample(parts->losses, {{"role", role}, {"part", "losses"}});
+               out.sample(parts->error, {{"role", role}, {"part", "error"}});
            });
+    family("dynaplan_forecast_error_ratio",
+           "Mean relative distance of the load from the forecast of one startup time earlier.",
+           [&](std::string_view role, const Stages& s) { sample_if_set(role, s.demand.forecast_error); });
     family("dynaplan_burst_floor_replicas", "Load of recurring bursts, which the forecast does not go below.",
            [&](std::string_view role, const Stages& s) { sample_if_set(role, s.demand.burst_floor); });
-    family("dynaplan_error_budget_gain", "Factor by which the spent error budget scales drift and headroom.",
+    family("dynaplan_error_budget_gain", "Factor on the forecast error that gives the margin.",
            [&](std::string_view role, const Stages& s) { sample_if_set(role, s.capacity.gain); });
     family("dynaplan_learned_limit_ratio",
            "Share of its modelled capacity that a replica serves, as a trial has shown.",
@@ -42,6 +46,14 @@ void add_sizing_metrics(observe::Exposition& out, const std::optional<Diagnostic
            [&](std::string_view role, const Stages& s) {
                for (const BaselineResult& baseline : s.baselines)
                    out.sample(baseline.level, {{"role", role}, {"symptom", to_string(baseline.symptom)}});
+           });
+    family("dynaplan_safety_limit", "1 while the safety limit changes the decision.",
+           [&](std::string_view role, const Stages& s) {
+               for (int i = 0; i < safety_limit_count; ++i) {
+                   const auto limit = static_cast<SafetyLimit>(i);
+                   out.sample(s.safety && s.safety->limit == limit ? 1 : 0,
+                              {{"role", role}, {"limit", to_string(limit)}});
+               }
            });
 }
 

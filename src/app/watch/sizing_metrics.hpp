@@ -1,4 +1,4 @@
-// Metrics of what the default policy adds to the measured load: margins, the gain, and trials.
+// Metrics of what the default policy adds to the measured load: the margin, trials, and safety limits.
 #pragma once
 
 #include <optional>

@@ -49,6 +49,7 @@ std::vector<NewsLine> News::look() {
             if (const auto& why = service_.diagnostics()->why.role[role]; why && why->stages) {
                 trial_logs_[role].update(role, *why->stages, tick_at_, lines);
                 pool_logs_[role].update(role, *why->stages, advisory_, tick_at_, lines);
+                safety_logs_[role].update(role, *why->stages, tick_at_, lines);
                 wrong_limits_.update(role, why->stages->capacity, lines);
             }
         }

@@ -13,6 +13,7 @@
 #include "runtime/engine_findings.hpp"
 #include "runtime/news_line.hpp"
 #include "runtime/pool_log.hpp"
+#include "runtime/safety_log.hpp"
 #include "runtime/service.hpp"
 #include "runtime/trial_log.hpp"
 
@@ -65,6 +66,7 @@ private:
     PerRole<std::optional<Millis>> logged_unreachable_;       // the target
     PerRole<TrialLog> trial_logs_;
     PerRole<PoolLog> pool_logs_;
+    PerRole<SafetyLog> safety_logs_;
     WrongLimitLog wrong_limits_;
 };
 

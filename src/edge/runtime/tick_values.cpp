@@ -44,6 +44,8 @@ void TickValues::take(const DiagnosticsReport& report, Mode mode, const PerRole<
         if (report.ran_load) count(own(d.load_decision_reason_of, d.load_decision_reason), load_ticks[role]);
         if (report.ran_throughput)
             count(own(d.throughput_decision_reason_of, d.throughput_decision_reason), throughput_ticks[role]);
+        if (const auto& why = report.why.role[role]; why && why->stages)
+            count_safety_limit(role, *why->stages);
     }
     count_gpu_hours(report, mode, gpus, at);
     if (pool_gpus) {
@@ -76,6 +78,12 @@ void TickValues::recommend(Role role, const DiagnosticsReport& report, const Pla
 
 void TickValues::decided(const PerRole<std::optional<Replicas>>& replicas) {
     for (const Role role : all_roles) keep(target[role], replicas[role]);
+}
+
+void TickValues::count_safety_limit(Role role, const Stages& stages) {
+    const auto limit = stages.safety ? std::optional{stages.safety->limit} : std::nullopt;
+    if (limit && limit != acting_limit_[role]) ++safety_activations[role][static_cast<std::size_t>(*limit)];
+    acting_limit_[role] = limit;
 }
 
 // What was ready at a tick is taken to have been ready until the next one.

@@ -44,6 +44,9 @@ struct TickValues {
     PerRole<Counts> load_ticks{};
     PerRole<Counts> throughput_ticks{};
 
+    // How often each safety limit began to act, since the start of the process.
+    PerRole<std::array<std::uint64_t, safety_limit_count>> safety_activations{};
+
     // GPU-hours of the ready replicas, since the start of the process; empty while the GPUs of a replica are
     // not known.
     std::optional<double> gpu_hours;
@@ -57,8 +60,10 @@ struct TickValues {
     void decided(const PerRole<std::optional<Replicas>>& replicas);
 
 private:
+    void count_safety_limit(Role, const Stages&);
     void count_gpu_hours(const DiagnosticsReport&, Mode, const PerRole<std::optional<Gpus>>&, TimePoint at);
 
+    PerRole<std::optional<SafetyLimit>> acting_limit_;
     double gpus_ready_ = 0.0;  // since the last tick
     std::optional<TimePoint> counted_to_;
 };

@@ -56,7 +56,8 @@ function symptomText({symptom, level}) {
 }
 
 function marginText({margin, margin_parts: parts = {}}) {
-  const sizes = Object.entries(parts).filter(([, load]) => load > 0).map(([name, load]) => `${name} ${number(load)}`);
+  // The part `error` is the whole margin. Only decisions of earlier releases have other parts.
+  const sizes = Object.entries(parts).filter(([name, load]) => name !== 'error' && load > 0).map(([name, load]) => `${name} ${number(load)}`);
   return `margin ${number(margin)}${sizes.length ? ` (${sizes.join(', ')})` : ''}`;
 }
 
@@ -73,6 +74,7 @@ function stageLines(stages) {
     [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas over up to 2 min`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
      ...(demand.margin ? [marginText(demand)] : []),
+     ...known(demand.forecast_error, (v) => `forecast error ${number(100 * v)}%`),
      ...(demand.burst_floor ? [`burst floor ${number(demand.burst_floor)}`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
      ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
@@ -86,6 +88,7 @@ function stageLines(stages) {
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
     if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
   }
+  if (stages.safety) lines.push(`safety limit ${stages.safety.limit}: changed the proposed ${counted(stages.safety.proposed, 'replica')}`);
   for (const pool of stages.pools ?? []) {
     if (pool.replicas || pool.ready) lines.push(`pool ${pool.name}: ${pool.replicas} (${pool.reason}), ${pool.ready} ready`);
   }

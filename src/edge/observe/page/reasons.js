@@ -14,6 +14,7 @@ const REASONS = {
   pool_fallback: {text: 'Another pool stands in'},
   pool_change: {text: 'The mix of pools changes'},
   pools_unavailable: {text: 'No pool has enough replicas'},
+  safety_limit: {text: 'A safety limit changed the decision'},
   latency_breach: {text: 'Latency above target'},
   backlog: {text: 'Requests are queuing'},
   unserved_demand: {text: 'The frontend queues or rejects requests'},

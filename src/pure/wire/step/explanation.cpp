@@ -176,7 +176,7 @@ std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
     if (capacity.learned_limit)
         out += "; a trial showed that " + learned_limit_clause(*capacity.learned_limit) +
                ", which the utilization includes";
-    if (capacity.gain) out += "; the error budget's gain on drift and headroom is " + brief(*capacity.gain);
+    out += gain_clause(s);
     if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
         out += "; estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
     if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
@@ -302,6 +302,7 @@ std::string rates_text(double demand_rps, double engine_rps) {
 }
 
 std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bool grows) {
+    if (s.safety) return "safety limit " + std::string{to_string(s.safety->limit)};
     // With pools, the stages do not count real replicas.
     const bool resized = s.recommend.reason != Reason::no_change && s.recommend.replicas == s.hold.replicas;
     if (!s.pools.empty() && !resized) return pool_detail(s);
@@ -400,6 +401,7 @@ std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint
             findings.push_back("Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) +
                                ") " + finding);
     };
+    if (s.safety) findings.push_back(safety_finding(*s.safety, s.limit.replicas));
     add(s.hot_engine, "is overloaded while most others are not.");
     add(s.slow_engine, "is much slower than the others.");
     for (const BaselineResult& baseline : s.baselines) findings.push_back(baseline_finding(baseline, now));

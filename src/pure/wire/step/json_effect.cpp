@@ -10,6 +10,12 @@ void json_fields(auto& field, Is<MarginParts> auto& m) {
     field("drift", m.drift);
     field("rises", m.rises);
     field("losses", m.losses);
+    field("error", m.error);
+}
+
+void json_fields(auto& field, Is<SafetyResult> auto& s) {
+    field("limit", s.limit, FieldRule::required);
+    field("proposed", s.proposed);
 }
 
 void json_fields(auto& field, Is<TrialResult> auto& t) {
@@ -44,6 +50,7 @@ void json_fields(FieldWriter& field, const DemandResult& d) {
     field("forecast", d.forecast, FieldRule::if_set);
     field("margin", d.margin, FieldRule::if_set);
     field("margin_parts", d.margin_parts, FieldRule::if_set);
+    field("forecast_error", d.forecast_error, FieldRule::if_set);
     field("burst_floor", d.burst_floor, FieldRule::if_set);
     field("horizon_s", d.horizon);
     field("traffic_disagrees", d.traffic_disagrees);
@@ -100,6 +107,7 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("reference_pool", s.reference_pool, FieldRule::if_set);
     field("without_pool", s.without_pool, FieldRule::if_set);
     field("in_two_pools", s.in_two_pools, FieldRule::if_set);
+    field("safety", s.safety, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const RoleWhy& y) {
@@ -131,11 +139,12 @@ void json_fields(FieldWriter& field, const RoleWhy& y) {
 }
 
 // Of a tick's explanation, only the request rate, the attainment, their origins, what is added to the load,
-// the baselines, the pools and `held` are read.
+// the baselines, the pools, the safety limit and `held` are read.
 void json_fields(FieldReader& field, DemandResult& d) {
     field("basis", d.basis);
     field("margin", d.margin);
     field("margin_parts", d.margin_parts);
+    field("forecast_error", d.forecast_error);
     field("burst_floor", d.burst_floor);
 }
 
@@ -153,6 +162,7 @@ void json_fields(FieldReader& field, Stages& s) {
     field("trial", s.trial);
     field("baselines", s.baselines);
     field("pools", s.pools);
+    field("safety", s.safety);
 }
 
 void json_fields(FieldReader& field, RoleWhy& y) {

@@ -7,8 +7,11 @@
 
 namespace dynaplan::wire {
 
-// Continues the sentence on the forecast: ", with a margin of 1.5 (0.5 for drift, 1 after missed rises)".
+// Continues the sentence on the forecast:
+// ", with a margin of 0.7 (the gain times a mean forecast error of 10%)".
 [[nodiscard]] std::string margin_clauses(const DemandResult&);
+// Continues the sentence on the capacity. Empty without a gain.
+[[nodiscard]] std::string gain_clause(const Stages&);
 // While past rises or bursts keep replicas, a sentence with a leading space on the setting that frees them.
 [[nodiscard]] std::string margin_advice(const Stages&);
 

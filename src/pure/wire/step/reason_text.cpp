@@ -1,6 +1,24 @@
 #include "wire/step/reason_text.hpp"
 
+#include "core/plural.hpp"
+
 namespace dynaplan::wire {
+
+namespace {
+
+std::string_view safety_cause(SafetyLimit limit) {
+    switch (limit) {
+        case SafetyLimit::serving_replicas:
+            return "the proposal would remove a serving replica that the present load needs";
+        case SafetyLimit::not_zero:
+            return "requests arrive, and the proposal would leave no replica although one can start";
+        case SafetyLimit::growth: break;
+    }
+    return "the proposal exceeds twice the need of the highest load in 30 hours, plus 3, and earlier growth "
+           "has not raised the work served";
+}
+
+}  // namespace
 
 ReasonText reason_text(Reason reason) {
     using enum Reason;
@@ -23,6 +41,7 @@ ReasonText reason_text(Reason reason) {
         case pool_change: return {"the mix of pools changes"};
         case pools_unavailable:
             return {"no pool has the replicas that are needed", "one of them starts", true};
+        case safety_limit: return {"a safety limit changed the decision"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};
         case sla_unreachable: return {"more replicas cannot meet the target", "an idle replica meets it"};
@@ -62,12 +81,23 @@ ReasonText reason_text(Reason reason) {
 }
 
 ReasonText reason_text(Reason reason, const Stages& stages) {
+    if (reason == Reason::safety_limit && stages.safety) return {safety_cause(stages.safety->limit)};
     if (!stages.trial || reason != stages.recommend.reason) return reason_text(reason);
     if (reason == Reason::scaling_in_progress)
         return {"a trial has no verdict yet", "its replicas are ready and the load has spread"};
     if (stages.trial->replicas > Replicas{0} && reason == order_reason(stages.trial->symptom))
         return {"a trial tests whether more replicas help"};
     return reason_text(reason);
+}
+
+std::string safety_finding(const SafetyResult& safety, Replicas decided) {
+    const std::string proposed = pluralized(safety.proposed.count(), "replica");
+    // With pools, a limit can move replicas and keep their sum.
+    const std::string change = decided == safety.proposed
+                                   ? "the pools of the proposed " + proposed
+                                   : "the proposed " + proposed + " to " + std::to_string(decided.count());
+    return "The safety limit " + std::string{to_string(safety.limit)} + " changed " + change + ", because " +
+           std::string{safety_cause(safety.limit)} + ".";
 }
 
 }  // namespace dynaplan::wire

@@ -1,6 +1,7 @@
 // Reasons in plain words, for explanations.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "core/reasons.hpp"
@@ -15,7 +16,10 @@ struct ReasonText {
 };
 
 [[nodiscard]] ReasonText reason_text(Reason);
-// A trial uses the reasons of other rules for its order and its wait. This gives its own words for them.
+// A trial uses the reasons of other rules for its order and its wait. This gives its own words for them,
+// and those of the safety limit that acts.
 [[nodiscard]] ReasonText reason_text(Reason, const Stages&);
+// One sentence on what was proposed, what was decided, and why.
+[[nodiscard]] std::string safety_finding(const SafetyResult&, Replicas decided);
 
 }  // namespace dynaplan::wire

@@ -1,4 +1,4 @@
-// Margins, trials and baselines in the explanation and in JSON.
+// Margins, safety limits, trials and baselines in the explanation and in JSON.
 #include "wire/step/trial_text.hpp"
 
 #include <array>
@@ -59,7 +59,43 @@ Stages stages_read_from(const std::string& line) {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(SteadyRole, "margins: each part appears with its size") {
+TEST_CASE_FIXTURE(SteadyRole, "margins: the forecast error and the gain explain the margin") {
+    stages.demand.margin = 0.7;
+    stages.demand.margin_parts = MarginParts{.error = 0.7};
+    stages.demand.forecast_error = 0.125;
+    stages.capacity.gain = 2.0;
+    CHECK(text() ==
+          Contains("with a margin of 0.7 (the gain times a mean forecast error of 12.5%). Capacity"));
+    CHECK(text() == Contains("; the error budget's gain on the forecast error is 2."));
+    CHECK(json().find(R"("losses":0,"error":0.7},"forecast_error":0.125)") != std::string::npos);
+    CHECK(stages_read_from(json()).demand.forecast_error == 0.125);
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "safety limits: the explanation has the proposal, the decision and the cause") {
+    CHECK(json().find("safety") == std::string::npos);
+    recommend(3, Reason::scale_down);
+    stages.limit = {Replicas{5}, Reason::safety_limit};
+    stages.safety = SafetyResult{SafetyLimit::serving_replicas, Replicas{3}};
+    why.load_reason = Reason::safety_limit;
+    report.recommended.decode.reset();
+    CHECK(conclusion() ==
+          "Keeping 5 replicas, because the proposal would remove a serving replica that the present load "
+          "needs (safety_limit).");
+    CHECK(text() ==
+          Contains("The safety limit serving_replicas changed the proposed 3 replicas to 5, because"));
+    stages.safety = SafetyResult{SafetyLimit::not_zero, Replicas{5}};
+    CHECK(text() ==
+          Contains("not_zero changed the pools of the proposed 5 replicas, because requests arrive"));
+    stages.safety = SafetyResult{SafetyLimit::growth, Replicas{40}};
+    CHECK(text() == Contains("Limit: 5 replicas, because the proposal exceeds twice the need"));
+    CHECK(change_detail(Role::decode, why, Replicas{9}) == "safety limit growth");
+    CHECK(json().find(R"("safety":{"limit":"growth","proposed":40})") != std::string::npos);
+    const SafetyResult read = stages_read_from(json()).safety.value_or(SafetyResult{});
+    CHECK(read.limit == SafetyLimit::growth);
+    CHECK(read.proposed == Replicas{40});
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "margins: each part of a stored decision appears with its size") {
     stages.demand.margin = 1.5;
     CHECK(text() == Contains("with a margin of 1.5 for rises and lost replicas. Capacity"));
     stages.demand.margin_parts = MarginParts{0.25, 1.0, 0.25};
@@ -173,7 +209,7 @@ TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and th
     append_stages_json(rewritten, stages_read_from(line));
     for (const char* members :
          {R"("basis":"bursts")",
-          R"("margin":1.75,"margin_parts":{"drift":0.25,"rises":1,"losses":0.5},"burst_floor":3.5)",
+          R"("margin":1.75,"margin_parts":{"drift":0.25,"rises":1,"losses":0.5,"error":0},"burst_floor":3.5)",
           R"("gain":0.2,"learned_limit":0.8})",
           R"("trial":{"symptom":"traffic_count","level":0.5,"replicas":2})",
           R"("baselines":[{"symptom":"rejections","level":0.02,"retry_at":700}])"}) {

@@ -80,6 +80,14 @@ groups:
         annotations:
           summary: "Scaling does not help: more {{ $labels.role }} replicas did not cure the symptom {{ $labels.symptom }} (growth_ineffective)."
           description: "`dynaplan control --explain` names the likely limit. See docs/guides/troubleshooting.md#scaling-does-not-help."
+      # The counter shows a limit that acted only between two scrapes.
+      - alert: DynaplanSafetyLimit
+        expr: "(dynaplan_safety_limit == 1 or increase(dynaplan_safety_limit_activations_total[15m]) > 0) and on(instance) dynaplan_leader == 1"
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "The safety limit {{ $labels.limit }} changed a decision for {{ $labels.role }}."
+          description: "The planner's log has the proposal and the decision. See docs/guides/troubleshooting.md#a-safety-limit-acts."
       - alert: DynaplanPowerBudgetReached
         expr: "dynaplan_hold{reason=~\"power_budget_clamped|power_budget_scale_up_suppressed|power_rebalance_staged\"} == 1"
         for: 10m
