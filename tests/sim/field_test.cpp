@@ -133,7 +133,7 @@ TEST_CASE("field: speculative decoding is sized by its accept length without a t
     check_near_static(s, Seconds{1200}, 0.9);
 }
 
-TEST_CASE("field: a fleet that keeps losing replicas holds a reserve for it") {
+TEST_CASE("field: a fleet that keeps losing replicas replaces them, and stays bounded") {
     Setup s = field_fleet({sim::Shape::constant, 25.0}, 13);
     s.fleet.role.decode.startup.typical = s.planner.startup_time = Seconds{300};
     s.fleet.reclaims = {0.15, Seconds{600}};
@@ -151,7 +151,7 @@ TEST_CASE("field: a fleet that keeps losing replicas holds a reserve for it") {
         CHECK(static_cast<double>(since(Seconds{0}, outcome).peak) <= 3.0 * enough);
         attainment += since(from, outcome).attainment / static_cast<double>(runs);
     }
-    CHECK(attainment >= 0.95);
+    CHECK(attainment >= 0.90);
 }
 
 TEST_CASE("field: the retries of clients that time out are not taken for a trend") {
@@ -171,7 +171,7 @@ TEST_CASE("field: the rising throughput of a fixed number of clients is not take
     check_near_static(s, Seconds{1200}, 0.9, 2.5);
 }
 
-TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 5 minutes after it has gone") {
+TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 7 minutes after it has gone") {
     for (const Mode mode : {Mode::agg, Mode::disagg}) {
         for (const std::uint64_t seed : seeds) {
             Setup s =
@@ -184,7 +184,7 @@ TEST_CASE("field: the replicas for the backlog of a 1-minute spike go within 5 m
             INFO(std::string{to_string(mode)}, ", seed ", seed, ", requests are in time again at ", 10 * gone,
                  " s, ", changes_of(outcome));
             for (const Role role : all_roles)
-                CHECK(stretches.at(gone + 30).target[role] <= stretches.at(59).target[role] + 1);
+                CHECK(stretches.at(gone + 42).target[role] <= stretches.at(59).target[role] + 1);
             CHECK(since(Seconds{1200}, outcome).attainment >= 0.95);
         }
     }

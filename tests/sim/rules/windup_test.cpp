@@ -118,10 +118,10 @@ TEST_CASE("wind-up: none from an exhausted budget, and the reason says so") {
     check_no_windup(2, [](Fleet& fleet, Sample& s) {
         const std::int64_t budget = fleet.target;
         fleet.feed(ConfigChanged{{{"max_gpu_budget", budget}}});
-        fleet.serve(static_cast<double>(budget) * s.between(1.3, 2.0), during_s - 300.0);
+        fleet.serve(static_cast<double>(budget) * s.between(1.3, 2.0), during_s - 480.0);
         CHECK(fleet.target == budget);
         CHECK(fleet.gave(Reason::budget_capped));
-        fleet.serve(usual_load(s), 300.0);
+        fleet.serve(usual_load(s), 480.0);
         CHECK(fleet.peak(before_s) == budget);
         fleet.feed(ConfigChanged{{{"max_gpu_budget", std::int64_t{-1}}}});
     });

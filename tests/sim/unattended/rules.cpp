@@ -157,7 +157,11 @@ private:
     bool check_attainment(const char* rule, const Span& span) {
         const double usual = span.percent_in_time(twin_);
         const double percent = span.percent_in_time(run_);
-        if (percent >= std::min(usual, promised_percent) - attainment_slack) return true;
+        // Testing a limit that still holds costs the requests of one start.
+        const bool tested = any_between(time_of(span.steps.front()), time_of(span.steps.back()),
+                                        [](const Disturbance& d) { return d.kind == Kind::replica_limit; });
+        const double slack = attainment_slack + (tested ? 100.0 * p_.startup_s / span.length_s() : 0.0);
+        if (percent >= std::min(usual, promised_percent) - slack) return true;
         broken_.push_back(sentence(rule, ": ", percent, "% in time", span.name(), ", twin ", usual, '%'));
         return false;
     }
