@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <cstdlib>
+#include <iostream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +48,8 @@ class Outcome {
 public:
     Outcome(const Deployment& p, std::vector<Disturbance> disturbances)
         : run_{run(p, std::move(disturbances))} {
+        if (const char* every_s = std::getenv("UNATTENDED_TIMELINE"))
+            print_timeline(std::cout, p, run_, run_, std::stod(every_s));
         CHECK(run_.violation == "");
     }
 

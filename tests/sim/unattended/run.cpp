@@ -120,6 +120,7 @@ std::string symptoms_of(const Step& step, double now_s) {
             text << "  " << to_string(role) << ' ' << s.demand.load.value_or(0.0) << " to "
                  << *s.demand.forecast << ' ' << to_string(s.demand.basis) << ' '
                  << to_string(s.capacity.bottleneck);
+        if (s.capacity.gain) text << " gain " << *s.capacity.gain;
         if (s.capacity.learned_limit) text << " limit " << *s.capacity.learned_limit;
         if (s.safety) text << " safety " << to_string(s.safety->limit);
         if (s.trial)

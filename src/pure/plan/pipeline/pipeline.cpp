@@ -16,8 +16,7 @@ std::optional<Replicas> claim_of(const RoleStages& c) {
     if (c.demand.measured && !c.demand.traffic.floor)
         claim = c.tick.replicas_for(c.capacity.engines_for(c.demand.load));
     // Full engines that turn requests away show no more load than they serve.
-    if (c.demand.measured && c.demand.load >= full_share * c.tick.ready_engines() &&
-        (c.tick.breach || c.growth.symptom))
+    if (c.tick.overloaded && (c.tick.breach || c.growth.symptom))
         claim = std::max(claim, std::optional{c.tick.ready + Replicas{1}});
     return std::max(claim, c.recommended.scheduled.replicas);
 }
@@ -35,8 +34,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         c.demand = s.demand.run(c.tick, advice(role), config_);
         if (requested(in) && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
-        if (c.tick.rules.has(Rule::learned_limit))
-            c.capacity.usable_share = growth_.usable_share(role, c.demand.load);
+        apply_learned_limit(c);
         apply_burst_floor(c.demand, c.capacity);
         c.tick.breach = s.recommend.observe(c.demand, c.tick);
     }
@@ -100,9 +98,11 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
         }
         apply_targets();
         evidence_.close(work, in.now, config_);
+        const bool stalled = work[roles_.front()].passes <= 0.0 && requested(in) && empty_at_ < measured_at_;
+        stalled_since_ = stalled ? std::optional{stalled_since_.value_or(in.now)} : std::nullopt;
     }
     double upstream_requests = 0.0;
-    // The engines' queues are confirmed one interval after the gateway's has fallen.
+    // The engines' queues are confirmed up to two intervals after the gateway's has fallen.
     const double released =
         std::max(0.0, -work.prefill.held_back - work.decode.held_back) + growth_.released();
     for (const Role role : roles_) {
@@ -153,8 +153,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
                   std::max(tick.ready, Replicas{max_replaced}), tick.expected.value_or(listed)});
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
-    tick.caution = config_.target_utilization ? 1.0 : caution(role, config_);
-    tick.gain = config_.target_utilization || !tick.rules.has(Rule::gain) ? 1.0 : s.capacity.budget().gain();
+    tick.gain = s.capacity.budget().gain(role, config_);
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.lead = in.startup_expected;
     tick.restraint = in.restraint[role];
@@ -165,12 +164,14 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     if (tick.rules.has(Rule::late_acknowledgement))
         tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
-    if (const auto until = evidence_.readable_until(); until < in.now && until > in.now - idle_time(config_))
-        tick.gateway_silent_since = until;
+    for (const auto since : {stalled_since_, evidence_.readable_until()}) {
+        if (since < in.now && since > in.now - idle_time(config_)) tick.gateway_silent_since = since;
+    }
     const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
     tick.request_load =
         (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
+    tick.unserved = growth_.seen(Symptom::queue) || growth_.seen(Symptom::rejections);
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;

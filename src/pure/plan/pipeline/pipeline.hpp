@@ -97,6 +97,7 @@ private:
     [[nodiscard]] TrafficAdvice advice(Role) const;
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
     void find_misses(PerRole<RoleStages>&) const;
+    void apply_learned_limit(RoleStages&) const;
     void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);
     void scale_load(Role, double factor, bool by_batch_limit = false);
     [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
@@ -133,9 +134,10 @@ private:
     LatencyAudit itl_audit_;
     Evidence evidence_;
     GrowthCheck growth_;
-    std::optional<TimePoint> empty_at_;  // the last tick at which a role had no ready replica
-    double calm_s_ = 0.0;                // without a breach
-    double unseen_ttft_s_ = 0.0;         // measured TTFT less the estimate from FPMs
+    std::optional<TimePoint> empty_at_;       // the last tick at which a role had no ready replica
+    std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
+    double calm_s_ = 0.0;                     // without a breach
+    double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -7,6 +7,7 @@ namespace {
 
 constexpr double wake_grace_s = 60.0;      // a source or the planner restarts within this time
 constexpr double unseen_window_s = 120.0;  // of the mean TTFT that no FPM shows
+constexpr double little_room_share = 0.9;  // of the capacity; its estimate can be too high by the rest
 constexpr double max_unseen_share = 0.5;   // of the target; routing and KV transfer do not take longer
 
 // The symptoms that the engines and the traffic reading show for one role.
@@ -65,6 +66,14 @@ void Pipeline::find_misses(PerRole<RoleStages>& stages) const {
     }
 }
 
+void Pipeline::apply_learned_limit(RoleStages& stages) const {
+    RoleTick& tick = stages.tick;
+    double& share = stages.capacity.usable_share;
+    if (tick.rules.has(Rule::learned_limit)) share = growth_.usable_share(tick.role, stages.demand.load);
+    tick.overloaded = stages.demand.measured &&
+                      std::max(stages.demand.load, stages.demand.served) >= full_share * tick.ready_engines();
+}
+
 void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<PerRole<Work>>& work) {
     find_misses(stages);
     std::array<GrowthInput, all_roles.size()> inputs;
@@ -76,10 +85,11 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
 
         const Levels level = symptoms_of(c);
         const bool late = shows_late(c, level[Symptom::late_requests]);
-        inputs[i] = {&c.tick, &c.demand, &c.capacity, level, late, state(role).refused};
+        inputs[i] = {&c.tick, &c.demand,           &c.capacity,          level,
+                     late,    state(role).refused, config_.minimum(role)};
         inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
-        // A source that counts the waiting requests leaves nothing to guess.
-        if (evidence_.waiting(roles_.front()) && !growth_.seen(Symptom::queue))
+        // A source that counts the waiting and the rejected requests leaves nothing to guess.
+        if (evidence_.waiting(roles_.front()) && evidence_.rejected_rps() && !growth_.seen(Symptom::queue))
             inputs[i].level[Symptom::saturation] = 0.0;
         for (const Symptom s : all_symptoms) seen.level[s] = std::max(seen.level[s], inputs[i].level[s]);
         const bool empty = c.tick.ready == Replicas{0};
@@ -96,13 +106,12 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
         for (const Role role : roles_) seen.queue_growth += ratio((*work)[role].held_back, entry.elapsed);
         seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
     }
-    const bool failed =
-        growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
+    growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
     for (std::size_t i = 0; i < roles_.size(); ++i) {
         RoleStages& c = stages[roles_[i]];
-        if (failed) state(roles_[i]).capacity.budget().refund_incident();
-        if (c.tick.rules.has(Rule::learned_limit))
-            c.capacity.usable_share = growth_.usable_share(roles_[i], c.demand.load);
+        if (const double batch = growth_.take_batch_limit(roles_[i]); batch > 0.0)
+            state(roles_[i]).meter.cap_batches(batch);
+        apply_learned_limit(c);
         c.growth = growth_.of(inputs[i]);
         if (c.growth.breach_is_baseline) c.tick.breach = c.tick.fleet.breach = false;
     }
@@ -119,14 +128,21 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         Misses misses = c.misses;
         if (role == fullest) misses.ttft += ratio(entry.rejected, entry.requests + entry.rejected);
         if (c.tick.fleet.held_back) misses.ttft = 1.0;
-        state(role).capacity.measure(c.work, growth_.misses_are_baseline() ? Misses{} : misses, c.demand,
-                                     c.tick, c.growth.symptom.has_value(), config_);
+        // Only a trial tells whether replicas prevent the misses of engines that have room and show none.
+        const bool little_room =
+            c.demand.load >= little_room_share * c.tick.ready_engines() && !c.growth.symptom;
+        const bool shown = c.tick.overloaded || little_room || shows_late(c, misses.ttft + misses.itl);
+        const bool telling = !growth_.misses_are_baseline() && !state(role).refused && !c.demand.bursting;
+        state(role).capacity.measure(c.work,
+                                     telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,
+                                     c.demand, c.tick, config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
         const double missed = growth_.misses_are_baseline() ? 0.0 : std::min(1.0, misses.ttft + misses.itl);
         if (!config_.pools.empty()) state(role).mix.spend(down ? 1.0 : missed, allowed_misses(role, config_));
         constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
-                                    Reason::gpu_budget_guard_hold, Reason::power_budget_clamped};
+                                    Reason::gpu_budget_guard_hold, Reason::power_budget_clamped,
+                                    Reason::safety_limit};
         state(role).refused = std::ranges::count(limits, c.limited.result.reason) > 0;
     }
 }

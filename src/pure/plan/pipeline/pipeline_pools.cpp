@@ -14,11 +14,10 @@ MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
     if (!c.demand.measured) return d;
     d.load = c.demand.load / tick.ranks;
     d.forecast = c.capacity.engines_for(c.demand.forecast) / tick.ranks;
-    const bool overloaded = tick.fleet.breach || c.growth.symptom;
-    if (!overloaded) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
+    const bool urgent = tick.fleet.breach || c.growth.symptom;
+    if (!urgent) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
     // The requests of one role may still wait at the other one.
-    d.surges = overloaded || c.demand.load > tick.ready_engines() ||
-               c.stabilized.reason == Reason::scale_down_stabilizing ||
+    d.surges = urgent || tick.overloaded || c.stabilized.reason == Reason::scale_down_stabilizing ||
                static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.present);
     return d;
 }

@@ -7,10 +7,14 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double settled_s = 600.0;       // longer than a trial takes, with giving its replicas back
+constexpr double saturated_share = 0.75;  // of the ready engines; twice this has room for one trial
+
 // The load of the requests that are rejected, or that add to a queue in front of the engines.
 double unserved_load(const RoleTick& tick, const Observation& recent) {
     constexpr double max_factor = 3.0;  // on the ready engines; floods and broken gauges count more
-    const double rps = ratio(recent.rejected, recent.seconds) + std::max(0.0, recent.queue_growth);
+    const double rps = (recent.rejected + std::max(0.0, recent.queue_growth) * recent.seconds) /
+                       std::max(recent.seconds, swing_window_s);
     const double most = tick.ready > Replicas{0} ? max_factor * tick.ready_engines() : most_replicas;
     return std::min(rps * tick.request_load, most);
 }
@@ -29,14 +33,18 @@ void Pipeline::bound_growth(RoleStages& stages) {
     if (demand.measured || demand.traffic.floor) {
         const Observation recent = growth_.recent();
         // What traffic readings count is a measured load too, and so is the history of an earlier release.
-        const double load =
+        double load =
             std::max({demand.load + unserved_load(tick, recent), demand.traffic.counted_load,
                       demand.traffic.predicted_load, role.bound.most() ? 0.0 : role.demand.highest_load()});
+        // Engines at a limit hide their queue. A planner that keeps restarting must not build on that guess.
+        if (stages.growth.symptom == Symptom::saturation && growth_.observed_s() >= settled_s)
+            load = std::max(load, saturated_share * tick.ready_engines());
         Capacity unlimited = stages.capacity;
         unlimited.usable_share = 1.0;
-        const Replicas need = tick.replicas_for(unlimited.engines_for(load));
-        role.bound.observe(tick.now, std::max(need, demand.traffic.floor.value_or(need)), tick.ready,
-                           recent.tokens_per_s[tick.role]);
+        const double need = std::max(unlimited.engines_for(load) / tick.ranks,
+                                     static_cast<double>(demand.traffic.floor.value_or(Replicas{0}).count()));
+        if (!growth_.warmed_up()) role.bound = {};
+        role.bound.observe(tick.now, need, tick.ready, recent.tokens_per_s[tick.role]);
     }
     const std::optional<Replicas> bound = role.bound.most();
     if (!bound) return;

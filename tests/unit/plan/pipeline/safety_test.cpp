@@ -67,10 +67,10 @@ TEST_CASE("safety: a role that gets requests has a replica in a pool that can st
 TEST_CASE("safety: growth is bounded by the highest need of 30 hours") {
     GrowthBound bound;
     CHECK_FALSE(bound.most());
-    bound.observe(at_seconds(0.0), Replicas{20}, Replicas{20}, 2000.0);
-    bound.observe(at_seconds(29.0 * 3600.0), Replicas{5}, Replicas{5}, 500.0);
+    bound.observe(at_seconds(0.0), 20.0, Replicas{20}, 2000.0);
+    bound.observe(at_seconds(29.0 * 3600.0), 5.0, Replicas{5}, 500.0);
     CHECK(bound.most() == Replicas{43});
-    bound.observe(at_seconds(31.0 * 3600.0), Replicas{5}, Replicas{5}, 500.0);
+    bound.observe(at_seconds(31.0 * 3600.0), 5.0, Replicas{5}, 500.0);
     CHECK(bound.most() == Replicas{13});
 }
 
@@ -80,7 +80,7 @@ TEST_CASE("safety: beyond the bound, each step must have raised the work served"
         GrowthBound bound;
         Replicas ready{5};
         for (int step = 0; step < 40; ++step) {
-            bound.observe(at_seconds(200.0 * step), Replicas{5}, ready, served(ready.count(), step));
+            bound.observe(at_seconds(200.0 * step), 5.0, ready, served(ready.count(), step));
             ready = bound.most().value_or(ready);
         }
         return ready.count();

@@ -22,6 +22,7 @@ struct CheckedRole {
         Replicas highest{};
         for (int passed = 0; passed < seconds; passed += 5) {
             tick.now += Seconds{5.0};
+            tick.overloaded = demand.served >= full_share * tick.ready_engines();
             GrowthInput input{&tick, &demand, &capacity, {}};
             input.level[symptom] = level;
             Observation seen;
@@ -48,20 +49,22 @@ struct CheckedRole {
     GrowthCheck check;
 };
 
-TEST_CASE("trial: for a hot engine, the order follows the share of late requests, also on a retry") {
+TEST_CASE("trial: for a hot engine, the order follows the share of late requests, and a retry is smaller") {
     CheckedRole small{5};
     small.tick.fleet.hot = 0;
     small.demand.load = small.demand.served = 4.4;
-    CHECK(small.run(400, Symptom::late_requests, 0.2) == 10);
+    small.run(60, Symptom::late_requests, 0.0);
+    CHECK(small.run(400, Symptom::late_requests, 0.2) == 9);
     REQUIRE(small.check.misses_are_baseline());
-    CHECK(small.run(600, Symptom::late_requests, 0.2) == 10);
+    CHECK(small.run(600, Symptom::late_requests, 0.2) == 7);
 
     CheckedRole oversized{6};
     oversized.tick.fleet.hot = 0;
-    CHECK(oversized.run(400, Symptom::late_requests, 0.2) == 9);
+    CHECK(oversized.run(400, Symptom::late_requests, 0.2) <= 6);
 
     CheckedRole large{100};
     large.tick.fleet.hot = 0;
+    large.demand.load = large.demand.served = 90.0;
     CHECK(large.run(400, Symptom::late_requests, 0.02) == 115);
 }
 
@@ -78,18 +81,33 @@ TEST_CASE("trial: slow replicas are not cancelled while the role is full") {
     CHECK(role.tick.counted_replicas.count() == 4);
 }
 
-TEST_CASE("trial: a limit that is learned again soon after it has relaxed lasts longer") {
-    const auto share_after_relearning = [](double pause_s) {
-        LearnedLimit limit;
-        limit.learn(0.5, 2.0, true);
-        limit.age(pause_s, 2.0);
-        REQUIRE(limit.share() == 1.0);
-        limit.learn(0.5, 2.0, true);
-        limit.age(1200.0, 2.0);
-        return limit.share();
-    };
-    CHECK(share_after_relearning(1200.0) < 0.55);
-    CHECK(share_after_relearning(3600.0) == 1.0);
+TEST_CASE("trial: a limit is tested after a wait, which doubles each time that the symptom returns") {
+    LearnedLimit limit;
+    limit.learn(0.5, 2.0, true);
+    for (const double wait_s : {1800.0, 3600.0, 7200.0, 7200.0}) {
+        limit.age(wait_s, 2.0);
+        CHECK(limit.share_at(2.0) == 0.5);
+        limit.age(300.0, 2.0);
+        CHECK(limit.share_at(2.0) > 0.55);
+        limit.confirm();
+    }
+    limit.observe(0.55);
+    CHECK(limit.share_at(2.0) == 0.5);
+    limit.observe(0.6);
+    CHECK(limit.share_at(2.0) == 1.0);
+}
+
+TEST_CASE("trial: a limit that is only a guess, or refuted, is gone within minutes") {
+    LearnedLimit guess;
+    guess.learn(0.5, 2.0, false);
+    LearnedLimit refuted;
+    refuted.learn(0.5, 2.0, true);
+    refuted.refute();
+    CHECK_FALSE(refuted.reached_at(0.5));
+    for (LearnedLimit* limit : {&guess, &refuted}) {
+        limit->age(620.0, 2.0);
+        CHECK(limit->share_at(2.0) == 1.0);
+    }
 }
 
 }  // namespace

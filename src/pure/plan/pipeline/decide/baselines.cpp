@@ -17,7 +17,9 @@ void Baselines::follow(const Levels& now, const Levels& tolerated, TimePoint at)
     if (at - peak_since_ < peak_span) return;
     for (const Symptom s : all_symptoms)
         level_[s] = peak_[s] > tolerated[s] ? std::min(level_[s], peak_[s]) : 0.0;
-    if (!any()) wait_ = Seconds{0.0};
+    for (Wait& wait : waits_) {
+        if (at > wait.until + longest_wait) wait = {};
+    }
     peak_ = {};
     peak_since_ = at;
 }
@@ -27,9 +29,10 @@ void Baselines::set(Symptom symptom, double level) {
     peak_[symptom] = std::max(peak_[symptom], level);
 }
 
-void Baselines::wait(TimePoint now, bool short_wait) {
-    wait_ = short_wait ? first_wait : std::clamp(2.0 * wait_, first_wait, longest_wait);
-    retry_at_ = now + wait_;
+void Wait::extend(TimePoint now, double seen_level) {
+    length = std::clamp(2.0 * length, first_wait, longest_wait);
+    until = now + length;
+    level = std::max(level, seen_level);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -12,10 +12,7 @@ constexpr double recompute_s = 60.0;           // the sessions of a removed engi
 Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTick& tick,
                             const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
-    // Preemption gives little warning, so a full KV cache keeps its headroom while nothing misses.
-    c.gain = std::sqrt(std::max(tick.gain, cost.bottleneck == Bottleneck::kv_cache ? 1.0 : 0.0));
-    c.gain = tick.rules.part(Rule::headroom, c.gain);
-    c.missing = budget_.burn > 1.0;
+    if (!tick.rules.has(Rule::headroom)) c.deviations = c.prompt_share = 0.0;
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
     // The cached prompts of a removed engine are computed again, at most its whole cache within a minute.
     const double cached = cost.prompt_tokens * (ratio(1.0, cost.computed_share, 1.0) - 1.0) *
@@ -28,24 +25,20 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
 void apply_burst_floor(Demand& demand, Capacity& capacity) {
     Capacity full = capacity;
     full.utilization = capacity.utilization.value_or(1.0);
-    // The floor has the height of the bursts, so their rises are not extrapolated.
-    const bool covers = demand.usual_bursts && !capacity.missing && demand.margin_parts.losses <= 0.0 &&
-                        demand.basis != DemandBasis::predictor && demand.basis != DemandBasis::recurrence;
-    if (!covers && full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
+    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
     capacity = full;
     demand.basis = DemandBasis::bursts;
     demand.forecast = demand.burst_floor;
-    demand.load_until_next_order = std::max(covers ? 0.0 : demand.load_until_next_order, demand.burst_floor);
-    demand.margin = demand.swing = 0.0;
-    demand.margin_parts = {};
+    demand.load_until_next_order = std::max(demand.load_until_next_order, demand.burst_floor);
+    demand.margin = 0.0;
 }
 
 Misses estimated_misses(const Work& work) {
     return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
 }
 
-void CapacityStage::measure(const Work& work, const Misses& late, const Demand& demand, const RoleTick& tick,
-                            bool on_trial, const PlannerConfig& config) {
+void CapacityStage::measure(const Work& work, const std::optional<Misses>& late, const Demand& demand,
+                            const RoleTick& tick, const PlannerConfig& config) {
     if (work.elapsed <= 0.0 || !demand.measured) return;
     Misses estimated = estimated_misses(work);
     const double waited = tick.fleet.held_back ? 1.0 : estimated.ttft;
@@ -57,7 +50,7 @@ void CapacityStage::measure(const Work& work, const Misses& late, const Demand& 
     const double kept = std::exp(-work.elapsed / attainment_window_s);
     missed_ = kept * missed_ + all * requests;
     requests_ = kept * requests_ + requests;
-    budget_.measure(work.elapsed, requests, late, on_trial, config);
+    if (late && tick.rules.has(Rule::gain)) budget_.measure(work.elapsed, requests, *late, tick.role, config);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,7 +1,7 @@
 // Stage 2: what does one replica sustain within the targets?
 //
 // An engine at its limit meets the targets only on average. Queueing theory gives the headroom that random
-// arrivals need. The error budget scales that headroom and the forecast margin.
+// arrivals need.
 #pragma once
 
 #include "plan/pipeline/decide/error_budget.hpp"
@@ -18,18 +18,18 @@ void apply_burst_floor(Demand&, Capacity&);
 
 class CapacityStage {
 public:
-    // Takes one measuring interval. `misses` are those that more replicas might prevent.
-    void measure(const Work&, const Misses&, const Demand&, const RoleTick&, bool on_trial,
+    // Takes one measuring interval. `misses` are those that more margin would have prevented; empty if the
+    // interval says nothing about the margin.
+    void measure(const Work&, const std::optional<Misses>&, const Demand&, const RoleTick&,
                  const PlannerConfig&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
-    [[nodiscard]] ErrorBudget& budget() { return budget_; }
+    [[nodiscard]] const ErrorBudget& budget() const { return budget_; }
 
     template <class Archive>
     void archive(Archive& a) {
         Dropped<double> gone;
         a(gone, missed_, requests_, Dropped<bool>{}, gone);
-        a.added(gone, budget_.spent, budget_.budget, budget_.burn, budget_.seconds, gone, gone,
-                budget_.incident);
+        a.added(gone, gone, gone, gone, gone, gone, gone, gone, budget_);
     }
 
 private:

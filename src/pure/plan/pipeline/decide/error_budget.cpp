@@ -6,39 +6,51 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double budget_window_s = 2400.0;  // of the decay; most of the weight lies in the last hour
-constexpr double prior_s = 600.0;           // of evidence outweigh the initial gain
-constexpr double min_gain = 0.2;            // while nothing misses; misses begin abruptly near the limit
-constexpr double max_gain = 3.0;            // misses that remain with this much are not for lack of margin
-constexpr double max_burn = 20.0;           // times the allowed misses; one bad interval is no incident
-constexpr double burn_window_s = 20.0;      // a shorter pause does not end an incident
-constexpr double max_incident_share = 0.8;  // of the budget; the gain of one incident is gone within an hour
+constexpr double max_gain = 6.0;              // misses that remain with this much are not for lack of margin
+constexpr double least_gain_share = 0.5;      // of the first gain; misses begin abruptly near the limit
+constexpr double planned_share = 0.95;        // of the budget; the rest is for incidents
+constexpr double max_incident_gain = 1.2;     // the most that one incident adds
+constexpr double incident_window_s = 1800.0;  // later misses are another incident
+constexpr double rate_window_s = 10800.0;     // of the usual request rate
+
+// The normal deviate of the attainment, less what the scale-down window and the headroom cover.
+double first_gain(Role role, const PlannerConfig& config) {
+    constexpr double margin_share = 0.65;
+    return margin_share * normal_deviate(allowed_misses(role, config));
+}
+
+// Overspending the budget of this time adds 1 to the gain. It grows with the evidence, to about 5 hours.
+double step_s(double evidence_s) {
+    constexpr double first_step_s = 2400.0;
+    constexpr double evidence_factor = 1.5;
+    return first_step_s + evidence_factor * evidence_s;
+}
 
 }  // namespace
 
-// The gain is 1 when half of the budget is spent, which leaves the rest for incidents. A young planner starts
-// there.
-double ErrorBudget::gain() const {
-    const double prior = ratio(budget, seconds, 1.0) * prior_s;
-    const double share = ratio(2.0 * spent + prior, budget + prior, 1.0);
-    return std::min(max_gain, min_gain + (1.0 - min_gain) * share);
+double ErrorBudget::gain(Role role, const PlannerConfig& config) const {
+    constexpr double deviation_per_error = 1.25;  // of a normal distribution, over its mean distance
+    if (config.forecast_quantile)
+        return deviation_per_error * normal_deviate(1.0 - *config.forecast_quantile);
+    if (config.target_utilization) return first_gain(role, PlannerConfig{});
+    return std::clamp(first_gain(role, config) + correction_, 0.0, max_gain);
 }
 
-void ErrorBudget::measure(double elapsed, double requests, const Misses& misses, bool on_trial,
+void ErrorBudget::measure(double elapsed, double requests, const Misses& misses, Role role,
                           const PlannerConfig& config) {
+    const double kept = std::exp(-elapsed / rate_window_s);
+    requests_ = kept * requests_ + requests;
+    seconds_ = kept * seconds_ + elapsed;
+    const double budget = seconds_ * ratio(requests, requests_) / step_s(seconds_);
     // 1 means that the misses are exactly those allowed.
-    const double now = std::min(max_burn, misses.ttft / allowed_misses(config.ttft_percentile, config) +
-                                              misses.itl / allowed_misses(config.itl_percentile, config));
-    burn += ((requests > 0.0 ? now : 0.0) - burn) * std::min(1.0, elapsed / burn_window_s);
-    const double kept = std::exp(-elapsed / budget_window_s);
-    budget = kept * budget + requests;
-    seconds = kept * seconds + elapsed;
-    incident = burn > 1.0 || on_trial ? kept * incident : 0.0;
-    const double more = std::clamp(max_incident_share * budget - incident, 0.0, requests * now);
-    incident += more;
-    spent = kept * spent + more;
+    const double burn = misses.ttft / allowed_misses(config.ttft_percentile, config) +
+                        misses.itl / allowed_misses(config.itl_percentile, config);
+    incident_ *= std::exp(-elapsed / incident_window_s);
+    const double spent = std::min(burn * budget, std::max(0.0, max_incident_gain - incident_));
+    incident_ += spent;
+    const double first = first_gain(role, config);
+    correction_ = std::clamp(correction_ + spent - planned_share * budget, (least_gain_share - 1.0) * first,
+                             max_gain - first);
 }
-
-void ErrorBudget::refund_incident() { spent = std::max(0.0, spent - std::exchange(incident, 0.0)); }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,24 +1,27 @@
-// The feedback: the share of the error budget that is spent sets one gain for the drift margin and the
-// headroom.
+// The feedback: the gain of the margin integrates the misses beyond the error budget, so that the attainment
+// settles at its setting from either side.
 #pragma once
 
 #include "plan/pipeline/measure/evidence.hpp"
 
 namespace dynaplan::plan::pipeline {
 
-struct ErrorBudget {
-    // Takes one measuring interval, and its misses that more replicas might prevent. An incident lasts at
-    // least as long as its trial.
-    void measure(double elapsed, double requests, const Misses&, bool on_trial, const PlannerConfig&);
-    // A trial has shown that replicas do not prevent the current incident.
-    void refund_incident();
-    [[nodiscard]] double gain() const;
+class ErrorBudget {
+public:
+    // Takes one measuring interval, and its misses that more margin would have prevented.
+    void measure(double elapsed, double requests, const Misses&, Role, const PlannerConfig&);
+    [[nodiscard]] double gain(Role, const PlannerConfig&) const;
 
-    double spent = 0.0;  // decayed sums in requests, scaled so that they are equal if the budget is just met
-    double budget = 0.0;
-    double seconds = 0.0;
-    double burn = 0.0;      // recent misses over the allowed ones
-    double incident = 0.0;  // the part of `spent` since `burn` exceeded 1
+    template <class Archive>
+    void archive(Archive& a) {
+        a(correction_, requests_, seconds_, incident_);
+    }
+
+private:
+    double correction_ = 0.0;  // of the gain that the setting suggests
+    double requests_ = 0.0;    // decayed sums for the usual rate
+    double seconds_ = 0.0;
+    double incident_ = 0.0;  // what recent misses have added to the gain
 };
 
 }  // namespace dynaplan::plan::pipeline

@@ -11,15 +11,14 @@ constexpr double busy_enough_share = 0.5;       // of their time; idler engines 
 constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
 constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front
 constexpr double starved_share = 0.25;          // of the capacity
-constexpr Seconds give_back_time{120.0};  // the default scale-down rate undoes the largest trial by then
-constexpr Seconds longest_trial{7200.0};  // ends one that cannot be measured, or whose fleet never settles
+constexpr double patience_share = 0.25;  // of a wait; a symptom that lasts this long is no short episode
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
 bool settled(const GrowthInput& r) { return !r.starting() && !r.tick->restraint.load_growth_blocked; }
 
 bool in_unexplained_breach(const GrowthInput& r) {
-    return r.tick->breach && settled(r) && !r.need_explains();
+    return r.tick->breach && settled(r) && !r.tick->overloaded;
 }
 
 Levels tolerated_levels(GrowthCheck::Roles roles, const Observation& recent, const PlannerConfig& config) {
@@ -43,17 +42,18 @@ double GrowthCheck::level_now(Symptom s) const {
     return window_.mean(counts_requests(s) ? outcome_window_s : 0.0).level[s];
 }
 
-bool GrowthCheck::present(Symptom s) const {
+bool GrowthCheck::clearly_above(Symptom s, double known) const {
     const double level = level_now(s);
     if (level <= tolerated_[s]) return false;
     const double requests =
         counts_requests(s) ? std::max(1.0, window_.mean(outcome_window_s).requests()) : 1.0;
-    const double noise = counts_requests(s) || s == Symptom::queue
-                             ? noise_deviations * std::sqrt(baselines_[s] / requests)
-                             : 0.0;
+    const double noise =
+        counts_requests(s) || s == Symptom::queue ? noise_deviations * std::sqrt(known / requests) : 0.0;
     const double one_request = counts_requests(s) ? 1.0 / requests : 0.0;
-    return level > tolerated_[s] + above_baseline_factor * baselines_[s] + noise + one_request;
+    return level > tolerated_[s] + above_baseline_factor * known + noise + one_request;
 }
+
+bool GrowthCheck::present(Symptom s) const { return clearly_above(s, baselines_[s]); }
 
 bool GrowthCheck::misses_are_baseline() const {
     const auto any = [](const auto& test) {
@@ -69,78 +69,102 @@ bool GrowthCheck::uncovers_demand(TimePoint now, Seconds startup) const {
            now - ended_->at < startup + Seconds{level_window_s};
 }
 
-bool GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, const PlannerConfig& config) {
-    const TimePoint now = roles.front().tick->now;
-    if (interval) {
-        window_.add(*interval);
-        tolerated_ = tolerated_levels(roles, window_.mean(outcome_window_s), config);
-        Levels levels;
-        for (const Symptom s : all_symptoms) levels[s] = level_now(s);
-        baselines_.follow(levels, tolerated_, now);
-        const bool starting = std::ranges::any_of(
-            roles, [](const GrowthInput& r) { return r.level[Symptom::late_requests] > 0.0 && !settled(r); });
-        late_s_ = seen(Symptom::late_requests) ? late_s_ + interval->seconds : 0.0;
-        if (starting) late_s_ = std::min(late_s_, 0.0);
-        // The backlog of an overload takes about one more start-up time to go.
-        if (std::ranges::any_of(roles, &GrowthInput::need_explains))
-            late_s_ = -roles.front().tick->startup.count() - outcome_window_s;
-        for (const GrowthInput& r : roles) {
-            if (r.tick->ready > Replicas{0})
-                limit_[r.tick->role].observe(interval->utilization[r.tick->role]);
-            if (!trial_) limit_[r.tick->role].age(interval->seconds, r.demand->served);
-        }
+void GrowthCheck::observe(Roles roles, const Observation& interval, const PlannerConfig& config) {
+    const RoleTick& tick = *roles.front().tick;
+    window_.add(interval);
+    observed_s_ += interval.seconds;
+    const Observation minute = recent();
+    tolerated_ = tolerated_levels(roles, minute, config);
+    Levels levels;
+    bool calm = true;
+    for (const Symptom s : all_symptoms) {
+        levels[s] = level_now(s);
+        lasted_s_[s] =
+            std::max(levels[s], minute.level[s]) > tolerated_[s] ? lasted_s_[s] + interval.seconds : 0.0;
+        calm = calm && std::max(levels[s], minute.level[s]) <=
+                           std::max(tolerated_[s], above_baseline_factor * baselines_[s]);
     }
+    baselines_.follow(levels, tolerated_, tick.now);
+    // The backlog of an overload takes about one more start-up time to go.
+    explained_s_ = std::ranges::any_of(roles, &GrowthInput::overloaded)
+                       ? tick.startup.count() + outcome_window_s
+                       : std::max(0.0, explained_s_ - interval.seconds);
+    const bool starting = std::ranges::any_of(
+        roles, [](const GrowthInput& r) { return r.level[Symptom::late_requests] > 0.0 && !settled(r); });
+    if (!seen(Symptom::late_requests)) explained_s_ = 0.0;
+    late_s_ =
+        seen(Symptom::late_requests) && !starting && explained_s_ <= 0.0 ? late_s_ + interval.seconds : 0.0;
+    if (trial_ || minute.seconds < outcome_window_s / 2.0) return;
+    if (calm) calm_work_ = minute.tokens_per_s;
+    test_limits(roles, calm, interval.seconds);
+}
+
+void GrowthCheck::run(Roles roles, const std::optional<Observation>& interval, const PlannerConfig& config) {
+    if (interval) observe(roles, *interval, config);
     if (!config.enable_load_scaling || !roles.front().tick->rules.has(Rule::trials) ||
         roles.front().demand->traffic.idle) {
-        trial_.reset();
-        return false;
+        if (trial_) close(Verdict::unknown, roles);
+        return;
     }
-    // A short breach leaves nothing to cure. If requests stay late, they start a trial of their own.
-    if (trial_ && trial_->symptom == Symptom::late_requests && trial_->seconds < late_patience_s &&
-        trial_->settled_s <= 0.0 &&
-        window_.mean(0.0).level[Symptom::late_requests] <= tolerated_[Symptom::late_requests] &&
-        std::ranges::none_of(roles, [](const GrowthInput& r) { return r.tick->fleet.breach; }))
-        trial_.reset();
-    if (trial_ && now - trial_->since > longest_trial) trial_.reset();
-    bool failed = false;
-    if (trial_ && interval) {
-        trial_->seconds += interval->seconds;
-        double growth = 0.0;
-        bool arrived = true;
-        for (const GrowthInput& r : roles) {
-            const Role role = r.tick->role;
-            const auto before = static_cast<double>(trial_->ready[role].count());
-            const auto ready = static_cast<double>(r.tick->ready.count());
-            if (trial_->suspect[role]) growth = std::max(growth, (ready - before) / std::max(1.0, before));
-            arrived = arrived && r.tick->ready >= std::min(trial_->target[role], r.tick->counted_replicas);
-        }
-        trial_->settled_s = growth > 0.0 && arrived ? trial_->settled_s + interval->seconds : 0.0;
-        failed = growth > 0.0 ? judge(roles, growth) : before_growth(roles);
+    if (trial_ && interval) follow_trial(roles, interval->seconds);
+    if (trial_) judge(roles);
+    if (trial_) return;
+    if (const std::optional<Symptom> symptom = next_symptom(roles)) begin(*symptom, roles);
+}
+
+bool GrowthCheck::has_grown(Roles roles) const {
+    return std::ranges::any_of(roles, [&](const GrowthInput& r) {
+        return trial_->suspect[r.tick->role] && r.tick->ready > trial_->ready[r.tick->role];
+    });
+}
+
+void GrowthCheck::follow_trial(Roles roles, double seconds) {
+    Trial& trial = *trial_;
+    trial.seconds += seconds;
+    trial.highest = std::max(trial.highest, window_.mean(onset_window_s).level[trial.symptom]);
+    const bool arrived = std::ranges::all_of(roles, [&](const GrowthInput& r) {
+        return r.tick->ready >= std::min(trial.target[r.tick->role], r.tick->counted_replicas);
+    });
+    trial.settled_s = has_grown(roles) && arrived ? trial.settled_s + seconds : 0.0;
+    if (has_grown(roles)) return;
+    // The first interval may have shown only the beginning. A suspect stays one, because it has its order.
+    if (trial.seconds <= least_evidence_s) {
+        const PerRole<bool> now = suspects(trial.symptom, roles, baselines_[trial.symptom] <= 0.0);
+        for (const Role role : all_roles) trial.suspect[role] = trial.suspect[role] || now[role];
     }
-    if (!trial_) {
-        if (const std::optional<Symptom> symptom = next_symptom(roles)) begin(*symptom, roles);
-    }
-    return failed;
+    order(roles);
+}
+
+// The earlier trials say nothing about it: it is clearly worse, or the engines are full.
+bool GrowthCheck::is_news(Symptom s, Roles roles) const {
+    return clearly_above(s, std::max(baselines_[s], baselines_.wait(s).level)) ||
+           (present(s) && std::ranges::any_of(roles, &GrowthInput::overloaded));
 }
 
 std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
+    const RoleTick& tick = *roles.front().tick;
     // A trial must not build on the replicas of one that has just failed.
-    if (roles.front().tick->now < baselines_.since() + give_back_time && baselines_.any())
-        return std::nullopt;
+    if (tick.now < given_back_at_) return std::nullopt;
     const Observation last = window_.mean(0.0);
-    const bool retry = roles.front().tick->now >= baselines_.retry_at();
     const bool could_hold_back = std::ranges::any_of(roles, [](const GrowthInput& r) {
         return r.demand->busy_share >= busy_enough_share || r.tick->ready == Replicas{0};
     });
+    const auto is_due = [&](Symptom s) {
+        const Wait& wait = baselines_.wait(s);
+        if (tick.now >= wait.until) return present(s) || (baselines_[s] > 0.0 && seen(s));
+        const Seconds patience =
+            std::max(patience_share * wait.length, tick.startup + Seconds{outcome_window_s});
+        return is_news(s, roles) || (present(s) && Seconds{lasted_s_[s]} > patience) ||
+               (present(s) && tick.ready == Replicas{0});
+    };
     for (const Symptom s : all_symptoms) {
-        if (!present(s) && !(retry && baselines_[s] > 0.0 && seen(s))) continue;
+        if (last.level[s] <= tolerated_[s] || !is_due(s) || came_by_itself(s, roles)) continue;
         if (s == Symptom::late_requests ? late_s_ < late_patience_s : !could_hold_back) continue;
-        if (last.level[s] <= tolerated_[s]) continue;
         // A queue that will be gone before a replica can start needs none.
-        const double ahead = window_.mean(onset_window_s).queue_growth * roles.front().tick->startup.count();
+        const double ahead = window_.mean(onset_window_s).queue_growth * tick.startup.count();
         if (s != Symptom::queue || last.level[s] + ahead > tolerated_[s]) return s;
     }
-    if (baselines_[Symptom::late_requests] <= 0.0 && late_s_ >= 0.0 &&
+    if (baselines_[Symptom::late_requests] <= 0.0 && explained_s_ <= 0.0 &&
         std::ranges::any_of(roles, in_unexplained_breach))
         return Symptom::late_requests;
     return std::nullopt;
@@ -148,7 +172,7 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
 
 // A limit in front of an engine leaves it no pause, so the busiest roles could be the cause. A full one is
 // the likely cause. The engines' own symptoms name their role, and requests can be late at any role.
-PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try) {
+PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try) const {
     PerRole<bool> chosen;
     // A role that is mostly idle beside a nearly full one only waits for that one's requests.
     const auto nearly_full = [](const GrowthInput& r) {
@@ -173,7 +197,10 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
 
     const bool of_engines = symptom == Symptom::late_requests || symptom == Symptom::saturation;
     if (of_engines && choose(named)) return chosen;
-    if (first_try && choose([](const GrowthInput& r) { return r.full(); })) return chosen;
+    const auto full = [&](const GrowthInput& r) {
+        return r.tick->overloaded || r.tick->ready == Replicas{0} || at_its_limit(r);
+    };
+    if (first_try && choose(full)) return chosen;
     if (symptom == Symptom::late_requests) {
         choose([](const GrowthInput&) { return true; });
         return chosen;
@@ -213,19 +240,20 @@ Growth GrowthCheck::of(const GrowthInput& r) const {
         g.at_least = trial_->target[tick.role];
     }
     for (const Symptom s : all_symptoms) {
-        if (baselines_[s] > 0.0 && seen(s) && !present(s))
-            g.baselines.push_back({s, baselines_[s], std::max(tick.now, baselines_.retry_at())});
+        if (baselines_[s] <= 0.0 || !seen(s) || present(s)) continue;
+        const Wait& wait = baselines_.wait(s);
+        g.baselines.push_back({s, baselines_[s], std::max(tick.now, wait.until)});
+        if (!trial_ && tick.now < wait.until)
+            g.hold = Hold{tick.role, Reason::growth_ineffective, wait.until - wait.length, wait.until};
     }
     g.breach_is_baseline =
-        baselines_[Symptom::late_requests] > 0.0 && !present(Symptom::late_requests) && !r.need_explains();
-    if (!g.baselines.empty() && !trial_ && tick.now < baselines_.retry_at())
-        g.hold = Hold{tick.role, Reason::growth_ineffective, baselines_.since(), baselines_.retry_at()};
+        baselines_[Symptom::late_requests] > 0.0 && !present(Symptom::late_requests) && !tick.overloaded;
     return g;
 }
 
 void GrowthCheck::resume() {
     window_ = {};
-    late_s_ = std::min(late_s_, 0.0);
+    late_s_ = 0.0;
     if (trial_) trial_->settled_s = 0.0;
 }
 
@@ -234,7 +262,6 @@ void GrowthCheck::scale(Role role, double factor, bool by_batch_limit) {
     window_.scale_utilization(role, factor);
     limit_[role].scale(factor, by_batch_limit);
     if (trial_) trial_->before.utilization[role] *= factor;
-    if (ended_) ended_->utilization[role] *= factor;
 }
 
 }  // namespace dynaplan::plan::pipeline

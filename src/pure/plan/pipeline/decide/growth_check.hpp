@@ -2,20 +2,20 @@
 //
 // A trial orders enough to cure it, and is judged when the replicas are ready and the load has spread. If it
 // helped, the role learns a limit, which makes the replicas part of the need. If not, they are given back,
-// and the symptom's level becomes its baseline. Only a clearly higher level, or the end of a wait, starts a
-// new trial.
+// and the symptom's level becomes its baseline. Every trial that proves no limit doubles the wait for the
+// next one, and keeps that one small.
 #pragma once
 
 #include <span>
+#include <utility>
 
 #include "plan/pipeline/decide/baselines.hpp"
 #include "plan/pipeline/decide/learned_limit.hpp"
+#include "plan/pipeline/decide/verdict.hpp"
 #include "plan/pipeline/demand/demand.hpp"
 #include "plan/pipeline/demand/headroom.hpp"
 
 namespace dynaplan::plan::pipeline {
-
-inline constexpr double full_share = 0.97;  // of a role's capacity; the rest is jitter
 
 // What the check knows of one role at a tick.
 struct GrowthInput {
@@ -25,11 +25,11 @@ struct GrowthInput {
     Levels level;             // of the symptoms that name this role, in the last interval
     bool shows_late = false;  // its own engines account for most of the late requests
     bool refused = false;     // a budget or the maximum stopped the last order
+    Replicas minimum{};
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
+    [[nodiscard]] bool overloaded() const { return tick->overloaded; }
     [[nodiscard]] bool starting() const { return tick->ready < tick->counted_replicas; }
-    [[nodiscard]] bool full() const { return demand->served >= full_share * usable_engines(); }
-    [[nodiscard]] bool need_explains() const { return demand->measured && demand->load >= usable_engines(); }
 };
 
 // What the check asks of one role.
@@ -51,21 +51,25 @@ struct Trial {
     PerRole<Replicas> target;
     Observation before;
     Levels before_peak;
-    double settled_s = 0.0;  // since all ordered replicas were ready
+    double settled_s = 0.0;       // since all ordered replicas were ready
+    double paused_s = 0.0;        // the symptom has been absent, until the fleet grew
+    double highest = 0.0;         // level of the symptom
+    PerRole<bool> overloaded;     // before the fleet grew
+    PerRole<double> still_batch;  // likewise; 0 if the batches varied
     template <class Archive>
     void archive(Archive& a) {
         a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
+        a.added(paused_s, highest, overloaded, still_batch);
     }
 };
 
-// The last trial whose symptom went away.
+// The last trial that may have found a limit.
 struct EndedTrial {
     Symptom symptom{};
     TimePoint at{};
-    PerRole<double> utilization;  // without the symptom
     template <class Archive>
     void archive(Archive& a) {
-        a(symptom, at, utilization);
+        a(symptom, at);
     }
 };
 
@@ -73,9 +77,14 @@ class GrowthCheck {
 public:
     using Roles = std::span<const GrowthInput>;
 
-    // Call once per tick, with the measuring interval that it ended. Returns true if a trial has just failed.
-    bool run(Roles, const std::optional<Observation>&, const PlannerConfig&);
+    // Call once per tick, with the measuring interval that it ended.
+    void run(Roles, const std::optional<Observation>&, const PlannerConfig&);
     [[nodiscard]] Growth of(const GrowthInput&) const;
+    // The batch that has just turned out to be the role's limit, or 0.
+    [[nodiscard]] double take_batch_limit(Role role) { return std::exchange(batch_limit_[role], 0.0); }
+    // The models have seen enough passes to price the work of a lightly loaded fleet.
+    [[nodiscard]] bool warmed_up() const { return observed_s_ >= outcome_window_s; }
+    [[nodiscard]] double observed_s() const { return observed_s_; }
     // A restart interrupts the measurements, but not the trial.
     void resume();
     void drop_trial() { trial_.reset(); }
@@ -94,15 +103,16 @@ public:
 
     // Long enough to even out random arrivals.
     [[nodiscard]] Observation recent() const { return window_.mean(outcome_window_s); }
-    // Requests that left the queue in front of the engines in the last interval.
+    // Requests that left the queue in front of the engines in the last two intervals.
     [[nodiscard]] double released() const {
-        const Observation last = window_.mean(0.0);
+        const Observation last = window_.mean(2.0 * max_step_s);
         return std::max(0.0, -last.queue_growth * last.seconds);
     }
 
     template <class Archive>
     void archive(Archive& a) {
         a(window_, tolerated_, baselines_, limit_, trial_, ended_, late_s_);
+        a.added(explained_s_, lasted_s_, calm_work_, cured_, given_back_at_, observed_s_);
         if constexpr (Archive::reading) {
             if ((trial_ && trial_->symptom > Symptom::traffic_count) ||
                 (ended_ && ended_->symptom > Symptom::traffic_count))
@@ -112,16 +122,21 @@ public:
 
 private:
     static constexpr double least_growth_share = 0.15;  // a smaller trial drowns in the noise
+    static constexpr double least_evidence_s = 15.0;    // show what kind of symptom it is
     static constexpr double onset_window_s = 20.0;      // of the rates that size a trial
     static constexpr double late_patience_s = 90.0;     // longer than one incident stays in the window
 
     [[nodiscard]] double level_now(Symptom) const;
-    [[nodiscard]] bool follows_a_trial() const {
-        return ended_ && trial_->since - ended_->at < Seconds{outcome_window_s};
-    }
+    [[nodiscard]] bool clearly_above(Symptom, double level) const;
+    void observe(Roles, const Observation&, const PlannerConfig&);
 
+    [[nodiscard]] bool limit_explains(Symptom, Role) const;
+    [[nodiscard]] bool came_by_itself(Symptom, Roles) const;
+    void test_limits(Roles, bool calm, double seconds);
+    [[nodiscard]] bool is_news(Symptom, Roles) const;
     [[nodiscard]] std::optional<Symptom> next_symptom(Roles) const;
-    [[nodiscard]] static PerRole<bool> suspects(Symptom, Roles, bool first_try);
+    [[nodiscard]] PerRole<bool> suspects(Symptom, Roles, bool first_try) const;
+    [[nodiscard]] bool at_its_limit(const GrowthInput&) const;
     void begin(Symptom, Roles);
     void order(Roles);
     [[nodiscard]] double engines_to_cure(const GrowthInput&, Roles) const;
@@ -129,13 +144,19 @@ private:
     [[nodiscard]] double excess(Symptom s) const { return present(s) ? level_now(s) - baselines_[s] : 0.0; }
     [[nodiscard]] double queue_drain_rps(const RoleTick&) const;
     [[nodiscard]] double shortfall(Roles) const;
-    [[nodiscard]] bool before_growth(Roles);
-    [[nodiscard]] bool returned_at_cured_load(Roles) const;
-    [[nodiscard]] bool judge(Roles, double growth);
-    [[nodiscard]] bool fell(Symptom, const Observation& after, double growth) const;
-    [[nodiscard]] bool serves_more(Roles, const Observation& after, double growth) const;
-    void end(Roles, const Observation& after);
-    [[nodiscard]] bool fail(Roles, const Observation& after);
+    [[nodiscard]] Replicas largest_order(const GrowthInput&, Roles) const;
+
+    void follow_trial(Roles, double seconds);
+    [[nodiscard]] bool has_grown(Roles) const;
+    [[nodiscard]] double evidence_s() const;
+    [[nodiscard]] TrialSample sample_before(Role) const;
+    [[nodiscard]] TrialSample sample_after(const GrowthInput&, Roles) const;
+    [[nodiscard]] TrialHistory history_of(Symptom, const GrowthInput&) const;
+    [[nodiscard]] bool is_over(Roles) const;
+    void judge(Roles);
+    void close(Verdict, Roles);
+    void learn_limits(Verdict, Roles);
+    void set_baselines(Roles);
 
     SymptomWindow window_;
     Levels tolerated_;
@@ -143,8 +164,14 @@ private:
     PerRole<LearnedLimit> limit_;
     std::optional<Trial> trial_;
     std::optional<EndedTrial> ended_;
-    double late_s_ =
-        0.0;  // for how long requests have been late without an explanation; below 0 while one lasts
+    double late_s_ = 0.0;          // for how long requests have been late without an explanation
+    double explained_s_ = 0.0;     // until the backlog of the last overload should be gone
+    Levels lasted_s_;              // for how long each symptom has been seen
+    PerRole<double> calm_work_;    // served per second, in the last minute without a symptom
+    bool cured_ = false;           // the symptom of the last trial has gone
+    PerRole<double> batch_limit_;  // within one tick
+    double observed_s_ = 0.0;
+    TimePoint given_back_at_{};  // the replicas of the last trial that did not help
 };
 
 }  // namespace dynaplan::plan::pipeline

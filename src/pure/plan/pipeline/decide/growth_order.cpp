@@ -12,7 +12,11 @@ constexpr double max_reading_share = 1.0;     // a count that the engines contra
 constexpr double max_growth_factor = 4.0;     // retries and floods inflate a count more,
 constexpr Replicas small_trial{8};            // but a small role that is full may need this many more
 constexpr double min_queue_drain_s = 30.0;    // a faster drain orders replicas that come too late for it
-constexpr double cured_again_share = 0.95;    // of the limit; below it, the earlier cure is enough
+constexpr double retry_growth_share = 0.33;   // of the ready replicas; enough to show an effect
+constexpr double max_work_factor = 2.0;       // on the replicas for all the work, served or not
+constexpr double first_work_factor = 1.5;     // the same for a planner that has only seen the symptom
+constexpr double credible_work_factor = 2.5;  // on the work served
+constexpr Replicas small_role{4};             // any role may try this many replicas, and this role one more
 
 }  // namespace
 
@@ -80,13 +84,35 @@ double GrowthCheck::engines_to_cure(const GrowthInput& r, Roles roles) const {
 
     const double least = std::max(tick.ranks, tick.ready_engines() * (1.0 + least_growth_share));
     if (missing <= 0.0 && !empty) return least;
-    // A symptom that returns below the learned limit needs only the replicas that cured it before.
-    const double used = trial.before.utilization[tick.role];
-    if (ended_ && ended_->symptom == trial.symptom && capacity.usable_share < 1.0 &&
-        used < cured_again_share * capacity.usable_share)
-        engines =
-            std::min(engines, ratio(used * tick.ready_engines(), ended_->utilization[tick.role], engines));
     return std::max(engines, least);
+}
+
+// The bound refers to the measured work, so that trials do not multiply each other, even across restarts.
+Replicas GrowthCheck::largest_order(const GrowthInput& r, Roles roles) const {
+    const RoleTick& tick = *r.tick;
+    const Replicas ready = trial_->ready[tick.role];
+    const double engines = static_cast<double>(ready.count()) * tick.ranks;
+    if (ready == Replicas{0}) return small_trial;
+    const bool retry = baselines_.wait(trial_->symptom).level > 0.0 && !is_news(trial_->symptom, roles);
+    Replicas by_size = tick.replicas_for((retry ? 1.0 + retry_growth_share : max_growth_factor) * engines);
+    if (tick.overloaded) by_size = std::max(by_size, ready + small_trial);
+    // Nothing counts the work that these hide.
+    if (!r.demand->measured || tick.fleet.breach || trial_->symptom == Symptom::saturation) return by_size;
+    if (!warmed_up() && !tick.overloaded && ready > small_role) return ready;
+    const Role role = tick.role;
+    const double factor =
+        (calm_work_[role] > 0.0 || limit_[role].found_at() > 0.0 ? max_work_factor : first_work_factor) /
+        r.capacity->usable_share;
+    const double served = std::min(r.demand->load, r.demand->served);
+    const double most = factor * (served + unserved_rps() * tick.request_load);
+    // A role that is too large for a trial, or cannot get one, first gives back what its work does not need.
+    if (r.refused || (ready >= tick.replicas_for(most) && ready > std::max(r.minimum, small_role)))
+        return std::min(by_size, tick.replicas_for(most / (1.0 + retry_growth_share)));
+    // A flood, a wrong count or a gateway that passes nothing gets a small trial.
+    const double credible =
+        std::max(factor * credible_work_factor * served, (1.0 + retry_growth_share) * engines);
+    return std::min(by_size,
+                    std::max({tick.replicas_for(std::min(most, credible)), ready + Replicas{1}, small_role}));
 }
 
 // Until the first new replica is ready, the order grows with the symptom.
@@ -94,8 +120,13 @@ void GrowthCheck::order(Roles roles) {
     Trial& trial = *trial_;
     const bool late = trial.symptom == Symptom::late_requests;
     const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
+    // A pause of the symptom says nothing about its cause.
+    const Observation last = window_.mean(0.0);
+    const bool pauses =
+        trial.before.level[trial.symptom] > 0.0 && last.level[trial.symptom] <= tolerated_[trial.symptom];
+    trial.paused_s = pauses ? trial.paused_s + last.seconds : 0.0;
+    if (pauses) return;
     const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
-    trial.before.steady_growth = window_.steady_queue_growth(span);
     trial.before_peak = window_.peak(span);
     const bool can_grow = std::ranges::any_of(roles, [&](const GrowthInput& r) {
         return trial.suspect[r.tick->role] && (!r.refused || r.starting());
@@ -106,20 +137,16 @@ void GrowthCheck::order(Roles roles) {
         // One role may grow while the suspect waits for its replicas. Engines that are heard again are no
         // growth.
         if (!tick.restraint.ready_unknown) trial.ready[role] = std::min(trial.ready[role], tick.ready);
-        const double before = static_cast<double>(trial.ready[role].count()) * tick.ranks;
+        if (tick.fleet.in_flight.pinned()) trial.still_batch[role] = tick.fleet.in_flight.held();
+        trial.overloaded[role] = tick.overloaded && seen(Symptom::late_requests);
         double& used = trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
         // Requests stay late for a while after the load that delayed them has gone.
-        if (late && seen(trial.symptom)) used = std::max(used, earlier[role]);
+        if (late) used = std::max(used, earlier[role]);
         // The other role gets the same requests, unless they are only late or no suspect can take more.
         if ((late || !can_grow) && !trial.suspect[role]) continue;
-        // A trial does not multiply what the one just before it ordered beyond the need.
-        const double proved = follows_a_trial() ? r.capacity->engines_for(r.demand->served) : HUGE_VAL;
-        const double engines = std::clamp(max_growth_factor * proved, (1.0 + least_growth_share) * before,
-                                          max_growth_factor * before);
-        const Replicas most =
-            std::max(tick.replicas_for(engines), trial.ready[role] + (r.full() ? small_trial : Replicas{1}));
-        trial.target[role] =
-            std::max(trial.target[role], std::min(tick.replicas_for(engines_to_cure(r, roles)), most));
+        const Replicas count =
+            std::min(tick.replicas_for(engines_to_cure(r, roles)), largest_order(r, roles));
+        trial.target[role] = std::max(trial.target[role], count);
     }
 }
 

@@ -33,11 +33,11 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     const Replicas highest = std::max(step_range(known, config).second,
                                       in.scheduled ? *in.scheduled + tick.unavailable : Replicas{0});
     clamp_to(out, std::clamp(out.result.replicas, lowest, highest), ClampStage::step, Reason::step_capped);
-    // More replicas than desired may be ready, such as those of another leader. An overloaded role keeps
+    // More replicas than desired may be ready, such as those of another leader. A role that is behind keeps
     // them.
-    const bool overloaded =
+    const bool behind =
         tick.fleet.breach || (tick.fleet.backlogged > 0 && out.result.replicas > tick.desired());
-    if (overloaded && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
+    if (behind && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
         out.result = {tick.ready, Reason::latency_breach};
     if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
         if (tick.restraint.ready_unknown && out.result.replicas == tick.desired()) {

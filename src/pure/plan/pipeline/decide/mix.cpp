@@ -83,8 +83,6 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
         moved_at_.reset();
     set_prices(market);
     set_startup(tick, market);
-    // Headroom is the cheapest way to pay a debt off.
-    if (debt_ > 0.0) tick.gain = std::max(tick.gain, 1.0);
     return market;
 }
 

@@ -1,35 +1,36 @@
 #include "plan/pipeline/decide/recommend.hpp"
 
-#include <utility>
-
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double growth_tolerance_share = 0.3;  // of the headroom may be used up before a scale-up
-constexpr double same_demand_share = 0.95;    // a forecast this close to the last order's is the same demand
 constexpr double mild_breach_s = 20.0;        // queues and batches absorb anything shorter
 constexpr double min_backlog_drain_s = 30.0;  // a faster drain orders replicas that come too late for it
 constexpr double max_backlog_share = 0.5;     // of the need; the backlog is gone before more could help
 
-// An order includes the engines that work off the backlog within one more start-up time. Queued requests
-// cannot move, so only what every engine has counts.
+// An order includes the engines that work off the backlog within two start-up times, less the time for which
+// it blocks the next order. Queued requests cannot move, so only what every engine has counts.
 Replicas with_backlog(const Demand& demand, const Capacity& capacity, const RoleTick& tick) {
     const double backlog =
         tick.fleet.backlog.least * static_cast<double>(tick.fleet.engines) +
         (demand.measured ? (demand.load - tick.ready_engines()) * tick.startup.count() : 0.0);
     if (backlog <= 0.0 || !tick.rules.has(Rule::backlog_replicas)) return Replicas{0};
     const double base = std::max(tick.ready_engines(), capacity.engines_for(demand.load));
-    const double drain_s = std::max(min_backlog_drain_s, tick.startup.count());
+    const double drain_s = std::max(min_backlog_drain_s, (2.0 * tick.startup - tick.blocked).count());
     const double extra = std::min({backlog / drain_s, max_backlog_share * base, tick.ready_engines()});
-    return tick.replicas_for(base + std::min(1.0, tick.caution) * extra - tick.ranks / 2.0);
+    return tick.replicas_for(base + extra - tick.ranks / 2.0);
+}
+
+// An order covers the time until the next one can be ready.
+Replicas for_demand(const Demand& demand, const Capacity& capacity, const RoleTick& tick, bool joining) {
+    const Replicas needed = tick.replicas_for(capacity.engines_for(demand.forecast));
+    const Replicas order = tick.replicas_for(capacity.engines_for(demand.load_until_next_order));
+    return (joining ? order : needed) > tick.counted_replicas ? order : needed;
 }
 
 }  // namespace
 
 bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
-    if (std::exchange(last_count_, tick.counted_replicas) != tick.counted_replicas) ordered_for_.reset();
-    if (!ordered_for_ && demand.measured) ordered_for_ = std::min(demand.forecast, tick.counted_engines());
     if (!tick.fleet.breach) {
         breach_since_.reset();
         return false;
@@ -40,25 +41,6 @@ bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
     }
     return sudden_ || !demand.measured || (tick.fleet.severe && !tick.blocks_next_order()) ||
            tick.now - *breach_since_ >= Seconds{mild_breach_s};
-}
-
-Replicas RecommendStage::for_demand(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
-                                    bool joining) const {
-    const double engines = capacity.engines_for(demand.forecast);
-    const double tolerance = capacity.utilization || !tick.rules.has(Rule::growth_tolerance)
-                                 ? 0.0
-                                 : growth_tolerance_share * (engines - demand.forecast);
-    // The same demand is not ordered twice, and a fleet that copes with it gets no replica for headroom
-    // alone.
-    const bool within_capacity = tick.gain <= 1.0 && !capacity.missing && !capacity.utilization &&
-                                 demand.load < capacity.usable_share * tick.ready_engines();
-    const bool covered = tick.rules.has(Rule::same_demand) &&
-                         (tick.ready < tick.counted_replicas || within_capacity) &&
-                         same_demand_share * demand.forecast <= ordered_for_;
-    const double order = capacity.engines_for(demand.load_until_next_order);
-    if (covered || (joining ? order : engines) - tolerance <= tick.counted_engines())
-        return std::min(tick.counted_replicas, tick.replicas_for(engines));
-    return tick.replicas_for(order - tolerance);
 }
 
 Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacity, const Growth& growth,
@@ -95,8 +77,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         raise(tick.counted_replicas, Reason::scaling_in_progress);
         // A load that fills the ready replicas needs one more, whatever was ordered for it and has not come.
         const bool overdue = tick.ready < tick.counted_replicas && !tick.restraint.closed;
-        if (demand.measured && demand.load >= full_share * capacity.usable_share * tick.ready_engines() &&
-            !tick.restraint.load_growth_blocked)
+        if (tick.overloaded && !tick.restraint.load_growth_blocked)
             raise((overdue ? tick.counted_replicas : tick.ready) + Replicas{1}, Reason::latency_breach);
     }
     const Replicas ordered = std::max(result.replicas, growth.at_least);

@@ -26,19 +26,15 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(breach_since_, sudden_, last_count_, ordered_for_, Dropped<std::optional<std::array<double, 3>>>{},
-          Dropped<double>{}, Dropped<TimePoint>{});
+        a(breach_since_, sudden_, Dropped<Replicas>{}, Dropped<std::optional<double>>{},
+          Dropped<std::optional<std::array<double, 3>>>{}, Dropped<double>{}, Dropped<TimePoint>{});
         Dropped<double> gone;
         a.added(gone, gone, gone);
     }
 
 private:
-    [[nodiscard]] Replicas for_demand(const Demand&, const Capacity&, const RoleTick&, bool joining) const;
-
     std::optional<TimePoint> breach_since_;
     bool sudden_ = false;  // the breach was severe from its first tick
-    Replicas last_count_{};
-    std::optional<double> ordered_for_;  // the forecast when the count last changed
 };
 
 }  // namespace dynaplan::plan::pipeline

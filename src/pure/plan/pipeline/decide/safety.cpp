@@ -1,13 +1,16 @@
 #include "plan/pipeline/decide/safety.hpp"
 
 #include <algorithm>
+#include <cmath>
+
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 constexpr Seconds load_memory{30.0 * 3600.0};  // holds yesterday's peak, also if today's comes later
-constexpr std::int64_t growth_factor = 2;      // covers the margin, a backlog and a trial together
+constexpr double growth_factor = 2.0;          // covers the margin, a backlog and a trial together
 constexpr Replicas few{3};                     // a small role needs these for the same
 constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
 constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
@@ -66,24 +69,26 @@ std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double lo
 
 // Each proof must exceed the work of the last one, so a load that only comes and goes proves one step at
 // most.
-void GrowthBound::observe(TimePoint now, Replicas need, Replicas ready, double served) {
-    needs_.add(now, need);
-    needs_.forget_before(now - load_memory);
+void GrowthBound::observe(TimePoint now, double need, Replicas ready, double served) {
+    bounds_.add(now,
+                Replicas{static_cast<std::int64_t>(growth_factor * std::min(need, most_replicas))} + few);
+    bounds_.forget_before(now - load_memory);
     if (proved_ && now - proved_->at > load_memory) proved_.reset();
     const auto bound = static_cast<double>(most().value_or(ready).count());
-    if (!before_ || static_cast<double>(ready.count()) <= near_bound_share * bound) {
+    if (static_cast<double>(ready.count()) <= near_bound_share * bound) {
         before_ = {now, ready, served};
-    } else if (ready > before_->ready &&
+    } else if (before_ && ready > before_->ready &&
                served > served_more_factor * std::max(before_->work, proved_.value_or(Served{}).work)) {
         proved_ = {now, ready, served};
     }
 }
 
 std::optional<Replicas> GrowthBound::most() const {
-    const std::optional<Replicas> need = needs_.largest(TimePoint::min());
-    if (!need) return std::nullopt;
-    return std::max(Replicas{growth_factor * need->count()} + few,
-                    Replicas{growth_factor * proved_.value_or(Served{}).ready.count()});
+    const std::optional<Replicas> by_load = bounds_.largest(TimePoint::min());
+    if (!proved_) return by_load;
+    return std::max(
+        by_load,
+        std::optional{Replicas{std::llround(growth_factor * static_cast<double>(proved_->ready.count()))}});
 }
 
 }  // namespace dynaplan::plan::pipeline

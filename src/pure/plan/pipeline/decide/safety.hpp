@@ -38,15 +38,15 @@ struct Workload {
 // Limit 3.
 class GrowthBound {
 public:
-    // `need` is for the measured load, with queued and rejected requests, and without any learned limit.
-    // `served` is the work of about the last minute, in any unit.
-    void observe(TimePoint now, Replicas need, Replicas ready, double served);
+    // `need` is in replicas, for the measured load, with queued and rejected requests, and without any
+    // learned limit. `served` is the work of about the last minute, in any unit.
+    void observe(TimePoint now, double need, Replicas ready, double served);
     // Empty until a load has been measured.
     [[nodiscard]] std::optional<Replicas> most() const;
 
     template <class Archive>
     void archive(Archive& a) {
-        a(needs_, before_, proved_);
+        a(bounds_, before_, proved_);
     }
 
 private:
@@ -60,7 +60,7 @@ private:
         }
     };
 
-    RecentPeak needs_;
+    RecentPeak bounds_;
     std::optional<Served> before_;  // the role came close to the bound
     std::optional<Served> proved_;  // it served more with these replicas
 };

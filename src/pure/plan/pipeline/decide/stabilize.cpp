@@ -6,12 +6,21 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double keep_deviations = 0.8;  // of the noise, between the scale-up and scale-down thresholds
-constexpr double window_startups = 1.2;  // releasing a replica for less time than it takes to start is a loss
+constexpr double window_startups = 2.0;  // a replica that is released for less time saves less than it risks
 constexpr double min_window_s = 120.0;   // the level of the load needs this long to settle
 constexpr double max_window_s = 3600.0;
 constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
 constexpr Seconds minute{60.0};
+
+// The load between the scale-up and the scale-down threshold. Neither noise nor wander should cross both.
+double dead_band(const Demand& demand) {
+    constexpr double swings = 1.5;      // the range of the level within a window
+    constexpr double errors = 0.5;      // the same for a load that wanders
+    constexpr double max_share = 0.25;  // of the load; more would keep a small role from ever shrinking
+    return std::min(
+        std::max(swings * demand.swing * std::sqrt(demand.load), errors * demand.error * demand.load),
+        max_share * demand.load);
+}
 
 // The count that is safe to scale down to now. Without evidence it is the current count.
 Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
@@ -26,10 +35,9 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap = std::min(keep_deviations * demand.swing * std::sqrt(demand.load), demand.load / 4.0) *
-                       std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double gap = dead_band(demand) * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load =
-        (demand.forecast + tick.rules.part(Rule::keep_gap, gap)) * std::max(1.0, usual / sensitivity);
+        (demand.forecast + tick.rules.part(Rule::dead_band, gap)) * std::max(1.0, usual / sensitivity);
     double engines = capacity.engines_for(load);
     engines +=
         std::max(0.0, tick.ready_engines() - engines) * capacity.recompute / (1.0 + capacity.recompute);

@@ -8,27 +8,26 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double burst_factor = 1.5;       // times the forecast; the margins cover smaller rises
-constexpr double overload_factor = 1.05;   // below this, an overload has another cause than the load
 constexpr double burst_deviations = 3.5;   // from noise; every step is tested
 constexpr double burst_gap_s = 60.0;       // a shorter pause belongs to the same burst
 constexpr double burst_memory_s = 7200.0;  // holds several bursts that are too rare for the scale-down window
+constexpr double longest_pause_s = 3600.0;   // waiting longer for a burst costs more than it saves
 constexpr double least_patience_s = 1200.0;  // the floor outlasts the last burst by this time,
 constexpr double patience_gaps = 2.0;        // or by this many times the longest pause between two
-constexpr double recent_s = 600.0;           // bursts of this time are compared with the earlier ones,
-constexpr double growing_factor = 1.25;      // and differ less than this by chance
 constexpr double outlier_factor = 3.0;       // a burst this much higher than all others has not repeated
 
 }  // namespace
 
-void BurstFloor::add(double load, double level, double foreseen, double noise, double seconds,
-                     bool overloaded) {
+void BurstFloor::add(double load, double level, double foreseen, double noise, double seconds) {
     work_ = work_ * std::exp(-seconds / burst_memory_s) + load * seconds;
     for (Burst& burst : bursts_) {
         burst.age_s += seconds;
         burst.passed = burst.passed || burst_factor * std::max(load, level) < burst.peak;
     }
-    std::erase_if(bursts_, [](const Burst& burst) { return burst.age_s > burst_memory_s; });
-    if (load <= (overloaded ? overload_factor : burst_factor) * foreseen + burst_deviations * noise) return;
+    // The last two say when the next one is due.
+    if (bursts_.size() > 2 && bursts_.front().age_s > burst_memory_s) bursts_.erase(bursts_.begin());
+    if (load <= burst_factor * foreseen + burst_deviations * noise) return;
+    if (!bursts_.empty() && bursts_.back().age_s > longest_pause_s) bursts_.clear();
     if (bursts_.empty() || bursts_.back().age_s > burst_gap_s) bursts_.emplace_back();
     Burst& burst = bursts_.back();
     burst = {std::max(burst.peak, load), burst.work + load * seconds, 0.0, burst.passed};
@@ -40,16 +39,6 @@ void BurstFloor::scale(double factor) {
         burst.work *= factor;
     }
     work_ *= factor;
-}
-
-bool BurstFloor::growing() const {
-    double earlier = 0.0;
-    double recent = 0.0;
-    for (const Burst& burst : bursts_) {
-        double& peak = burst.age_s > recent_s ? earlier : recent;
-        peak = std::max(peak, burst.peak);
-    }
-    return recent > growing_factor * earlier;
 }
 
 double BurstFloor::load(double allowed_misses) const {

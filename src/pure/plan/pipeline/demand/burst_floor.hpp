@@ -10,15 +10,15 @@ namespace dynaplan::plan::pipeline {
 class BurstFloor {
 public:
     // Takes one step of the load, and its longer mean. `foreseen` was forecast for it one start-up time
-    // earlier, and `noise` is the standard deviation of random arrivals at that load. A small rise counts
-    // only if it has `overloaded` an engine.
-    void add(double load, double level, double foreseen, double noise, double seconds, bool overloaded);
+    // earlier, and `noise` is the standard deviation of random arrivals at that load.
+    void add(double load, double level, double foreseen, double noise, double seconds);
     void scale(double factor);
+    // The last burst has ended within this time, or goes on.
+    [[nodiscard]] bool within(double seconds) const {
+        return !bursts_.empty() && bursts_.back().age_s < seconds;
+    }
     // 0 unless bursts repeat.
     [[nodiscard]] double load(double allowed_misses) const;
-
-    // Recent bursts are higher than the earlier ones.
-    [[nodiscard]] bool growing() const;
 
     template <class Archive>
     void archive(Archive& a) {

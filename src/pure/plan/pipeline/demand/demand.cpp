@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "plan/pipeline/demand/drift_margin.hpp"
-
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -11,11 +9,11 @@ namespace {
 constexpr double heard_share = 0.7;         // of the engines must report before the role scales down
 constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred for silent engines
 constexpr std::size_t min_steps = 3;        // the fewest that show noise
-constexpr double mean_window_s = 600.0;     // enough intervals to compare two loads within 10%
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
-constexpr double bursty_mean_share = 0.7;   // of the burst floor; a higher mean load may be rising past it
-constexpr double rising_mean_factor = 1.5;  // over the longer mean; bursts grow with the load beneath them
+constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines' count of it is this uncertain
+constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
+constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
@@ -37,7 +35,10 @@ double flat_out_share(double engines) {
     return 1.0 - std::min(most_jitter, least_headroom / std::sqrt(engines));
 }
 
-double sum_of(const MarginParts& parts) { return parts.drift + parts.rises + parts.losses; }
+// Bounds every extrapolation. Retries, and batches that fill slowly after a jump, look like a steep trend.
+double plausible(double load) {
+    return std::max(plausible_rise_factor * load, std::min(small_rise_factor * load, load + small_rise));
+}
 
 }  // namespace
 
@@ -53,7 +54,9 @@ void DemandStage::skip(double seconds) {
     cycles_.add(series_.mean(1), seconds);
     days_.add(series_.mean(1), seconds);
     blind_s_ += seconds;
-    if (blind_s_ > level_window_s) series_.clear();
+    if (blind_s_ <= level_window_s) return;
+    series_.clear();
+    score_.interrupt();
 }
 
 // An interval ends at its last report, because the next report stands for the time after that. Returns false
@@ -109,9 +112,11 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
             const double own = load + std::min(0.0, queued - upstream_requests) * cost.per_waiting;
             arrivals.load = std::max(arrivals.load, coverage * own * (1.0 - tick.backlog_share));
         }
-        // Requests that waited in front of the engines are no rise of the load when a trial lets them in.
+        // Requests that waited in front of the engines are no rise of the load when they are let in.
         const double rise = arrivals.load - series_.mean(series_.steps_in(level_window_s)) * work.elapsed;
-        if (tick.uncovering) arrivals.load -= std::max(0.0, std::min(rise, tick.released * cost.per_waiting));
+        if (const double released = tick.released * cost.per_waiting;
+            fleet.breach || rise > let_in_share * released)
+            arrivals.load -= std::min(rise, (1.0 + let_in_share) * released);
         random_swing_ = cost.random_swing();
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.
@@ -128,25 +133,33 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     requests_ = kept * requests_ + arrivals.requests + work.rejected + work.held_back;
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 && !only_health_checks(work, engines) ? 0.0 : idle_s_ + work.elapsed;
-    shortage_.measure(fleet.breach || tick.uncovering, work.elapsed);
     if (tick.rules.has(Rule::recurrence)) {
         cycles_.add(load, work.elapsed);
         days_.add(load, work.elapsed);
     }
-    for (std::size_t i = series_.steps_in(std::min(work.elapsed, LoadSeries::kept_s)); i > 0; --i) {
-        series_.add(load);
-        rises_.score(series_, expected(horizon_s(tick), tick), horizon_s(tick), shortage_.clients_retry(),
-                     tick, config);
-        if (rises_.errors.empty()) continue;
-        const auto [error, actual] = rises_.errors.back();
-        // The usual load is no burst, even if the end of a backlog has hidden it from the forecast.
-        const double foreseen = std::max(actual - error, series_.mean(series_.steps_in(LoadSeries::kept_s)));
-        bursts_.add(actual, series_.mean(series_.steps_in(level_window_s)), foreseen,
-                    random_swing_ * std::sqrt(std::max(foreseen, 0.0)), step_s_, fleet.backlogged > 0);
-    }
+    for (std::size_t i = series_.steps_in(std::min(work.elapsed, LoadSeries::kept_s)); i > 0; --i)
+        add_step(load, tick);
     forget_load_of_overdue_order(tick, config);
-    losses_.measure(work.elapsed, horizon_s(tick), tick, config);
     return arrivals;
+}
+
+void DemandStage::add_step(double load, const RoleTick& tick) {
+    series_.add(load);
+    const double horizon = horizon_s(tick);
+    const double level = series_.level();
+    const Forecasts next{level, trend(level, horizon, tick),
+                         std::max(cycles_.at(horizon), days_.at(horizon)).value_or(0.0)};
+    const double actual = series_.mean(series_.steps_in(swing_window_s));
+    const double usual = series_.mean(series_.steps_in(LoadSeries::kept_s));
+    const double error = score_.error(prior_error(tick));
+    // A load that is held back has not fallen, so its return is no error and no burst.
+    if (tick.unserved && actual < usual * (1.0 - error)) return score_.interrupt();
+    const auto forecast = score_.add(actual, next, series_.steps_in(horizon), step_s_, prior_error(tick));
+    if (!forecast) return;
+    // The usual load is no burst, even if the end of a backlog has hidden it from the forecast.
+    const double foreseen = std::max(*forecast, usual);
+    const double noise = std::max(random_swing_ * std::sqrt(foreseen), error / 2.0 * foreseen);
+    bursts_.add(actual, series_.mean(series_.steps_in(level_window_s)), foreseen, noise, step_s_);
 }
 
 // Once the load behind an overdue order has gone, its traces must not keep the order alive.
@@ -154,12 +167,11 @@ void DemandStage::forget_load_of_overdue_order(const RoleTick& tick, const Plann
     if (tick.restraint.overdue == Replicas{0} || tick.fleet.breach) return;
     const double recent =
         std::max(served_, series_.mean(series_.steps_in(config.policy.averages_window.count())));
-    const double earlier = std::max(rises_.peak, series_.mean(series_.steps_in(level_window_s)));
+    const double earlier = series_.mean(series_.steps_in(level_window_s));
     if (gone_load_factor * recent >= std::min(earlier, tick.ready_engines())) return;
     series_.clear();
     while (series_.size() < min_steps) series_.add(recent);
-    rises_ = {};
-    shortage_.seconds = 0.0;
+    score_.interrupt();
 }
 
 // The load of clients with a fixed concurrency looks level, but their requests meet at random.
@@ -167,35 +179,31 @@ double DemandStage::swing(const RoleTick& tick) const {
     return std::max(series_.swing(1.0), tick.fleet.in_flight.fixed_concurrency() ? random_swing_ : 0.0);
 }
 
-// Past rises count only where they exceed the drift. A loss would take from all of it.
-MarginParts DemandStage::margins(double load, const RoleTick& tick) const {
-    const double randomness = std::min(1.0, ratio(swing(tick), paced_share * random_swing_));
-    MarginParts parts;
-    parts.drift = tick.rules.part(Rule::drift_margin, load * drift_margin(horizon_s(tick), randomness, tick));
-    parts.rises =
-        tick.rules.part(Rule::rise_margin, std::max(0.0, rises_.covered(load) - load - parts.drift));
-    parts.losses =
-        tick.rules.part(Rule::loss_margin, (load + sum_of(parts)) * tick.caution * losses_.share());
-    return parts;
+double DemandStage::randomness(const RoleTick& tick) const {
+    return std::min(1.0, ratio(swing(tick), paced_share * random_swing_));
+}
+
+// The load is assumed to drift like a random walk, unless it comes from paced clients.
+double DemandStage::prior_error(const RoleTick& tick) const {
+    constexpr double drift_share = 0.05;  // within level_window_s, as production traffic does
+    return drift_share * std::sqrt(horizon_s(tick) / level_window_s) * randomness(tick);
 }
 
 std::optional<double> DemandStage::recurring(double seconds) const {
+    if (!score_.period_counts()) return std::nullopt;
     return std::max(cycles_.peak_ahead(seconds), days_.peak_ahead(seconds));
 }
 
 // A known period says more than a trend. After a trial, the load rises only because the fleet has grown.
-double DemandStage::expected(double seconds, const RoleTick& tick) const {
-    const double level = series_.level();
-    const double trend = cycles_.peak_ahead(0.0) || tick.uncovering || !tick.rules.has(Rule::trend)
-                             ? level
-                             : series_.ahead(seconds);
-    return std::max(std::min(trend, plausible(level)), recurring(seconds).value_or(0.0));
+double DemandStage::trend(double level, double seconds, const RoleTick& tick) const {
+    const bool repeats = score_.period_counts() && cycles_.peak_ahead(0.0);
+    if (repeats || tick.uncovering || !tick.rules.has(Rule::trend)) return level;
+    return std::clamp(series_.ahead(seconds), level, plausible(level));
 }
 
-// Bounds every extrapolation. Retries, and batches that fill slowly after a jump, look like a steep trend.
-double DemandStage::plausible(double load) const {
-    return std::max(
-        {rises_.peak, plausible_rise_factor * load, std::min(small_rise_factor * load, load + small_rise)});
+double DemandStage::expected(double level, double seconds, const RoleTick& tick) const {
+    return std::max(score_.trend_counts() ? trend(level, seconds, tick) : level,
+                    recurring(seconds).value_or(0.0));
 }
 
 Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
@@ -234,47 +242,32 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         return d;
     }
     d.load = series_.level();
-    // A shortage proves a change of level that noise would hide for a while.
-    if (tick.rules.has(Rule::shortage_level) && shortage_.seconds > 0.0 &&
-        shortage_.seconds < level_window_s) {
-        const double span = std::max(shortage_.seconds, static_cast<double>(min_steps) * step_s_);
-        d.load = std::max(d.load, series_.mean(series_.steps_in(span)));
-    }
-    d.mean = series_.mean(series_.steps_in(mean_window_s));
     d.swing = swing(tick);
+    d.bursting = bursts_.within(d.horizon.count());
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    const double usual_mean =
-        std::min(bursty_mean_share * d.burst_floor,
-                 rising_mean_factor * series_.mean(series_.steps_in(LoadSeries::kept_s)));
-    d.usual_bursts = tick.rules.has(Rule::usual_burst) && tick.gain <= 1.0 && d.load <= d.burst_floor &&
-                     d.mean <= usual_mean && !bursts_.growing();
-    const double likely = std::max(d.load, expected(horizon, tick));
-    const double most = std::max(plausible(d.load), recurring(later).value_or(0.0));
+    const double likely = expected(d.load, horizon, tick);
+    d.error = std::max(score_.error(prior_error(tick)), capacity_error * randomness(tick));
+    const double share = tick.rules.part(Rule::margin, std::min(tick.gain * d.error, max_margin_share));
+    // A trend and its margin together stay plausible.
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));
-    d.margin_parts = margins(likely, tick);
-
-    d.forecast =
-        std::min(likely + sum_of(d.margin_parts), std::max(most, known + sum_of(margins(known, tick))));
-    d.margin = std::max(0.0, d.forecast - likely);
+    d.margin = std::min(likely * share, std::max(plausible(d.load), known * (1.0 + share)) - likely);
+    d.forecast = likely + d.margin;
     if (recurring(horizon) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
-    // An order that cannot be topped up for a while assumes that a rise goes on at its relative pace.
-    const double risen = recurring(0.0) ? expected(later, tick)
-                                        : d.load * std::pow(ratio(likely, d.load, 1.0), later / horizon);
-    d.load_until_next_order = std::min(risen, most);
-    const auto raise = [&](double load, DemandBasis basis) {
-        if (load <= d.forecast) return;
-        d.forecast = load;
+    const double predicted = traffic.predicted_load - std::max(0.0, traffic.window_load - d.load);
+    if (predicted > d.forecast) {
+        d.forecast = predicted;
         d.margin = 0.0;
-        d.basis = basis;
-    };
-
-    raise(traffic.predicted_load - std::max(0.0, traffic.window_load - d.load), DemandBasis::predictor);
-    d.load_until_next_order = std::max(d.load_until_next_order, d.forecast);
-    const double kept = ratio(d.margin, sum_of(d.margin_parts));
-    d.margin_parts = {kept * d.margin_parts.drift, kept * d.margin_parts.rises, kept * d.margin_parts.losses};
+        d.basis = DemandBasis::predictor;
+    }
+    // An order that cannot be topped up for a while assumes that a rise goes on at its relative pace.
+    const double risen =
+        recurring(0.0)
+            ? expected(d.load, later, tick)
+            : std::min(d.load * std::pow(ratio(likely, d.load, 1.0), later / horizon), plausible(d.load));
+    d.load_until_next_order = std::max(risen, d.forecast);
     return d;
 }
 
@@ -283,7 +276,7 @@ void DemandStage::scale(double factor) {
     series_.scale(factor);
     cycles_.scale(factor);
     days_.scale(factor);
-    rises_.scale(factor);
+    score_.scale(factor);
     bursts_.scale(factor);
     request_cost_.load *= factor;
 }

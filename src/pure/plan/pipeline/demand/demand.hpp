@@ -1,18 +1,16 @@
 // Stage 1: how much work will arrive when a replica that is ordered now is ready?
 //
-// Arriving load is the load that was served plus the growth of the backlog. The forecast follows its level
-// and trend, or the last period if it repeats, and adds a margin in proportion.
+// Arriving load is the load that was served plus the growth of the backlog. The forecast is its level, or a
+// trend or period that has predicted better. The margin is the gain times the error of past forecasts.
 #pragma once
 
 #include <vector>
 
 #include "plan/pipeline/demand/burst_floor.hpp"
+#include "plan/pipeline/demand/forecast_score.hpp"
 #include "plan/pipeline/demand/load_series.hpp"
-#include "plan/pipeline/demand/loss_margin.hpp"
 #include "plan/pipeline/demand/recurrence.hpp"
 #include "plan/pipeline/demand/request_cost.hpp"
-#include "plan/pipeline/demand/rise_margin.hpp"
-#include "plan/pipeline/demand/shortage.hpp"
 #include "plan/pipeline/demand/traffic.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -22,9 +20,10 @@ struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
     bool jumping = false;  // the next interval will show the size of a jump
-    bool capped = false;   // the engines have recently looked capped by a router
+    bool bursting =
+        false;            // the load has jumped further than a margin reaches, and replicas may not be ready
+    bool capped = false;  // the engines have recently looked capped by a router
     double load = 0.0;
-    double mean = 0.0;    // of the load over several minutes
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
     double busy_share = 0.0;  // of the engines' time
@@ -32,10 +31,9 @@ struct Demand {
     bool saturated = false;   // the engines run at a limit and report no queue
     double swing = 0.0;       // standard deviation at a load of 1
     double forecast = 0.0;    // within the horizon
-    double margin = 0.0;      // the part of `forecast` for rises and losses that nothing predicts
-    MarginParts margin_parts;
+    double margin = 0.0;      // the part of `forecast` for its error
+    double error = 0.0;       // of past forecasts, as a share of the load
     double burst_floor = 0.0;
-    bool usual_bursts = false;           // the floor covers the load, and whatever rise is to be expected
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
@@ -64,12 +62,12 @@ public:
     void archive(Archive& a) {
         Dropped<double> gone;
         Dropped<std::vector<double>> gone_list;
-        a(series_, cycles_, days_, rises_.forecasts, rises_.errors, gone, served_, random_swing_,
-          hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_,
-          ever_measured_, unheard_since_, silent_);
-        a.added(gone_list, gone, shortage_.seconds, shortage_.served_all_s, rises_.share, losses_.largest,
-                rises_.peak, tokens_per_s_, busy_share_, request_s_, request_cost_.load,
-                request_cost_.evidence, losses_.ongoing, losses_.repeated, bursts_);
+        Dropped<bool> gone_flag;
+        a(series_, cycles_, days_, gone_list, Dropped<std::vector<std::pair<double, double>>>{}, gone,
+          served_, random_swing_, hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_,
+          blind_s_, carried_, ever_measured_, unheard_since_, silent_);
+        a.added(gone_list, gone, gone, gone, gone, gone, gone, tokens_per_s_, busy_share_, request_s_,
+                request_cost_.load, request_cost_.evidence, gone_flag, gone_flag, bursts_, score_);
     }
 
 private:
@@ -79,10 +77,12 @@ private:
         return tick.startup.count() + 2.0 * step_s_;
     }
     [[nodiscard]] std::optional<double> recurring(double seconds) const;
-    [[nodiscard]] double expected(double seconds, const RoleTick&) const;
-    [[nodiscard]] MarginParts margins(double load, const RoleTick&) const;
+    [[nodiscard]] double trend(double level, double seconds, const RoleTick&) const;
+    [[nodiscard]] double expected(double level, double seconds, const RoleTick&) const;
     [[nodiscard]] double swing(const RoleTick&) const;
-    [[nodiscard]] double plausible(double load) const;
+    [[nodiscard]] double randomness(const RoleTick&) const;
+    [[nodiscard]] double prior_error(const RoleTick&) const;
+    void add_step(double load, const RoleTick&);
     void skip(double seconds);
     [[nodiscard]] bool end_at_last_report(Work&, const FleetSummary&, TimePoint now);
     void forget_load_of_overdue_order(const RoleTick&, const PlannerConfig&);
@@ -91,10 +91,8 @@ private:
     LoadSeries series_;
     Recurrence cycles_{swing_window_s};
     Recurrence days_{day_bucket_s};
-    RiseMargin rises_;
-    LossMargin losses_;
+    ForecastScore score_;
     BurstFloor bursts_;
-    Shortage shortage_;
     RequestCost request_cost_;
     double served_ = 0.0;
     double tokens_per_s_ = 0.0;

@@ -7,9 +7,10 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double headroom_deviations = 0.6;  // of the load's swing, per normal deviate of the attainment
+constexpr double headroom_deviations = 0.35;  // of the batch, per normal deviate of the attainment
+constexpr double queueing_share = 0.6;        // of the spare servers of a queue; the margin provides the rest
 constexpr double kv_limit_headroom =
-    2.8;  // times the headroom: preemption adds work, so overload feeds itself
+    5.0;  // times the headroom: preemption adds work, so overload feeds itself
 
 }  // namespace
 
@@ -19,7 +20,7 @@ double Capacity::engines_for(double load) const {
     load /= usable_share;
     const double queueing =
         prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share, 1.0) : 0.0;
-    return load + gain * std::max(randomness * queueing, deviations * std::sqrt(load));
+    return load + std::max(queueing_share * randomness * queueing, deviations * std::sqrt(load));
 }
 
 Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const PlannerConfig& config) {
@@ -36,7 +37,7 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
         cost.kind == EngineKind::prefill ? 0.0 : c.randomness / std::sqrt(std::max(1.0, cost.batch));
     const double tail =
         cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-    c.deviations = normal_deviate(tail) * headroom_deviations * std::max(by_batch, swing.value_or(0.0));
+    c.deviations = normal_deviate(tail) * headroom_deviations * by_batch;
     if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= kv_limit_headroom;
     if (cost.best.ttft > 0.0 && !cost.ttft_unreachable()) {
         const double service = cost.kind == EngineKind::prefill

@@ -15,10 +15,8 @@ struct Capacity {
     double patience = 0.0;              // prompt service times that a request may wait
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
-    double gain = 1.0;                  // from the error budget
     double recompute = 0.0;     // load that the lost prefix cache of each removed engine adds for a while
     double usable_share = 1.0;  // of an engine; less where a trial has shown a limit
-    bool missing = false;       // more requests miss now than the error budget allows
     bool unreachable = false;
     std::optional<double> attainment;  // estimated
 

@@ -9,6 +9,7 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+constexpr double longest_level_s = 60.0;         // a longer mean lags behind a load that wanders
 constexpr double young_noise_s = 60.0;           // until then, no sample of the noise counts as an outlier
 constexpr double noise_window_s = 600.0;         // enough intervals for an error of 10%
 constexpr std::size_t trend_shortest_steps = 5;  // per block; a faster rise is treated as a jump
@@ -70,7 +71,7 @@ double LoadSeries::noise(double load) const { return dispersion_.at_one * std::s
 
 // Widens the window while its mean stays within the confidence interval of every shorter one.
 double LoadSeries::level() const {
-    const std::size_t longest = std::min(size(), steps_in(level_window_s));
+    const std::size_t longest = std::min(size(), steps_in(longest_level_s));
     const double deviation = clear_deviations * noise(std::max(mean(1), mean(longest)));
     std::size_t accepted = 1;
     double low = mean(1) - deviation;

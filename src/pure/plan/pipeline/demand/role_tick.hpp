@@ -30,20 +30,21 @@ struct RoleTick {
     double ranks = 1.0;          // engines per replica
     double engine_weight = 1.0;  // of a mean reporting engine, in engines of the reference pool
     double warm_engines = 0.0;   // that a quick pool can add to a burst
-    double caution = 1.0;        // factor on reserves
-    double gain = 1.0;           // another one, from the error budget
+    double gain = 0.0;           // forecast errors in the margin
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     FleetSummary fleet;
+    bool overloaded = false;            // the measured load fills the ready replicas
     bool breach = false;                // of the fleet: sudden and severe, or lasting
     double released = 0.0;              // requests that have just left a queue in front of the engines
     double backlog_share = 0.0;         // of the requests from prefill, by which its queue has just fallen
+    bool unserved = false;              // requests wait in front of the engines, or are rejected
     bool uncovering = false;            // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
-    std::optional<TimePoint> gateway_silent_since;  // it worked before, and the deadline has not passed
+    std::optional<TimePoint> gateway_silent_since;  // or passes nothing; until a deadline
     const ScheduleSet* schedule = nullptr;
     double request_load = 0.0;  // of 1 request per second at a high load, in engines; 0 while it is unknown
 

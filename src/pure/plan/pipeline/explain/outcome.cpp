@@ -60,15 +60,14 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
         s.demand.forecast = c.demand.forecast / c.tick.ranks;
         s.demand.margin = c.demand.margin / c.tick.ranks;
         if (c.demand.burst_floor > 0.0) s.demand.burst_floor = c.demand.burst_floor / c.tick.ranks;
-        const MarginParts& parts = c.demand.margin_parts;
-        s.demand.margin_parts = {parts.drift / c.tick.ranks, parts.rises / c.tick.ranks,
-                                 parts.losses / c.tick.ranks};
+        s.demand.margin_parts = MarginParts{.error = *s.demand.margin};
+        s.demand.forecast_error = c.demand.error;
         if (c.demand.forecast > 0.0)
             s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
     }
     s.capacity.bottleneck = cost.bottleneck;
     if (c.capacity.usable_share < 1.0) s.capacity.learned_limit = c.capacity.usable_share;
-    if (!c.capacity.utilization || c.demand.basis == DemandBasis::bursts) s.capacity.gain = c.tick.gain;
+    s.capacity.gain = c.tick.gain;
     if (c.growth.symptom) s.trial = {*c.growth.symptom, c.growth.level, c.recommended.on_trial};
     s.baselines = c.growth.baselines;
     s.demand.waiting = evidence.waiting(c.tick.role);

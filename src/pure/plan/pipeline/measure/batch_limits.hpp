@@ -9,7 +9,7 @@ namespace dynaplan::plan::pipeline {
 class BatchLimits {
 public:
     void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
-    // The batch has stood still at `sequences`. That takes long to see again, so it lasts for hours.
+    // A trial has shown that requests wait while the batch stands still at `sequences`.
     void cap(double sequences);
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
@@ -32,10 +32,15 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
-        a.added(mean_limit_, mean_valid_s_, reached_s_);
+        // Earlier releases took a batch that only stood still for a limit, so theirs must be reached again.
+        bool behind_queue = !Archive::reading;
+        a.added(mean_limit_, mean_valid_s_, reached_s_, behind_queue);
+        if (!behind_queue) valid_s_ = std::min(valid_s_, confirmed_valid_s);
     }
 
 private:
+    static constexpr double confirmed_valid_s =
+        900.0;  // a batch near its limit reaches it again within this time
     static constexpr double at_limit_share = 0.95;  // block granularity keeps a full engine below its limit
     static constexpr double max_card_error_factor =
         1.5;  // a card that is exceeded by more describes another engine

@@ -95,7 +95,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
     largest_step_ = std::max(largest_step_, growth_.prefill + growth_.decode - growth_before);
     if (seen > 0.0) unserved_at_ = now;
     open_.rejected += bounded_count(e.rejected.value_or(0.0));
-    rejected_rps_ = e.rejected ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
+    rejected_rps_ = e.rejected >= 0.0 ? std::optional{rejected_rps_.value_or(0.0)} : std::nullopt;
     unserved_s_ += e.window.count();
     unserved_until_ = expiry(now, e.window);
     if (e.rejected || e.waiting.prefill || e.waiting.decode) readable_until_ = unserved_until_;
@@ -129,15 +129,17 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     entry.rejected = rejected_rps().value_or(0.0) * entry.elapsed;
 
     // The histogram counts tokens, but the target applies to a request's mean. The FPMs show how many
-    // requests share a slow engine, unless the measured mean proves them too optimistic.
+    // requests share a slow engine, unless the measured mean proves them too optimistic. The slow tokens then
+    // stand for their requests.
     const Work& decode = work.decode;
     open_.decodes = decode.decodes > 0.0 ? decode.decodes : open_.tokens;
     if (open_.slow_tokens > 0.0 || open_.tokens <= 0.0) {
         const Seconds explained{max_itl_excess * ratio(decode.decode_time, decode.decodes)};
-        open_.slow_share = Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained})
-                               ? 1.0
-                               : ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
-        open_.slow_share = std::max(open_.slow_share, ratio(open_.slow, open_.ended));
+        const bool unexplained =
+            Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained});
+        open_.slow_share =
+            std::max({ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes),
+                      ratio(open_.slow, open_.ended), unexplained ? open_.slow_tokens / open_.tokens : 0.0});
     }
 
     open_.end = now;

@@ -235,14 +235,12 @@ void Meter::close_engines(const Work& work) {
     const double kept = retained(work.elapsed, policy_.averages_window.count(), worked_s_);
     const double gain = 1.0 - std::exp(-work.elapsed / policy_.averages_window.count());
     const double share_gain = gain / 2.0 * std::min(1.0, even);
-    const bool pinned = in_flight_.pinned();
     for (std::uint32_t i = 0; i < engines_.size(); ++i) {
         Engine& e = engines_[i];
         e.decode_time *= kept;
         e.decodes *= kept;
         e.busy_s = e.held_s = 0.0;
         e.batch.close(work.elapsed, expire);
-        if (e.working && pinned) e.batch.cap(in_flight_.held());
 
         e.pace += gain * (ratio(slowdown_of(EngineIndex{i}), typical) - e.pace);
         const bool distinct = e.pace > distinct_pace_factor || e.pace < 1.0 / distinct_pace_factor;
@@ -367,6 +365,12 @@ void Meter::forget(EngineIndex index) {
     model_.forget(index);
     dialect_.forget(index);
     if (number_of(index) < engines_.size()) engines_[number_of(index)] = {};
+}
+
+void Meter::cap_batches(double sequences) {
+    for (Engine& e : engines_) {
+        if (e.working) e.batch.cap(sequences);
+    }
 }
 
 void Meter::resume() {

@@ -65,6 +65,7 @@ public:
     // The model's times are multiplied by this.
     [[nodiscard]] double slowdown_of_pool(std::optional<EngineIndex>) const;
     void resume();
+    void cap_batches(double sequences);
     void set_card(const Capabilities&);
     // Returns the factor by which the new targets change the load of the same work.
     double set_targets(const Targets&, double allowed_misses, double hit_rate, double tokens_per_pass);

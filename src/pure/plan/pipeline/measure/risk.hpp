@@ -28,10 +28,4 @@ inline double allowed_misses(Role role, const PlannerConfig& config) {
     return role == Role::prefill ? ttft : itl;
 }
 
-// The factor on every reserve: 1 at the default attainment, and 0 at 50%.
-inline double caution(Role role, const PlannerConfig& config) {
-    return normal_deviate(allowed_misses(role, config)) /
-           normal_deviate(allowed_misses(role, PlannerConfig{}));
-}
-
 }  // namespace dynaplan::plan::pipeline

@@ -9,50 +9,38 @@ namespace dynaplan::plan::pipeline {
 enum class Rule : std::uint8_t {
     trend,
     recurrence,
-    drift_margin,
-    rise_margin,
-    loss_margin,
+    margin,
     burst_floor,
-    usual_burst,
-    shortage_level,
     concurrency_sizing,
     unequal_engines,
     engine_accept_length,
     gain,
     headroom,
     cache_recompute,
-    growth_tolerance,
-    same_demand,
     jump_wait,
     late_acknowledgement,
     backlog_replicas,
     trials,
     learned_limit,
-    keep_gap
+    dead_band
 };
 inline constexpr std::array rule_names{"trend",
                                        "recurrence",
-                                       "drift_margin",
-                                       "rise_margin",
-                                       "loss_margin",
+                                       "margin",
                                        "burst_floor",
-                                       "usual_burst",
-                                       "shortage_level",
                                        "concurrency_sizing",
                                        "unequal_engines",
                                        "engine_accept_length",
                                        "gain",
                                        "headroom",
                                        "cache_recompute",
-                                       "growth_tolerance",
-                                       "same_demand",
                                        "jump_wait",
                                        "late_acknowledgement",
                                        "backlog_replicas",
                                        "trials",
                                        "learned_limit",
-                                       "keep_gap"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::keep_gap) + 1);
+                                       "dead_band"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::dead_band) + 1);
 
 struct Rules {
     std::uint64_t left_out = 0;  // bits
