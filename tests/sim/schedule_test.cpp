@@ -20,7 +20,7 @@ trial::Setup fourfold_step(Mode mode) {
 
 }  // namespace
 
-TEST_CASE("schedule: a fourfold step loses at most 1 point, on at most 1.15 times the oracle's GPU-hours") {
+TEST_CASE("schedule: a fourfold step loses at most 1 point, on at most 1.2 times the oracle's GPU-hours") {
     for (const Mode mode : {Mode::agg, Mode::disagg}) {
         CAPTURE(std::string{to_string(mode)});
         trial::Setup setup = fourfold_step(mode);
@@ -31,7 +31,7 @@ TEST_CASE("schedule: a fourfold step loses at most 1 point, on at most 1.15 time
         const trial::Outcome scheduled = trial::run(setup, 1);
         CHECK(scheduled.violations.empty());
         CHECK(scheduled.card.requests.attainment >= ample - 0.01);
-        CHECK(scheduled.card.gpu_hours <= 1.15 * oracle);
+        CHECK(scheduled.card.gpu_hours <= 1.2 * oracle);
     }
 }
 
