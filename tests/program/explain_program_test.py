@@ -75,8 +75,8 @@ class Explain(Case):
 
     def test_the_window_is_known_before_a_startup_was_measured(self) -> None:
         planner = self.serve(startup_time_s=200)
-        self.assertIn("The scale-down window is 240 s.", self.explain(planner, r"^decode: Keeping 3 replicas.*scale_down_stabilizing"))
-        self.assertEqual(planner.metric("dynaplan_shrink_after_seconds"), 240)
+        self.assertIn("The scale-down window is 400 s.", self.explain(planner, r"^decode: Keeping 3 replicas.*scale_down_stabilizing"))
+        self.assertEqual(planner.metric("dynaplan_shrink_after_seconds"), 400)
 
     def test_the_earliest_scale_down_is_when_the_decision_comes(self) -> None:
         planner = self.serve(scale_down_window_s=8)

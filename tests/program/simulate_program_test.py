@@ -219,7 +219,7 @@ class SimulateProgram(unittest.TestCase):
 
     def test_a_planner_that_reads_the_frontend_cures_a_limit_per_replica_but_no_other_limit(self) -> None:
         def row(*words: str) -> dict:
-            return self.result("constant", "--minutes", "4", "--no-baselines", "--seeds", "1", "--rate", "10", "--startup", "10",
+            return self.result("constant", "--minutes", "8", "--no-baselines", "--seeds", "1", "--rate", "10", "--startup", "10",
                                "--set", "mode=agg", *words)["rows"][0]
 
         self.assertEqual(row("--frontend-metrics")["refused"], 0)

@@ -33,6 +33,7 @@ class Election(LeaseCase):
         self.assert_takes_over(self.replica(3))
 
     def test_replicas_share_a_volume_and_hand_over_on_sigterm(self):
+        self.engines.set_load("decode", "full")  # the standby would resume a trial from the volume, and wait for its verdict
         first = self.leader(ENDLESS)
         second = self.standby(ENDLESS, folder=first.folder)
         self.assertEqual(first.stop(), 0)

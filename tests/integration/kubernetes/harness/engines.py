@@ -13,19 +13,22 @@ from .graphs import MODEL
 
 TOPIC = "forward-pass-metrics"
 INTERVAL_S = 0.1
-LOADS = ("silent", "idle", "calm", "overloaded")
+LOADS = ("silent", "idle", "calm", "overloaded", "full")
 
 
 def forward_pass(role: str, load: str, counter: int) -> dict:
-    """Pass time is linear in the work. An overloaded engine misses a TTFT target of 500 ms or an ITL target of 50 ms."""
+    """Pass time is linear in the work. An overloaded engine misses a TTFT target of 500 ms or an ITL target of 50 ms.
+
+    It still pauses between passes, so it gets replicas on trial. A full decode engine does not, so its load needs them.
+    """
     if load == "idle":
         return {"wall_time": 0.0}
-    overloaded = load == "overloaded"
+    overloaded = load in ("overloaded", "full")
     if role == "prefill":
         tokens = (1600 if overloaded else 60) + counter % 7 * (60 if overloaded else 20)
         return {"wall_time": 0.004 + 5e-5 * tokens, "scheduled_requests": {"num_prefill_requests": 1, "sum_prefill_tokens": tokens},
                 "queued_requests": {"num_prefill_requests": 20, "sum_prefill_tokens": 36000} if overloaded else {}}
-    requests = (70 if overloaded else 1) + counter % 3
+    requests = {"overloaded": 70, "full": 102}.get(load, 1) + counter % 3
     tokens = requests * 2000 + counter % 7 * 500
     return {"wall_time": 0.005 + 1e-4 * requests + 4e-7 * tokens,
             "scheduled_requests": {"num_decode_requests": requests, "sum_decode_kv_tokens": tokens}}
