@@ -71,18 +71,20 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
 // A short incident may have had another cause, so a limit lasts in proportion to its evidence.
 void BatchLimits::learn(double EngineLimits::*which, double limit, double seconds) {
     learned_.*which = limit;
+    proved_ = true;
     valid_s_ = validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
 }
 
 void BatchLimits::cap(double sequences) {
     learned_.sequences = sequences;
+    proved_ = true;
     valid_s_ = std::max(valid_s_, cap_valid_s);
 }
 
 void BatchLimits::close(double elapsed, bool expire) {
     if (peak_.sequences <= idle_batch) elapsed = 0.0;
     // Batches that often reach the limit and never pass it confirm it, at no cost in misses.
-    if (reached_s_ >= confirming_s && peak_.sequences <= learned_.sequences)
+    if (proved_ && reached_s_ >= confirming_s && peak_.sequences <= learned_.sequences)
         valid_s_ = std::max(valid_s_, confirmed_valid_s);
     if (reached_s_ > 0.0) reached_s_ *= std::exp(-elapsed / max_evidence_s);
     valid_s_ = std::max(0.0, valid_s_ - elapsed);

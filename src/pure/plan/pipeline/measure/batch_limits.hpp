@@ -14,6 +14,7 @@ public:
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
         learned_ = other.learned_;
+        proved_ = other.proved_;
         valid_s_ = other.valid_s_;
         mean_limit_ = other.mean_limit_;
         mean_valid_s_ = other.mean_valid_s_;
@@ -32,10 +33,10 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
-        // Earlier releases took a batch that only stood still for a limit, so theirs must be reached again.
-        bool behind_queue = !Archive::reading;
-        a.added(mean_limit_, mean_valid_s_, reached_s_, behind_queue);
-        if (!behind_queue) valid_s_ = std::min(valid_s_, confirmed_valid_s);
+        // Earlier releases took a batch that only stood still for a limit, so theirs must be found again.
+        if constexpr (Archive::reading) proved_ = false;
+        a.added(mean_limit_, mean_valid_s_, reached_s_, proved_);
+        if (!proved_) valid_s_ = std::min(valid_s_, confirmed_valid_s);
     }
 
 private:
@@ -59,6 +60,7 @@ private:
         0.0;  // the mean batch while requests waited below those limits; single passes exceed it
     double mean_valid_s_ = 0.0;
     double reached_s_ = 0.0;  // with as many requests as the learned limit, decayed
+    bool proved_ = true;      // requests have waited behind `learned_`
 };
 
 // A limit that a recent pass has exceeded is wrong. A model card that is off by a little still shows that the
