@@ -51,8 +51,9 @@ TrialSample GrowthCheck::sample_after(const GrowthInput& input, Roles roles) con
     const Role role = input.tick->role;
     const Symptom symptom = trial_->symptom;
     const Observation seen = window_.mean(seconds);
-    const bool gone =
-        std::max(seen.level[symptom], window_.mean(swing_window_s).level[symptom]) <= tolerated_[symptom];
+    // Late requests hide no work, so it does not matter when they ended.
+    const double earlier = symptom == Symptom::late_requests ? 0.0 : seen.level[symptom];
+    const bool gone = std::max(earlier, window_.mean(swing_window_s).level[symptom]) <= tolerated_[symptom];
     return {.replicas = static_cast<double>(input.tick->ready.count()),
             .requests = seen.requests(),
             .work = seen.tokens_per_s[role],
@@ -131,7 +132,7 @@ void GrowthCheck::close(Verdict verdict, Roles roles) {
     trial_.reset();
 }
 
-// Replicas that may have ended the symptom go back slowly. If it returns then, the next trial has its proof.
+// Replicas that may have ended the symptom go back slowly. If it returns then, that confirms the limit.
 void GrowthCheck::learn_limits(Verdict verdict, Roles roles) {
     // A role that was empty or full explains any symptom.
     const bool explained = std::ranges::any_of(roles, [&](const GrowthInput& r) {
