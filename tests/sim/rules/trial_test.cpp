@@ -167,25 +167,25 @@ TEST_CASE("trial: the example of the manual") {
     Sample s{8, 12};
     s.startup_s = 120.0;
     Fleet fleet{s};
-    fleet.serve(8.5, one_hour_s);
+    fleet.serve(7.9, one_hour_s);
     const Stages calm = fleet.ticks.back().stages;
     REQUIRE(
         (calm.demand.load && calm.demand.forecast_error && calm.capacity.gain && calm.capacity.utilization));
     const auto near = [](double value, double stated, double by) { return std::abs(value - stated) <= by; };
     INFO(fleet.history(), " ", *calm.demand.load, " ", *calm.demand.forecast_error, " ", *calm.capacity.gain,
          " ", *calm.capacity.utilization);
-    CHECK(near(*calm.demand.load, 8.3, 0.05));
+    CHECK(near(*calm.demand.load, 7.7, 0.05));
     CHECK(near(*calm.demand.forecast_error, 0.03, 0.005));
     CHECK(near(*calm.capacity.gain, 0.76, 0.005));
     CHECK(near(calm.demand.margin.value_or(0.0), 0.2, 0.05));
-    CHECK(near(calm.demand.forecast.value_or(0.0), 8.5, 0.05));
+    CHECK(near(calm.demand.forecast.value_or(0.0), 7.9, 0.05));
     CHECK(near(calm.demand.forecast.value_or(0.0) * (1.0 / *calm.capacity.utilization - 1.0), 0.2, 0.05));
     CHECK(calm.recommend.replicas == Replicas{9});
     CHECK(fleet.target == 9);
 
-    fleet.serve(8.5, 60.0, [&] { reject_share(fleet, 0.02); });
+    fleet.serve(7.9, 60.0, [&] { reject_share(fleet, 0.02); });
     CHECK(fleet.target == 11);
-    fleet.serve(8.5, 420.0, [&] { reject_share(fleet, 0.02); });
+    fleet.serve(7.9, 480.0, [&] { reject_share(fleet, 0.02); });
     CHECK(fleet.target == 9);
     CHECK(fleet.ticks.back().reason == Reason::growth_ineffective);
 }

@@ -5,7 +5,6 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double attainment_window_s = 600.0;  // of the estimated attainment
-constexpr double recompute_s = 60.0;           // the sessions of a removed engine return within this time
 
 }  // namespace
 
@@ -14,11 +13,6 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTi
     Capacity c = initial_capacity(cost, demand.swing, config);
     if (!tick.rules.has(Rule::headroom)) c.deviations = c.prompt_share = 0.0;
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
-    // The cached prompts of a removed engine are computed again, at most its whole cache within a minute.
-    const double cached = cost.prompt_tokens * (ratio(1.0, cost.computed_share, 1.0) - 1.0) *
-                          ratio(demand.load, tick.ready_engines() * cost.per_request);
-    const double cache = cost.limits.kv_tokens > 0.0 ? cost.limits.kv_tokens / recompute_s : cached;
-    c.recompute = tick.rules.part(Rule::cache_recompute, cost.per_token * std::min(cached, cache));
     return c;
 }
 

@@ -38,10 +38,7 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const double gap = dead_band(demand) * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load =
         (demand.forecast + tick.rules.part(Rule::dead_band, gap)) * std::max(1.0, usual / sensitivity);
-    double engines = capacity.engines_for(load);
-    engines +=
-        std::max(0.0, tick.ready_engines() - engines) * capacity.recompute / (1.0 + capacity.recompute);
-    return std::max(floor, tick.replicas_for(engines));
+    return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
 }
 
 }  // namespace

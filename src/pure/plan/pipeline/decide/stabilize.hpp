@@ -1,6 +1,6 @@
 // Stage 4: may the role scale down? It does only if
 //
-// 1. the remaining replicas carry the forecast, and recompute the prefix cache of the others,
+// 1. the remaining replicas carry the forecast,
 // 2. that has been true for the whole window, and
 // 3. the scale-down rate allows it.
 #pragma once

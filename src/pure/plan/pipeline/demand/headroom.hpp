@@ -15,8 +15,7 @@ struct Capacity {
     double patience = 0.0;              // prompt service times that a request may wait
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
-    double recompute = 0.0;     // load that the lost prefix cache of each removed engine adds for a while
-    double usable_share = 1.0;  // of an engine; less where a trial has shown a limit
+    double usable_share = 1.0;          // of an engine; less where a trial has shown a limit
     bool unreachable = false;
     std::optional<double> attainment;  // estimated
 
