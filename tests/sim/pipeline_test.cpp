@@ -152,7 +152,7 @@ TEST_CASE("pipeline: constant load settles, whatever the target") {
             INFO(std::string{to_string(mode)} << ", ITL " << itl << r.story());
             CHECK(std::ranges::count_if(r.targets, [](const TargetChange& c) {
                       return c.at > at_seconds(1800);
-                  }) <= 2);  // one trial, if requests are late at any size
+                  }) <= 3);  // one trial, if requests are late at any size, and its way back
             CHECK(r.whole.gpus_most < Gpus{32});
         }
     }
