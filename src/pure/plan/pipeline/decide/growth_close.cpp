@@ -15,7 +15,7 @@ constexpr Seconds refused_after{600.0};      // a trial that gets no replica hol
 constexpr Seconds longest_start{3600.0};     // or this long while its replicas are starting
 constexpr Seconds longest_trial{7200.0};     // ends one that cannot be measured, or whose fleet never settles
 constexpr Seconds give_back_time{120.0};     // the default scale-down rate undoes the largest trial by then
-constexpr double lasting_share = 0.5;        // of its level before; another symptom that stays was not cured
+constexpr double lasting_share = 0.5;        // of its level before; a symptom that stays was not cured
 
 // A router that overloads one engine leaves the others without a backlog.
 bool mostly_backlogged(const RoleTick& tick) {
@@ -51,9 +51,11 @@ TrialSample GrowthCheck::sample_after(const GrowthInput& input, Roles roles) con
     const Role role = input.tick->role;
     const Symptom symptom = trial_->symptom;
     const Observation seen = window_.mean(seconds);
-    // Late requests hide no work, so it does not matter when they ended.
-    const double earlier = symptom == Symptom::late_requests ? 0.0 : seen.level[symptom];
-    const bool gone = std::max(earlier, window_.mean(swing_window_s).level[symptom]) <= tolerated_[symptom];
+    // Late requests hide no work, so they may also have ended early in the sample.
+    const double rest =
+        symptom == Symptom::late_requests ? lasting_share * trial_->before.level[symptom] : 0.0;
+    const bool gone = seen.level[symptom] <= std::max(tolerated_[symptom], rest) &&
+                      window_.mean(swing_window_s).level[symptom] <= tolerated_[symptom];
     return {.replicas = static_cast<double>(input.tick->ready.count()),
             .requests = seen.requests(),
             .work = seen.tokens_per_s[role],
