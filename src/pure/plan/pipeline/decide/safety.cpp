@@ -78,7 +78,7 @@ void GrowthBound::observe(TimePoint now, double need, Replicas ready, double ser
     if (static_cast<double>(ready.count()) <= near_bound_share * bound) {
         before_ = {now, ready, served};
     } else if (before_ && ready > before_->ready &&
-               served > served_more_factor * std::max(before_->work, proved_.value_or(Served{}).work)) {
+               served > served_more_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work)) {
         proved_ = {now, ready, served};
     }
 }

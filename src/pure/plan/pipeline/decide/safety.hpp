@@ -35,6 +35,16 @@ struct Workload {
 [[nodiscard]] std::optional<SafetyLimit> keep_serving(std::span<Workload>, double load, bool requests_arrive,
                                                       Amounts& spare);
 
+struct ServedWork {
+    TimePoint at{};
+    Replicas ready{};
+    double work = 0.0;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(at, ready, work);
+    }
+};
+
 // Limit 3.
 class GrowthBound {
 public:
@@ -50,19 +60,9 @@ public:
     }
 
 private:
-    struct Served {
-        TimePoint at{};
-        Replicas ready{};
-        double work = 0.0;
-        template <class Archive>
-        void archive(Archive& a) {
-            a(at, ready, work);
-        }
-    };
-
     RecentPeak bounds_;
-    std::optional<Served> before_;  // the role came close to the bound
-    std::optional<Served> proved_;  // it served more with these replicas
+    std::optional<ServedWork> before_;  // the role came close to the bound
+    std::optional<ServedWork> proved_;  // it served more with these replicas
 };
 
 }  // namespace dynaplan::plan::pipeline
