@@ -4,3 +4,5 @@ test('pipeline_11_test', find_program('python3'), args: [files('pipeline_11_test
   suite: 'integration', timeout: 300)
 test('stored removal order', find_program('python3'), args: [files('removal_order_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('pipeline_12_test', find_program('python3'), args: [files('pipeline_12_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)

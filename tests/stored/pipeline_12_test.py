@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""Opens copies of the journals in v10-pipeline-12. Usage: pipeline_12_test.py DYNAPLAN [TEST...]"""
+
+import hashlib
+import json
+
+import stored_test  # takes DYNAPLAN from the arguments, and sets the path for the other imports
+import case_runner
+from continued import Continued
+from stored_test import DYNAPLAN, HERE
+
+SHA256 = "316b0b3a02aff7bd012a5ef5b6e69eae774bc0cffc57ab63fb912c9090406a80"
+
+
+class Revision12(stored_test.WithCopy):
+    def test_the_files_are_unchanged(self):
+        files = sorted((HERE / "v10-pipeline-12").rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), SHA256)
+
+    def test_replay_reads_every_record(self):
+        for name, reports, effects in (("trial-agg", 1018, 405), ("burst-disagg", 3211, 902)):
+            with self.subTest(name):
+                result = json.loads(self.dynaplan("replay", *self.unpack(f"v10-pipeline-12/{name}"), "--json"))
+                self.assertEqual((result["problems"], result["differences"], result["summary"]["fpm"]["taken"]), ([], [], reports))
+                if "written by policy pipeline" not in " ".join(result["warnings"]):
+                    self.assertEqual(result["summary"]["effects_verified"], effects)
+
+    def test_the_gain_of_each_role_survives(self):
+        """The last segment has no FPMs, so the gains come from its checkpoint."""
+        last = self.unpack("v10-pipeline-12/burst-disagg")[-1]
+        stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(5, rps=15)
+        for role, gain in (("prefill", 1.44), ("decode", 1.07)):
+            self.assertAlmostEqual(stages[role]["capacity"]["gain"], gain, delta=0.02)
+
+
+if __name__ == "__main__":
+    case_runner.run()
