@@ -97,6 +97,17 @@ TEST_CASE("trial: a limit is tested after a wait, which doubles each time that t
     CHECK(limit.share_at(2.0) == 1.0);
 }
 
+TEST_CASE("trial: a limit that takes over from a batch limit gets the first wait again") {
+    LearnedLimit limit;
+    limit.learn(0.97, 2.0, true);
+    limit.age(1810.0, 2.0);
+    limit.confirm();
+    limit.scale(0.5, true);
+    CHECK(limit.share_at(1.0) < 0.5);
+    limit.age(2500.0, 1.0);
+    CHECK(limit.share_at(1.0) == 1.0);
+}
+
 TEST_CASE("trial: a limit that is only a guess, or refuted, is gone within minutes") {
     LearnedLimit guess;
     guess.learn(0.5, 2.0, false);

@@ -50,6 +50,10 @@ public:
     // expired, this limit takes over, so that the role does not drop to the new size at once.
     void scale(double factor, bool takes_over) {
         if (takes_over && share() >= 1.0) *this = {};
+        if (takes_over && factor < 1.0) {  // the tests that it has passed were those of another share
+            wait_s_ = std::min(wait_s_, first_wait_s);
+            age_s_ = std::min(age_s_, wait_s_);
+        }
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
         load_ *= factor;
         constexpr double no_limit_share = 0.98;  // the batch limit has taken this one over
