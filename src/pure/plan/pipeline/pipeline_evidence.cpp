@@ -132,7 +132,7 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         const bool little_room =
             c.demand.load >= little_room_share * c.tick.ready_engines() && !c.growth.symptom;
         const bool shown = c.tick.overloaded || little_room || shows_late(c, misses.ttft + misses.itl);
-        const bool telling = !growth_.misses_are_baseline() && !state(role).refused && !c.demand.bursting;
+        const bool telling = !growth_.misses_are_baseline() && !state(role).refused;
         state(role).capacity.measure(c.work,
                                      telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,
                                      c.demand, c.tick, config_);

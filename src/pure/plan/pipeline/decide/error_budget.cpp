@@ -8,7 +8,6 @@ namespace {
 
 constexpr double max_gain = 6.0;              // misses that remain with this much are not for lack of margin
 constexpr double least_gain_share = 0.5;      // of the first gain; misses begin abruptly near the limit
-constexpr double planned_share = 0.95;        // of the budget; the rest is for incidents
 constexpr double max_incident_gain = 1.2;     // the most that one incident adds
 constexpr double incident_window_s = 1800.0;  // later misses are another incident
 constexpr double rate_window_s = 10800.0;     // of the usual request rate
@@ -49,8 +48,8 @@ void ErrorBudget::measure(double elapsed, double requests, const Misses& misses,
     const double spent = std::min(burn * budget, std::max(0.0, max_incident_gain - incident_));
     incident_ += spent;
     const double first = first_gain(role, config);
-    correction_ = std::clamp(correction_ + spent - planned_share * budget, (least_gain_share - 1.0) * first,
-                             max_gain - first);
+    correction_ =
+        std::clamp(correction_ + spent - budget, (least_gain_share - 1.0) * first, max_gain - first);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -15,7 +15,7 @@ constexpr Seconds minute{60.0};
 // The load between the scale-up and the scale-down threshold. Neither noise nor wander should cross both.
 double dead_band(const Demand& demand) {
     constexpr double swings = 1.5;      // the range of the level within a window
-    constexpr double errors = 0.5;      // the same for a load that wanders
+    constexpr double errors = 1.0;      // the same for a load that wanders
     constexpr double max_share = 0.25;  // of the load; more would keep a small role from ever shrinking
     return std::min(
         std::max(swings * demand.swing * std::sqrt(demand.load), errors * demand.error * demand.load),

@@ -13,10 +13,6 @@ public:
     // earlier, and `noise` is the standard deviation of random arrivals at that load.
     void add(double load, double level, double foreseen, double noise, double seconds);
     void scale(double factor);
-    // The last burst has ended within this time, or goes on.
-    [[nodiscard]] bool within(double seconds) const {
-        return !bursts_.empty() && bursts_.back().age_s < seconds;
-    }
     // 0 unless bursts repeat.
     [[nodiscard]] double load(double allowed_misses) const;
 

@@ -243,7 +243,6 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     }
     d.load = series_.level();
     d.swing = swing(tick);
-    d.bursting = bursts_.within(d.horizon.count());
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     const double horizon = d.horizon.count();

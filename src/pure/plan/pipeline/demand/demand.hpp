@@ -20,9 +20,7 @@ struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
     bool jumping = false;  // the next interval will show the size of a jump
-    bool bursting =
-        false;            // the load has jumped further than a margin reaches, and replicas may not be ready
-    bool capped = false;  // the engines have recently looked capped by a router
+    bool capped = false;   // the engines have recently looked capped by a router
     double load = 0.0;
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
