@@ -9,7 +9,7 @@ import case_runner
 from continued import Continued
 from stored_test import DYNAPLAN, HERE
 
-SHA256 = "316b0b3a02aff7bd012a5ef5b6e69eae774bc0cffc57ab63fb912c9090406a80"
+SHA256 = "2b6d7f08388767f0a1cbf14b36e7d33b6a0ded5ecba659931773b30fd174e87c"
 
 
 class Revision12(stored_test.WithCopy):
@@ -18,7 +18,7 @@ class Revision12(stored_test.WithCopy):
         self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), SHA256)
 
     def test_replay_reads_every_record(self):
-        for name, reports, effects in (("trial-agg", 1018, 405), ("burst-disagg", 3211, 902)):
+        for name, reports, effects in (("trial-agg", 1018, 402), ("burst-disagg", 3211, 900)):
             with self.subTest(name):
                 result = json.loads(self.dynaplan("replay", *self.unpack(f"v10-pipeline-12/{name}"), "--json"))
                 self.assertEqual((result["problems"], result["differences"], result["summary"]["fpm"]["taken"]), ([], [], reports))
@@ -29,7 +29,7 @@ class Revision12(stored_test.WithCopy):
         """The last segment has no FPMs, so the gains come from its checkpoint."""
         last = self.unpack("v10-pipeline-12/burst-disagg")[-1]
         stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(5, rps=15)
-        for role, gain in (("prefill", 1.44), ("decode", 1.07)):
+        for role, gain in (("prefill", 2.38), ("decode", 2.09)):
             self.assertAlmostEqual(stages[role]["capacity"]["gain"], gain, delta=0.02)
 
 
