@@ -53,9 +53,6 @@ struct RoleTick {
     [[nodiscard]] bool blocks_next_order() const { return blocked.count() > 2.0 * max_step_s; }
     [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
-    [[nodiscard]] double counted_engines() const {
-        return static_cast<double>(counted_replicas.count()) * ranks;
-    }
     [[nodiscard]] Replicas replicas_for(double engines) const {
         constexpr double rounding = 1e-6;
         const double count = std::ceil(engines / ranks - rounding);
