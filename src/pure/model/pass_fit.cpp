@@ -20,6 +20,10 @@ constexpr double ridge_floor = 1e-8;
 // The fit prefers KV and prompt tokens where the samples do not call for attention work, a step or a knee.
 constexpr PassFit::Terms ridge_weights{1.5, 8.0, 1.0, 0.2, 4.0, 4.0, 4.0, 4.0};
 constexpr PassFit::Terms decode_ridge_weights{1.5, 8.0, 1.0, 16.0, 16.0};
+// A pass with a request or two and few tokens mostly reads the weights of the model, which is a fixed cost.
+constexpr double tiny_batch = 2.0;
+constexpr double tiny_pass_tokens = 64.0;
+constexpr double tiny_ridge_weight = 0.01;
 
 template <int n>
 using Vector = Eigen::Matrix<double, n, 1>;
@@ -90,6 +94,7 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
     double smallest = fastest;
     double largest = 0.0;
     bool prefill = false;
+    bool tiny = true;
     for (const PassSample& sample : samples) {
         if (!(sample.seconds > 0.0)) continue;
         count += 1.0;
@@ -98,6 +103,7 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
         smallest = std::min(smallest, size);
         largest = std::max(largest, size);
         prefill = sample.shape.has_prefill();
+        tiny = tiny && sample.shape.batch <= tiny_batch && size <= tiny_pass_tokens;
     }
     if (count == 0.0) return {};
     PassFit result;
@@ -116,9 +122,11 @@ PassFit PassFit::of(std::span<const PassSample> samples) {
         };
         return Terms{1.0, s.batch, s.kv, up_to(bend_batches[0]), up_to(bend_batches[1])};
     };
-    result.coefficients_ = prefill ? fit<prefill_terms>(samples, terms, ridge_weights, count, fastest)
-                                   : fit<common_terms + bend_batches.size()>(
-                                         samples, decode_terms, decode_ridge_weights, count, fastest);
+    Terms weights = prefill ? ridge_weights : decode_ridge_weights;
+    if (tiny) weights[0] = tiny_ridge_weight;
+    result.coefficients_ =
+        prefill ? fit<prefill_terms>(samples, terms, weights, count, fastest)
+                : fit<common_terms + bend_batches.size()>(samples, decode_terms, weights, count, fastest);
     result.ready_ = std::ranges::all_of(result.coefficients_, [](double c) { return std::isfinite(c); });
     for (std::size_t i = 0; !prefill && i < bend_batches.size(); ++i)
         std::swap(result.bends_[i], result.coefficients_[common_terms + i]);

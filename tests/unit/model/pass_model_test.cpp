@@ -93,6 +93,14 @@ TEST_CASE("pass model: more work never takes less time") {
     CHECK(fit({1000, 0, 0, 0}) == doctest::Approx(0.85).epsilon(0.02));
 }
 
+TEST_CASE("pass model: passes of one request show the fixed cost, and not that of a request") {
+    for (const double tokens : {0.0, 4.0}) {  // the mean pass of an aggregated engine has a few
+        std::vector<PassSample> samples(20, {{tokens, 500 * tokens, 1, 2000}, 0.0098});
+        for (std::size_t i = 0; i < samples.size(); i += 2) samples[i].seconds = 0.0102;
+        CHECK(PassFit::of(samples).fixed() > 0.009);
+    }
+}
+
 TEST_CASE("pass store: a rare pass size outlives any number of common ones, and a change of capacity") {
     PassStore store{64, 16};
     store.add({{0, 0, 1, 1000}, 0.5});
