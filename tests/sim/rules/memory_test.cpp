@@ -51,6 +51,18 @@ TEST_CASE("memory: a night of health checks does not change what a scheduled req
     CHECK(fleet.ready() <= 13);
 }
 
+TEST_CASE("memory: the margin of a new planner builds up while it measures the noise of the load") {
+    Fleet fleet{Sample{13, 40}};
+    const auto share_after = [&](double seconds) {
+        fleet.serve(30.0, seconds);
+        const Stages& stages = fleet.ticks.back().stages;
+        return *stages.demand.margin /
+               (*stages.capacity.gain * *stages.demand.forecast_error * *stages.demand.load);
+    };
+    CHECK(share_after(30.0) < 0.3);
+    CHECK(share_after(120.0) == doctest::Approx(1.0));
+}
+
 TEST_CASE("memory: health checks do not keep a role from zero, and real work does") {
     for (const double tokens : {1.0, 100.0}) {
         const Sample s{12, 2};

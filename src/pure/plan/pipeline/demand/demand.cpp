@@ -14,6 +14,7 @@ constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
 constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines' count of it is this uncertain
 constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
 constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
+constexpr double first_margin_s = 120.0;  // the margin builds up, since a few intervals misjudge the noise
 // Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
 constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
@@ -249,7 +250,11 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     const double later = horizon + tick.blocked.count();
     const double likely = expected(d.load, horizon, tick);
     d.error = std::max(score_.error(prior_error(tick)), capacity_error * randomness(tick));
-    const double share = tick.rules.part(Rule::margin, std::min(tick.gain * d.error, max_margin_share));
+    // A role that has to order anyway gets its whole margin.
+    const double measured_s = step_s_ * static_cast<double>(series_.size());
+    const double settled = d.load > tick.ready_engines() ? 1.0 : std::min(1.0, measured_s / first_margin_s);
+    const double share =
+        tick.rules.part(Rule::margin, settled * std::min(tick.gain * d.error, max_margin_share));
     // A trend and its margin together stay plausible.
     const double known = std::max(d.load, recurring(horizon).value_or(0.0));
     d.margin = std::min(likely * share, std::max(plausible(d.load), known * (1.0 + share)) - likely);
