@@ -43,6 +43,7 @@ private:
 
     void start_listing() {
         listed_.clear();
+        watching_since_.reset();
         list({});
     }
 
@@ -78,6 +79,7 @@ private:
         const std::string next = text_of(list_object, "metadata", "continue");
         if (!next.empty()) return list(next);
         stale = false;
+        watching_since_ = std::chrono::steady_clock::now();
         const auto round = current_round();
         const auto listed = std::exchange(listed_, {});
         callbacks_.on_listing(listed);
@@ -140,8 +142,10 @@ private:
     }
 
     void broken(const std::string& why) {
+        const auto since = std::exchange(watching_since_, std::nullopt);
         retry_with_backoff();
-        callbacks_.on_stale(why);
+        if (!since || std::chrono::steady_clock::now() - *since < options_.routine_after)
+            callbacks_.on_stale(why);
     }
 
     void cancel_watch() {
@@ -153,6 +157,7 @@ private:
     Callbacks callbacks_;
     std::string version_;  // where a watch goes on
     std::vector<KubeObject> listed_;
+    std::optional<std::chrono::steady_clock::time_point> watching_since_;
     std::optional<KubeClient::StreamId> watch_;
 };
 

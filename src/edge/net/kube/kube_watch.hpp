@@ -34,6 +34,8 @@ struct KubeWatchOptions {
     std::string label_selector{};
     BackoffOptions backoff{.first = std::chrono::milliseconds{250}, .max = std::chrono::milliseconds{5'000}};
     std::chrono::milliseconds poll_every{10'000};
+    // The break of a watch that has run this long is routine, and is told only if the next listing fails.
+    std::chrono::milliseconds routine_after{5'000};
     std::chrono::seconds watch_for{
         60};  // then the server is to end the watch; a dead peer is noticed soon after
 };

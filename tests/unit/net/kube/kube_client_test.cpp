@@ -133,9 +133,9 @@ std::string event(const std::string& type, const std::string& object) {
 }
 
 struct WatchRig {
-    explicit WatchRig(std::function<KubeHost::Answer(const KubeHost::Request&)> answer)
+    explicit WatchRig(std::function<KubeHost::Answer(const KubeHost::Request&)> answer,
+                      KubeWatchOptions options = {})
         : host{loop, std::move(answer)}, client{client_of(loop, {.server = host.url()})} {
-        KubeWatchOptions options;
         options.path = "/apis/x/v1/namespaces/ns/things";
         options.resource = "things";
         options.backoff = {.first = 1ms, .max = 5ms};
@@ -204,6 +204,25 @@ TEST_CASE("Kubernetes watch: a place that the server has forgotten is listed ane
     REQUIRE(rig.comes([&] { return rig.names.contains("new"); }));
     CHECK_FALSE(rig.names.contains("old"));
     CHECK(rig.stale.front().find("too old") != std::string::npos);
+}
+
+TEST_CASE("Kubernetes watch: a routine break is told only if the next listing fails") {
+    bool works = true;
+    KubeWatchOptions options;
+    options.routine_after = 0ms;
+    WatchRig rig{[&](const KubeHost::Request& request) {
+                     if (is_watch(request)) return KubeHost::Answer{.watch = true};
+                     return KubeHost::Answer{works ? 200U : 403U,
+                                             R"({"metadata":{"resourceVersion":"7"},"items":null})"};
+                 },
+                 options};
+    REQUIRE(rig.comes([&] { return rig.host.watches.size() == 1; }));
+    rig.host.watches[0]->send(event("ERROR", R"({"code":410,"message":"too old"})"));
+    REQUIRE(rig.comes([&] { return rig.host.watches.size() == 2; }));
+    CHECK(rig.stale.empty());
+    works = false;
+    rig.host.watches[1]->send(event("ERROR", R"({"code":410,"message":"too old"})"));
+    CHECK(rig.comes([&] { return !rig.stale.empty(); }));
 }
 
 TEST_CASE("Kubernetes watch: who may list and not watch is kept up to date all the same") {
