@@ -240,7 +240,7 @@ struct KubernetesConfig {
     Seconds lease_duration{15.0};
     PerRole<std::optional<std::string>> workloads;  // KIND/NAME, scaled instead of a graph
     bool pod_deletion_cost = false;
-    Seconds unschedulable_grace{120.0};  // most nodes that an autoscaler orders join within this time
+    Seconds unschedulable_grace{300.0};  // most nodes that an autoscaler orders join within this time
 };
 
 struct HttpConfig {
