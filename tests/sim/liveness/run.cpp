@@ -354,9 +354,11 @@ private:
         return answer;
     }
 
-    // Only the budget may take replicas from an overloaded role.
+    // Only the budget may take replicas from an overloaded role. The other role gets them in a later
+    // decision.
     void check_busy_roles(const ScalingTarget& target) {
         std::int64_t gpus = 0;
+        std::int64_t awaited = 0;
         bool shrinks = false;
         for (const Role role : roles_) {
             const Pool& pool = pools_[role];
@@ -365,8 +367,9 @@ private:
             const std::int64_t kept = busy ? std::min(pool.ready(), pool.desired) : 0;
             gpus += std::max(count, kept) * pool.gpus;
             shrinks = shrinks || count < kept;
+            if (count >= kept && pool.too_few(std::min(count, pool.ready()), rate_)) awaited = pool.gpus;
         }
-        require(!shrinks || gpus > config_.max_gpu_budget,
+        require(!shrinks || gpus + awaited > config_.max_gpu_budget,
                 "an overloaded role is never given fewer replicas than are ready");
     }
 
