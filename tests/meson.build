@@ -120,10 +120,11 @@ bus_bench = executable('bus_bench', bus_bench_units, build_by_default: false,
 # bench/tick_ratio.py compiles the same files. This target keeps them building.
 tick_bench = executable('tick_bench', build_by_default: false, include_directories: include_directories('.'), dependencies: [plan_dep],
   sources: files('bench/fleet.cpp', 'bench/fleet_run.cpp', 'bench/measure.cpp', 'bench/samples.cpp', 'bench/tick_bench.cpp'))
+arbiter_bench = executable('arbiter_bench', 'bench/arbiter_bench.cpp', build_by_default: false, dependencies: [budget_dep])
 pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include_directories: include_directories('.'), dependencies: [plan_dep],
   sources: files('bench/fleet.cpp', 'bench/fleet_run.cpp', 'bench/measure.cpp', 'bench/samples.cpp', 'bench/pool_tick_bench.cpp'))
 # Only tools/test --long builds these. A test names them by path, because Meson builds the dependencies of all tests by default.
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
 endforeach
-alias_target('benchmarks', bench, bus_bench, tick_bench, pool_tick_bench, decision_table, production_table, rule_table, sizing_table)
+alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, decision_table, production_table, rule_table, sizing_table)

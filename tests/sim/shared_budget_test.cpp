@@ -7,12 +7,12 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "budget/arbiter.hpp"
-#include "plan/sizing/budget.hpp"
 #include "sim/random.hpp"
 
 using namespace dynaplan;
@@ -56,7 +56,7 @@ public:
             auto& r = ask_.role[role];
             if (r) r->wanted = r->minimum + Replicas{below(random, most)};
         }
-        ask_.value = loss_avoided_per_gpu(ask_, 0.1 + random.uniform());
+        ask_.value = 0.1 + random.uniform();
     }
     void want_less() {
         for (const Role role : all_roles) {
@@ -85,20 +85,11 @@ public:
     }
     // What the planner makes of its limit.
     [[nodiscard]] PerRole<Replicas> targets(Gpus limit) const {
-        plan::Budget b;
-        b.limit = limit;
-        PerRole<Replicas> wanted;
-        PerRole<Replicas> ready;
-        for (const Role role : all_roles) {
-            const auto& r = ask_.role[role];
-            if (!r) continue;
-            b.minimum[role] = r->minimum;
-            b.each[role] = r->each;
-            wanted[role] = r->wanted;
-            ready[role] = r->running;
-        }
-        if (ask_.role.prefill) return plan::budget_pair_shrink_only(b, wanted, ready);
-        return {Replicas{0}, plan::budget_single_shrink_only(b, Role::decode, wanted.decode, ready.decode)};
+        const std::vector<double> gpus = plan::allocate(static_cast<double>(limit.count()), claims_of(ask_));
+        const auto replicas = [&](Role role, double amount) {
+            return Replicas{ask_.role[role] ? std::llround(amount) / ask_.role[role]->each.count() : 0};
+        };
+        return {replicas(Role::prefill, gpus.front()), replicas(Role::decode, gpus.back())};
     }
     void plan(std::int64_t number, Arbiter& arbiter, sim::Random& random, const Trouble& trouble) {
         if (busy_ > 0) return;

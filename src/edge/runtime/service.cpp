@@ -240,6 +240,7 @@ void Service::store_seen(const decision::StoredState& seen) {
 }
 
 Result<void> Service::reconfigure(std::vector<std::pair<std::string, FieldValue>> set) {
+    if (auto fits = fit_to_budget ? fit_to_budget(set) : Result<void>{}; !fits) return fits;
     config_refused_.reset();
     take(ConfigChanged{std::move(set)});
     if (config_refused_) return failure(*config_refused_);

@@ -152,6 +152,8 @@ public:
     std::function<bool()> store_takes_nothing;
     // Asked before a proposal goes to the store; a no refuses it as not_ready. Empty: nobody is asked.
     std::function<bool(const ScaleTo&)> may_propose;
+    // May extend or refuse a change of the configuration. Empty: the budget is the planner's own.
+    std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> fit_to_budget;
     // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move
     // next_wake() share one call per millisecond.
     std::function<void()> on_change;

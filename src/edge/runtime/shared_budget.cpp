@@ -1,7 +1,10 @@
 #include "runtime/shared_budget.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
+
+#include "core/fields/config_field.hpp"
 
 namespace dynaplan::runtime {
 
@@ -67,8 +70,46 @@ const decision::DecisionRecord* ordered_by_others(const Service& service, Role r
     return stands ? newest : standing_before(service.coordinator());
 }
 
+// The requests that miss for each GPU that the deployment lacks. Small changes do not count, so that they
+// neither move GPUs nor fill the journal.
+double rps_per_gpu(const Service& service, double before) {
+    constexpr double same_factor = 1.2;
+    const plan::Planner& planner = service.planner();
+    if (!service.diagnostics()) return before;
+    double gpu_seconds = 0.0;  // of one request
+    for (const Role role : roles_in(planner.config().mode)) {
+        const std::optional<RoleWhy>& why = service.diagnostics()->why.role[role];
+        if (!why || !(why->engine_rps > 0.0)) return before;
+        const bool pooled = why->stages && !why->stages->pools.empty();
+        const Gpus each = pooled ? planner.gpus_of(role, {{why->stages->reference_pool, Replicas{1}}})
+                                 : unit_of(planner, role);
+        gpu_seconds += static_cast<double>(each.count()) / why->engine_rps.value_or(1.0);
+    }
+    const double now = 1.0 / gpu_seconds;
+    return std::isfinite(now) && (now > same_factor * before || same_factor * now < before) ? now : before;
+}
+
+// What the last tick wants, and the GPUs that are on their way out. Returns false before the first tick.
+bool update_wants(const plan::Planner& planner, budget::Ask& ask) {
+    ask.terminating = {};
+    for (const Role role : roles_in(planner.config().mode)) {
+        const std::optional<Replicas> wanted = planner.without_budget()[role];
+        std::optional<budget::RoleAsk>& own = ask.role[role];
+        if (!wanted || !own) return false;
+        own->wanted = *wanted;
+        own->present = planner.needs()[role].present;
+        own->forecast = planner.needs()[role].forecast;
+        ask.terminating = ask.terminating + (planner.config().pools.empty()
+                                                 ? planner.inventory(role).terminating * own->each
+                                                 : planner.gpus_of(role, planner.terminating_pools()));
+    }
+    return true;
+}
+
 void refuse_proposals(Service* service) {
-    if (service != nullptr) service->may_propose = [](const ScaleTo&) { return false; };
+    if (service == nullptr) return;
+    service->may_propose = [](const ScaleTo&) { return false; };
+    service->fit_to_budget = nullptr;
 }
 
 }  // namespace
@@ -92,8 +133,9 @@ void SharedBudget::set_members(const std::vector<Member>& members) {
             if (!arbiter_.settled() && !seat.has_predecessor) seat.learns_until.reset();
         }
         seat.member = members[i];
-        if (service != nullptr)
-            service->may_propose = [this, i](const ScaleTo& scale) { return permits(i, scale); };
+        if (service == nullptr) continue;
+        service->may_propose = [this, i](const ScaleTo& scale) { return permits(i, scale); };
+        service->fit_to_budget = [this, i](std::vector<NamedValue>& set) { return fit_minimum(i, set); };
     }
     observe_leaders();
     if (arbiter_.settled()) hand_on_soon();
@@ -229,6 +271,46 @@ budget::Permission SharedBudget::permission_for(std::size_t member, Gpus targets
     return call({{}, budget::Proposed{number, targets}}).permission;
 }
 
+// An order that the limit has cut would block the rest of the need until it is acknowledged. If GPUs are
+// unused, the next tick orders all of it instead.
+bool SharedBudget::awaits_higher_limit(std::size_t member, Gpus targets) {
+    Seat& seat = seats_[member];
+    if (std::exchange(seat.deferred, false) || !arbiter_.settled() || !seat.ask || !seat.told) return false;
+    // The planner already counts the proposal among its targets, so those of the last ask stand.
+    budget::Ask ask = *seat.ask;
+    if (!update_wants(seat.member.service->planner(), ask) || budget::wanted_of(ask) <= targets ||
+        ask == seat.ask)
+        return false;
+    const auto number = static_cast<std::int64_t>(member);
+    const Gpus before = arbiter_.limit(number);
+    seat.ask = ask;
+    call({{}, budget::Asked{number, ask}});
+    return seat.deferred = arbiter_.limit(number) > before;
+}
+
+// The planner refuses a minimum above its limit, so the limit rises with it. It gets the GPUs after its next
+// ask.
+Result<void> SharedBudget::fit_minimum(std::size_t member, std::vector<NamedValue>& set) const {
+    const plan::Planner& planner = seats_[member].member.service->planner();
+    PlannerConfig config = planner.config();
+    config.max_gpu_budget = -1;
+    if (!set_fields(config, set, true).empty() || config.max_gpu_budget >= 0) return {};
+    double least = 0.0;
+    for (const Role role : roles_in(config.mode)) {
+        const Gpus each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
+        least += config.pools.empty()
+                     ? static_cast<double>(config.minimum(role).count()) * static_cast<double>(each.count())
+                     : minimum_gpus_of(config.pools, role, config.minimum(role), each);
+    }
+    const Gpus minimum{
+        static_cast<std::int64_t>(std::min(least, static_cast<double>(budget::unlimited_gpus.count())))};
+    if (planner.config().max_gpu_budget < 0 || minimum.count() <= planner.config().max_gpu_budget) return {};
+    if (auto fits = arbiter_.check_minimum(member, minimum); !fits) return fits;
+    set.emplace_back("max_gpu_budget",
+                     FieldValue{std::min(minimum, seats_[member].member.most.value_or(minimum)).count()});
+    return {};
+}
+
 bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     Seat& seat = seats_[member];
     const plan::Planner& planner = seat.member.service->planner();
@@ -242,6 +324,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
         targets[role] = wanted.value_or(std::max(standing, scale.observed[role].value_or(standing)));
         all = all + targets[role] * unit_of(planner, role);
     }
+    if (awaits_higher_limit(member, all)) return false;
     const budget::Permission permission = permission_for(member, all);
     if (permission != budget::Permission::granted) {
         ++refused_[std::string{to_string(permission)}];
@@ -267,12 +350,10 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
     budget::Ask ask;
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
-        if (!planner.without_budget()[role]) return std::nullopt;
         budget::RoleAsk& r = ask.role[role].emplace();
         const bool pooled = !planner.config().pools.empty();
         r.each = unit_of(planner, role);
         r.minimum = pooled ? Replicas{planner.least_gpus(role).count()} : planner.config().minimum(role);
-        r.wanted = *planner.without_budget()[role];
         r.running =
             pooled ? units_in(planner, role, planner.ready_pools()) : planner.ready_at(role, service.now());
         if (!service.bus_connected() && seat.ask && seat.ask->role[role])
@@ -285,6 +366,7 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
         if (!unsure || decided->state == DecisionState::failed) continue;
         r.target = std::max(r.target, units_of(planner, role, *decided).value_or(Replicas{0}));
     }
+    if (!update_wants(planner, ask)) return std::nullopt;
     ask.most = seat.member.most;
     if (const auto* before = unsure ? standing_before(service.coordinator()) : nullptr) {
         for (const Role role : all_roles) {
@@ -301,7 +383,8 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
         ask.reason =
             d.load_decision_reason.value_or(d.throughput_decision_reason.value_or(Reason::no_change));
     }
-    ask.value = budget::loss_avoided_per_gpu(ask, seat.member.weight);
+    seat.rps_per_gpu = rps_per_gpu(service, seat.rps_per_gpu);
+    ask.value = seat.member.weight * seat.rps_per_gpu;
     return ask;
 }
 

@@ -89,6 +89,8 @@ private:
         bool has_predecessor = false;
         bool may_be_renamed = false;  // until it has learned its replicas
         Gpus earlier_limit{};         // before the last regroup
+        bool deferred = false;        // its last proposal, for a higher limit
+        double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
     };
     [[nodiscard]] Gpus ceiling(std::size_t member) const;
@@ -96,6 +98,9 @@ private:
     [[nodiscard]] bool update_ask(std::size_t member);
     void observe_leaders();
     [[nodiscard]] budget::Permission permission_for(std::size_t member, Gpus targets);
+    [[nodiscard]] bool awaits_higher_limit(std::size_t member, Gpus targets);
+    [[nodiscard]] Result<void> fit_minimum(std::size_t member,
+                                           std::vector<std::pair<std::string, FieldValue>>&) const;
     [[nodiscard]] bool permits(std::size_t member, const ScaleTo&);
     [[nodiscard]] std::optional<budget::Ask> ask_of(Seat&) const;
     budget::Answer call(budget::Call);

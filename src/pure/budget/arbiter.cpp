@@ -1,6 +1,8 @@
 #include "budget/arbiter.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "core/archive.hpp"
@@ -11,9 +13,15 @@ namespace dynaplan::budget {
 
 namespace {
 
-constexpr std::uint32_t state_version = 1;
+constexpr std::uint32_t state_version = 2;  // version 1 has no length prefixes
 
 std::string plain(Gpus n) { return std::to_string(n.count()); }
+
+std::uint32_t version_of(std::string_view state) {
+    std::uint32_t version = 0;
+    StateReader{state}.plain(version);
+    return version;
+}
 
 // Empty when the minimums fit.
 std::string problem_of(const ArbiterConfig& config) {
@@ -56,6 +64,13 @@ Result<Grants> Arbiter::change(Gpus most, Gpus least, TimePoint now) {
     if (const std::string wrong = problem_of(changed); !wrong.empty()) return failure(wrong);
     config_ = std::move(changed);
     return review(now);
+}
+
+Result<void> Arbiter::check_minimum(std::size_t deployment, Gpus gpus) const {
+    ArbiterConfig changed = config_;
+    for (std::size_t i = 0; i < seats_.size(); ++i) changed.minimum[i] = i == deployment ? gpus : minimum(i);
+    if (const std::string wrong = problem_of(changed); !wrong.empty()) return failure(wrong);
+    return {};
 }
 
 void Arbiter::start(TimePoint now) {
@@ -125,7 +140,8 @@ Grants Arbiter::ask(std::int64_t deployment, const Ask& ask, TimePoint now) {
 
 Permission Arbiter::propose(std::int64_t deployment, Gpus targets) {
     Seat& seat = seats_.at(static_cast<std::size_t>(deployment));
-    if (targets > seat.committed()) return settled_ ? Permission::above_limit : Permission::settling;
+    const Gpus held = targets > seat.target ? targets + seat.ask.terminating : targets;
+    if (held > seat.committed()) return settled_ ? Permission::above_limit : Permission::settling;
     if (targets < seat.target) {
         Gpus all = targets - seat.target;
         for (const Seat& each : seats_) all = all + each.target;
@@ -133,7 +149,7 @@ Permission Arbiter::propose(std::int64_t deployment, Gpus targets) {
     }
     seat.target = targets;
     // What was targeted before may still be running, or starting: the next ask tells.
-    seat.held = std::max(seat.held, targets);
+    seat.held = std::max(seat.held, held);
     return Permission::granted;
 }
 
@@ -181,7 +197,8 @@ void Arbiter::note_times(TimePoint now) {
 // Less than an equal share of what the minimums leave, for a long time. A share may be less than a GPU.
 bool Arbiter::starves(std::size_t i, Gpus rest, TimePoint now) const {
     const Seat& seat = seats_[i];
-    if (!seat.waits_since || now - *seat.waits_since < config_.patience) return false;
+    if (!seat.waits_since || now - *seat.waits_since < config_.patience || present_of(seat.ask) <= seat.limit)
+        return false;
     const Gpus above = usable(seat.ask, seat.limit) - minimum(i);
     return static_cast<double>(above.count()) * static_cast<double>(seats_.size()) <
            static_cast<double>(rest.count());
@@ -191,58 +208,52 @@ Arbiter::Plan Arbiter::plan(TimePoint now) const {
     Plan plan;
     plan.left = config_.most;
     const Gpus spare = rest();
-    const Gpus part{spare.count() / static_cast<std::int64_t>(seats_.size())};
-    std::vector<Claim> turns;
-    std::vector<Claim> starving;
-    std::vector<Claim> valued;
     for (std::size_t i = 0; i < seats_.size(); ++i) {
         const Seat& seat = seats_[i];
-        const Gpus least = minimum(i);
         const bool stays = seat.ask.fixed || seat.excused_until;
-        plan.limit.push_back(stays ? std::max(least, seat.held) : least);
+        plan.limit.push_back(stays ? std::max(minimum(i), seat.held) : minimum(i));
         plan.left = plan.left - plan.limit.back();
-        if (!seat.asked) continue;
-        const auto number = static_cast<std::int64_t>(i);
-        const Gpus wanted = wanted_of(seat.ask);
-        if (seat.turn_ends) turns.push_back({number, std::min(wanted, seat.limit)});
-        if (starves(i, spare, now)) {
-            // The longest wait first.
-            starving.push_back({number, next_useful(seat.ask, seat.limit).value_or(wanted),
-                                (now - *seat.waits_since).count()});
-        }
-        constexpr double held_already = 1.5;
-        constexpr double within_share = 2.0;
-        const Gpus kept = std::min(seat.limit, seat.held);
-        for (const Gpus upto : {std::min(kept, least + part), std::max(kept, least + part), wanted}) {
-            if (upto <= least) continue;
-            const Gpus end = std::min(upto, wanted);
-            valued.push_back({number, end,
-                              seat.ask.value * (end <= kept ? held_already : 1.0) *
-                                  (end <= least + part ? within_share : 1.0)});
-        }
+        if (starves(i, spare, now)) plan.starving.push_back(i);
     }
     plan.left = std::max(plan.left, Gpus{0});
-    hear(plan, turns);
-    hear(plan, starving);
-    plan.starving = plan.order;
-    hear(plan, valued);
+    const auto reserve = [&](std::size_t i, Gpus up_to) {
+        const Gpus more = std::max(
+            Gpus{0}, usable(seats_[i].ask, std::min(up_to, plan.limit[i] + plan.left)) - plan.limit[i]);
+        plan.limit[i] = plan.limit[i] + more;
+        plan.left = plan.left - more;
+    };
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        if (seats_[i].turn_ends) reserve(i, std::min(present_of(seats_[i].ask), seats_[i].limit));
+    }
+    std::ranges::stable_sort(plan.starving, {}, [&](std::size_t i) { return seats_[i].waits_since; });
+    for (const std::size_t i : plan.starving)
+        reserve(i, next_useful(seats_[i].ask, seats_[i].limit).value_or(Gpus{0}));
+    divide(plan);
     leave_room(plan);
     return plan;
 }
 
-// The highest value first. Replicas are whole: what buys none is left to the next.
-void Arbiter::hear(Plan& plan, std::vector<Claim>& claims) const {
-    std::stable_sort(claims.begin(), claims.end(),
-                     [](const Claim& a, const Claim& b) { return a.value > b.value; });
-    for (const Claim& claim : claims) {
-        const auto i = static_cast<std::size_t>(claim.deployment);
-        Gpus& limit = plan.limit[i];
-        if (claim.upto <= limit) continue;
-        const Gpus reach = std::min(claim.upto, limit + plan.left);
-        const Gpus next = std::max(limit, trimmed(seats_[i].ask, reach));
-        if (next > limit) plan.order.push_back(i);
-        plan.left = plan.left - (next - limit);
-        limit = next;
+// The limits so far are the first tier. A deployment that grows beside its terminating replicas may have
+// their GPUs once more, if nobody needs them.
+void Arbiter::divide(Plan& plan) const {
+    std::vector<plan::Claim> claims;
+    std::vector<std::size_t> owners;
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        const Ask& ask = seats_[i].ask;
+        if (!seats_[i].asked) continue;
+        std::ranges::copy(claims_of(ask, plan.limit[i]), std::back_inserter(claims));
+        if (const auto gpus = static_cast<double>(ask.terminating.count());
+            gpus > 0.0 && wanted_of(ask) > targets_of(ask))
+            claims.push_back({.up_to = {0.0, 0.0, 0.0, gpus}, .weight = ask.value});
+        owners.resize(claims.size(), i);
+    }
+    auto budget = static_cast<double>(plan.left.count());
+    for (const plan::Claim& claim : claims) budget += claim.up_to[plan::minimum_tier];
+    const std::vector<double> granted = plan::allocate(budget, claims);
+    for (std::size_t k = 0; k < claims.size(); ++k) {
+        const Gpus more{static_cast<std::int64_t>(granted[k] - claims[k].up_to[plan::minimum_tier])};
+        plan.limit[owners[k]] = plan.limit[owners[k]] + more;
+        plan.left = plan.left - more;
     }
 }
 
@@ -265,21 +276,26 @@ void Arbiter::lower(const Plan& plan) {
         seats_[i].limit = std::min(seats_[i].limit, plan.limit[i]);
 }
 
-// Only what is free is given out, in the order in which claims were heard.
+// Only what is free is given out: to those whose turn it is, then for present needs, then by value.
 void Arbiter::raise(const Plan& plan, TimePoint now) {
     Gpus free = std::max(config_.most - committed(), Gpus{0});
-    std::vector<std::size_t> order = plan.order;
-    for (std::size_t i = 0; i < seats_.size(); ++i) order.push_back(i);  // those who only stay as they are
-    for (std::size_t place = 0; place < order.size(); ++place) {
-        const std::size_t i = order[place];
+    std::vector<std::size_t> order;
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        if (plan.limit[i] > seats_[i].limit) order.push_back(i);
+    }
+    std::ranges::stable_sort(order, {}, [&](std::size_t i) {
+        const Seat& seat = seats_[i];
+        return std::tuple{std::ranges::find(plan.starving, i), minimum(i) <= seat.limit,
+                          present_of(seat.ask) <= seat.limit, -seat.ask.value};
+    });
+    for (const std::size_t i : order) {
         Seat& seat = seats_[i];
-        if (plan.limit[i] <= seat.limit) continue;
         const Gpus reach = std::min(plan.limit[i], seat.committed() + free);
-        const Gpus next = reach == plan.limit[i] ? reach : std::max(seat.limit, trimmed(seat.ask, reach));
+        const Gpus next = reach == plan.limit[i] ? reach : std::min(reach, usable(seat.ask, reach));
         if (next <= seat.limit) continue;
         free = free - std::max(next - seat.committed(), Gpus{0});
         seat.limit = next;
-        if (place < plan.starving.size()) seat.turn_ends = now + config_.turn;
+        if (std::ranges::count(plan.starving, i) > 0) seat.turn_ends = now + config_.turn;
         seat.waits_since.reset();  // begins anew where it wants more still
     }
 }
@@ -324,20 +340,21 @@ Grant Arbiter::grant_of(std::size_t i, Gpus before) const {
 }
 
 std::string Arbiter::save() {
-    StateWriter out;
-    std::uint32_t version = state_version;
-    out(version, config_, seats_, settles_at_, settled_, due_);
+    StateWriter out{0, Layout::prefixed};
+    out.plain(state_version);
+    out(config_, seats_, settles_at_, settled_, due_);
     return out.take();
 }
 
+bool Arbiter::has_other_rules(std::string_view state) { return version_of(state) != state_version; }
+
 Result<Arbiter> Arbiter::load(std::string_view state) {
-    StateReader in{state};
-    std::uint32_t version = 0;
-    in(version);
-    if (!in.ok() || version != state_version) {
+    const std::uint32_t version = version_of(state);
+    if (version < 1 || version > state_version) {
         return failure("budget: unsupported state version " + std::to_string(version) + " (expected " +
                        std::to_string(state_version) + ")");
     }
+    StateReader in{state.substr(sizeof(version)), version == 1 ? Layout::positional : Layout::prefixed};
     Arbiter arbiter{ArbiterConfig{}};
     in(arbiter.config_, arbiter.seats_, arbiter.settles_at_, arbiter.settled_, arbiter.due_);
     const std::size_t n = arbiter.config_.names.size();

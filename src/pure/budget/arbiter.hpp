@@ -6,14 +6,12 @@
 // give some back gets a lower limit first, and only when its running replicas and its targets have followed
 // does another limit grow. A decrease that fails cancels the increase that it was to pay for.
 //
-// Who gets what, in this order:
-//   1. everybody its minimum;
-//   2. who was given GPUs less than `turn` ago keeps them, as far as it wants them;
-//   3. who has less than an equal share of what the minimums leave, and has waited for `patience`, gets one
-//      replica more, the longest wait first: so that nobody starves, whatever others are worth;
-//   4. by value: the SLO loss avoided per GPU. What is held already counts 1.5 times, so that GPUs do not
-//      wander for a trifle;
-//   5. what nobody asks for stays where it was, as room to grow without asking.
+// The allocator (plan/sizing/allocator.hpp) divides the budget among the roles of all deployments. Beside the
+// minimums, its first tier has:
+//   - what a deployment holds and cannot give back;
+//   - one replica more, for a `turn`, for who has waited for `patience` with less than its present need and
+//     less than an equal share: so that nobody starves, whatever others are worth.
+// What nobody asks for stays where it was, as room to grow without asking.
 // At the start nobody knows yet what runs: nothing grows until everybody has spoken and `settle` has passed.
 // Then each has what it holds, and an equal part of what is free.
 //
@@ -94,6 +92,8 @@ public:
     // Another budget, as the operator now wants it; refused like a wrong one at the start. What is held above
     // a smaller one is asked back.
     [[nodiscard]] Result<Grants> change(Gpus most, Gpus least, TimePoint now);
+    // Whether the budget would hold another minimum of one deployment.
+    [[nodiscard]] Result<void> check_minimum(std::size_t deployment, Gpus) const;
     // Another list of deployments, refused like a wrong one at the start. `from` has the previous number of
     // each that stays. The room that nobody asks for is divided anew. This is no call of a journal, so the
     // journal must continue with a checkpoint after a gap.
@@ -113,6 +113,8 @@ public:
     // The whole state as plain versioned bytes.
     [[nodiscard]] std::string save();
     [[nodiscard]] static Result<Arbiter> load(std::string_view state);
+    // The state came from a release that divided the budget by other rules.
+    [[nodiscard]] static bool has_other_rules(std::string_view state);
 
 private:
     struct Seat {
@@ -132,15 +134,9 @@ private:
         }
         [[nodiscard]] Gpus committed() const { return std::max(limit, held); }
     };
-    struct Claim {
-        std::int64_t deployment = 0;
-        Gpus upto{};
-        double value = 0.0;
-    };
     struct Plan {  // what each limit is to become
         std::vector<Gpus> limit;
-        std::vector<std::size_t> order;     // in which claims were heard
-        std::vector<std::size_t> starving;  // the first of them: whose turn it is
+        std::vector<std::size_t> starving;  // whose turn it is, the longest wait first
         Gpus left{};
     };
 
@@ -153,7 +149,7 @@ private:
     void note_times(TimePoint now);
     [[nodiscard]] bool starves(std::size_t i, Gpus rest, TimePoint now) const;
     [[nodiscard]] Plan plan(TimePoint now) const;
-    void hear(Plan&, std::vector<Claim>&) const;
+    void divide(Plan&) const;
     void leave_room(Plan&) const;
     void lower(const Plan&);
     void raise(const Plan&, TimePoint now);

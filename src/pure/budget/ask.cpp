@@ -1,8 +1,7 @@
 #include "budget/ask.hpp"
 
 #include <algorithm>
-
-#include "plan/sizing/budget.hpp"
+#include <numeric>
 
 namespace dynaplan::budget {
 
@@ -24,33 +23,7 @@ Gpus sum(const Ask& ask, Count count) {
 
 Replicas wanted(const RoleAsk& r) { return std::max(r.wanted, r.minimum); }
 
-// What the planner's own clamp leaves of the wanted replicas.
-Gpus clamped(const Ask& ask, Gpus limit) {
-    plan::Budget b;
-    b.limit = limit;
-    PerRole<Replicas> want;
-    PerRole<Replicas> kept;
-    for (const Role role : all_roles) {
-        const auto& r = ask.role[role];
-        b.each[role] = r ? r->each : Gpus{0};
-        if (!r) continue;
-        b.minimum[role] = r->minimum;
-        want[role] = wanted(*r);
-        kept[role] = std::min(r->running, want[role]);
-    }
-    PerRole<Replicas> left;
-    if (ask.role.prefill && ask.role.decode) {
-        left = plan::budget_pair_shrink_only(b, want, kept);
-    } else {
-        const Role role = ask.role.prefill ? Role::prefill : Role::decode;
-        left[role] = plan::budget_single_shrink_only(b, role, want[role], kept[role]);
-    }
-    Gpus used{0};
-    for (const Role role : all_roles) {
-        if (ask.role[role]) used = used + product(left[role], ask.role[role]->each);
-    }
-    return used;
-}
+double amount_of(Gpus gpus) { return static_cast<double>(gpus.count()); }
 
 }  // namespace
 
@@ -63,7 +36,8 @@ Gpus targets_of(const Ask& ask) {
 }
 
 Gpus held_by(const Ask& ask) {
-    return std::max({sum(ask, [](const RoleAsk& r) { return r.running; }), targets_of(ask), ask.earlier});
+    const Gpus running = sum(ask, [](const RoleAsk& r) { return r.running; });
+    return std::max(std::max(running, targets_of(ask)) + ask.terminating, ask.earlier);
 }
 
 Gpus wanted_of(const Ask& ask) {
@@ -71,15 +45,43 @@ Gpus wanted_of(const Ask& ask) {
     return ask.most && *ask.most < all ? usable(ask, *ask.most) : all;
 }
 
-Gpus usable(const Ask& ask, Gpus limit) {
-    if (ask.most) limit = std::min(limit, *ask.most);
-    if (limit >= sum(ask, wanted)) return sum(ask, wanted);
-    return limit <= minimum_of(ask) ? minimum_of(ask) : clamped(ask, limit);
+Gpus present_of(const Ask& ask) {
+    const Gpus all = sum(
+        ask, [](const RoleAsk& r) { return std::clamp(r.present.value_or(r.wanted), r.minimum, wanted(r)); });
+    return std::min(all, wanted_of(ask));
 }
 
-Gpus trimmed(const Ask& ask, Gpus limit) {
-    const Gpus used = usable(ask, limit);
-    return usable(ask, used) == used ? used : limit;
+std::vector<plan::Claim> claims_of(const Ask& ask, Gpus floor) {
+    std::vector<plan::Claim> claims;
+    for (const Role role : all_roles) {
+        if (!ask.role[role]) continue;
+        const RoleAsk& r = *ask.role[role];
+        const auto gpus = [&](std::optional<Replicas> count) {
+            return amount_of(product(std::clamp(count.value_or(r.wanted), r.minimum, wanted(r)), r.each));
+        };
+        claims.push_back({{gpus(r.minimum), gpus(r.present), gpus(r.forecast), gpus(r.wanted)},
+                          amount_of(r.each),
+                          amount_of(product(r.target, r.each)),
+                          ask.value});
+    }
+    if (ask.most) {
+        const std::vector<double> most =
+            plan::allocate(amount_of(std::max(*ask.most, minimum_of(ask))), claims);
+        for (std::size_t i = 0; i < claims.size(); ++i) {
+            for (double& tier : claims[i].up_to) tier = std::min(tier, most[i]);
+        }
+    }
+    if (floor > minimum_of(ask)) {
+        const std::vector<double> least = plan::allocate(amount_of(floor), claims);
+        for (std::size_t i = 0; i < claims.size(); ++i) claims[i].up_to[plan::minimum_tier] = least[i];
+    }
+    return claims;
+}
+
+Gpus usable(const Ask& ask, Gpus limit) {
+    const std::vector<double> used =
+        plan::allocate(amount_of(std::max(limit, minimum_of(ask))), claims_of(ask));
+    return Gpus{static_cast<std::int64_t>(std::reduce(used.begin(), used.end()))};
 }
 
 std::optional<Gpus> next_useful(const Ask& ask, Gpus limit) {
@@ -93,11 +95,6 @@ std::optional<Gpus> next_useful(const Ask& ask, Gpus limit) {
         if (more > Gpus{0} && now + more < all && usable(ask, now + more) > now) return now + more;
     }
     return all;
-}
-
-double loss_avoided_per_gpu(const Ask& ask, double weight) {
-    const Gpus all = wanted_of(ask);
-    return all > Gpus{0} ? weight / static_cast<double>(all.count()) : 0.0;
 }
 
 }  // namespace dynaplan::budget

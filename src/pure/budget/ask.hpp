@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/reasons.hpp"
 #include "core/role.hpp"
 #include "core/units.hpp"
+#include "plan/sizing/allocator.hpp"
 
 namespace dynaplan::budget {
 
@@ -17,10 +19,14 @@ struct RoleAsk {
     Replicas wanted{};   // what the planner would propose without a budget
     Replicas running{};  // ready now
     Replicas target{};   // of the newest decision, where it stands or may still be carried out
+    // The parts of `wanted` that its load needs now and soon. Empty: all.
+    std::optional<Replicas> present{};
+    std::optional<Replicas> forecast{};
     bool operator==(const RoleAsk&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(each, minimum, wanted, running, target);
+        a.added(present, forecast);
     }
 };
 
@@ -31,14 +37,15 @@ struct Ask {
     // it in force.
     Gpus earlier{};
     Reason reason = Reason::no_change;  // why it wants that
-    // SLO loss avoided per GPU: the share of the deployment's requests that miss their targets for each GPU
-    // that it wants and does not have, times its weight.
+    // The cost of the requests that one of its GPUs serves in a second.
     double value = 0.0;
     bool fixed = false;  // cannot give anything back now: paused, standing by, or only advising
+    Gpus terminating{};
     bool operator==(const Ask&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(role, most, earlier, reason, value, fixed);
+        a.added(terminating);
     }
 };
 
@@ -47,23 +54,17 @@ inline constexpr Gpus unlimited_gpus{std::int64_t{1} << 50};
 
 // GPUs of both roles.
 [[nodiscard]] Gpus minimum_of(const Ask&);
+[[nodiscard]] Gpus present_of(const Ask&);
 [[nodiscard]] Gpus wanted_of(const Ask&);  // at least the minimum, at most its own maximum
 [[nodiscard]] Gpus targets_of(const Ask&);
-// What running replicas and targets hold: the largest of the sums, since a decision that moves GPUs from one
-// role to the other is one decision.
+// The larger of the running replicas and the targets, with the replicas that are terminating.
 [[nodiscard]] Gpus held_by(const Ask&);
 
-// The GPUs that the deployment's planner would use of `limit`: replicas are whole, and its own clamp
-// (plan/sizing/budget.hpp) says how many of each role it would run.
+// One for each role, within the deployment's own maximum. `floor` GPUs count as its minimum.
+[[nodiscard]] std::vector<plan::Claim> claims_of(const Ask&, Gpus floor = {});
+// The GPUs of `limit` that whole replicas would use.
 [[nodiscard]] Gpus usable(const Ask&, Gpus limit);
-// What of `limit` is worth giving: no more than is used, unless the planner's clamp would then use less
-// still. It shares in proportion and rounds down, so that some of a pair's GPUs can lie idle.
-[[nodiscard]] Gpus trimmed(const Ask&, Gpus limit);
 // The smallest limit above `limit` that buys at least one replica more; empty where it has all that it wants.
 [[nodiscard]] std::optional<Gpus> next_useful(const Ask&, Gpus limit);
-
-// The value of an ask. Requests beyond what the replicas can carry miss their targets, so that each GPU of
-// what is wanted carries the same share of them.
-[[nodiscard]] double loss_avoided_per_gpu(const Ask&, double weight);
 
 }  // namespace dynaplan::budget

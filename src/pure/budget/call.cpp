@@ -9,7 +9,7 @@ namespace dynaplan::budget {
 
 namespace {
 
-constexpr std::uint8_t call_version = 1;
+constexpr std::uint8_t call_version = 2;  // version 1 has no length prefixes
 
 bool names_one(const Arbiter& arbiter, std::int64_t deployment) {
     return deployment >= 0 && deployment < static_cast<std::int64_t>(arbiter.config().names.size());
@@ -58,22 +58,21 @@ Answer take(Arbiter& arbiter, const Call& call) {
 }
 
 std::string bytes_of(Call call) {
-    StateWriter out;
-    std::uint8_t version = call_version;
-    out(version, call);
+    StateWriter out{0, Layout::prefixed};
+    out.plain(call_version);
+    out(call);
     return out.take();
 }
 
 Result<Call> call_of(std::string_view bytes) {
-    StateReader in{bytes};
-    std::uint8_t version = 0;
-    Call call;
-    in(version);
-    if (!in.ok() || version != call_version)
+    const auto version = static_cast<std::uint8_t>(bytes.empty() ? 0 : bytes.front());
+    if (version < 1 || version > call_version)
         return failure("unsupported budget call version " + std::to_string(version) + ", expected " +
                        std::to_string(call_version));
+    StateReader in{bytes.substr(1), version == 1 ? Layout::positional : Layout::prefixed};
+    Call call;
     in(call);
-    if (!in.at_end()) return failure("corrupt budget call");
+    if (bytes.size() == 1 || !in.at_end()) return failure("corrupt budget call");
     return call;
 }
 

@@ -56,6 +56,7 @@ struct InventoryRead {  // what the fleet's operator says about a role
     Replicas unschedulable{};  // of a pool's expected replicas, those that no node has room for
     // How many replicas that are not ready a lower count removes before it removes a ready one. Empty: all.
     std::optional<Replicas> unready_removed_first{};
+    Replicas terminating{};  // beyond the expected ones; they still hold their GPUs
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};

@@ -104,8 +104,9 @@ struct PoolFacts {
     Replicas overdue{};       // by the pool's own start-up times, or not schedulable
     Replicas workers{};       // that have reported
     Replicas unready_kept{};  // as in Restraint
+    Replicas terminating{};
     bool rolling = false;
-    bool may_come = false;  // the overdue ones are late only by a start-up time that was never measured
+    bool may_come = false;           // the overdue ones are merely late
     std::optional<Seconds> startup;  // measured
     std::optional<Gpus> gpus;        // per replica
     std::optional<std::int64_t> watts;
@@ -130,6 +131,12 @@ struct TickInput {
 
 using ScalingTarget = PerRole<std::optional<Replicas>>;  // empty: no opinion
 
+// What a role's load needs, with its schedules. Empty: unknown, so all that the role asks for.
+struct Needs {
+    std::optional<Replicas> present;
+    std::optional<Replicas> forecast;  // with the margin, and without floors and trials
+};
+
 struct TickResult : TickFindings {
     std::optional<ScalingTarget> scale_to;
     PoolCounts pools;                        // of scale_to
@@ -138,6 +145,7 @@ struct TickResult : TickFindings {
     PerRole<std::optional<Replicas>> asked;  // what each role would get if nothing restrained it
     // What each would get if GPUs were unlimited, everything else as it is.
     PerRole<std::optional<Replicas>> without_budget;
+    PerRole<Needs> needs;  // in the same unit
     // What the forecast needs, with a margin; empty without a throughput pass that decided.
     PerRole<std::optional<Replicas>> needed_with_margin;
     PerRole<std::optional<Room>> room;  // empty: the load pass did not run, or knows nothing

@@ -5,7 +5,7 @@ plan_sources += files('fleet/dialect.cpp', 'fleet/guard.cpp', 'fleet/guard_decis
 
 plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
 
-plan_sources += files('sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
+plan_sources += files('sizing/allocator.cpp', 'sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
 
 plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp', 'classic/patience.cpp',
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',

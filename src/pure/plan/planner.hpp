@@ -77,6 +77,7 @@ public:
     // What the last tick would have asked for if GPUs were unlimited; empty before the first one. With pools,
     // in GPUs.
     [[nodiscard]] const PerRole<std::optional<Replicas>>& without_budget() const { return without_budget_; }
+    [[nodiscard]] const PerRole<Needs>& needs() const { return needs_; }
     // Measured from a published decision to the replica that is ready; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return guard_.startup(role); }
     [[nodiscard]] std::optional<Seconds> planned_startup() const { return guard_.planned_startup(); }
@@ -89,6 +90,7 @@ public:
     // The counts that the pools stay at without a decision, and those that were ready at the last tick.
     [[nodiscard]] PoolCounts observed_pools() const;
     [[nodiscard]] PoolCounts ready_pools() const;
+    [[nodiscard]] PoolCounts terminating_pools() const;
     // The GPUs of these counts in a role's pools, and of the role's minimum. An unknown size counts as 1.
     [[nodiscard]] Gpus gpus_of(Role, const PoolCounts&) const;
     [[nodiscard]] Gpus least_gpus(Role) const;
@@ -196,6 +198,7 @@ private:
     bool pools_changed_ = false;
     // Told, never read by a step: a state that is loaded begins without it.
     PerRole<std::optional<Replicas>> without_budget_;
+    PerRole<Needs> needs_;
     std::vector<Hold> policy_holds_;  // of the last tick
     Effects effects_;
     std::size_t saved_bytes_ = 0;  // of the last save(): room for the next one

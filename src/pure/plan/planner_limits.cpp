@@ -25,11 +25,12 @@ RolePlan Planner::plan_of(Role role, const Restraint& restraint) const {
     RolePlan plan;
     plan.current = guard_.expected(role).value_or(replicas.ready());
     plan.ready = replicas.ready();
+    plan.terminating = replicas.inventory().terminating;
     plan.overdue = restraint.overdue + std::min(restraint.lost, replicas.long_lost(now_));
     plan.minimum = std::max(config().minimum(role), std::min(plan.current, Replicas{1}));
     plan.counted = guard_.counted(role, now_);
     plan.frozen = restraint.frozen;
-    plan.may_yield = !restraint.closed && !restraint.shrink_blocked;
+    plan.may_yield = !restraint.shrink_blocked;
     plan.ordering = restraint.closed == Reason::decision_pending && plan.current > plan.ready;
     plan.rolling = replicas.inventory().rolling;
     plan.gpus = policy_->capabilities()[role].num_gpu;

@@ -90,6 +90,13 @@ PoolCounts Planner::ready_pools() const {
     return counts;
 }
 
+PoolCounts Planner::terminating_pools() const {
+    PoolCounts counts = observed_pools();
+    for (std::size_t i = 0; i < counts.size(); ++i)
+        counts[i].replicas = guard_.pools().fleet(i).inventory().terminating;
+    return counts;
+}
+
 PoolCounts Planner::observed_pools() const {
     PoolCounts counts;
     for (std::size_t i = 0; i < config().pools.size(); ++i) {

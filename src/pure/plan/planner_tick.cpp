@@ -114,6 +114,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     record_limits(plans, result);
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
+    needs_ = result.needs;
     guard_.asked(result);
     DiagnosticsReport diagnostics;
     static_cast<TickFindings&>(diagnostics) = static_cast<const TickFindings&>(result);

@@ -63,13 +63,28 @@ Result<void> BudgetPlayer::play(std::string_view segment, const std::function<vo
 }
 
 void BudgetPlayer::expect_none(std::size_t offset) {
-    if (arbiter_ && next_line_ < lines_.size()) difference_ = Difference{offset, at_, {}, lines_[next_line_]};
+    if (arbiter_ && next_line_ < lines_.size()) differ({offset, at_, {}, lines_[next_line_]});
+}
+
+void BudgetPlayer::differ(Difference difference) {
+    constexpr std::uint64_t most_listed = 20;
+    if (!other_rules_) {
+        difference_ = std::move(difference);
+    } else if (++changed_ <= most_listed) {
+        const auto shown = [](const std::string& line) { return line.empty() ? "nothing" : line; };
+        remarks_.push_back(at_offset(difference.offset) + "an earlier release wrote " +
+                           shown(difference.recorded) + ", and this one would write " +
+                           shown(difference.replayed) +
+                           (changed_ == most_listed ? "; later differences are not listed" : ""));
+    }
 }
 
 Result<void> BudgetPlayer::take_state(std::string_view state, std::size_t offset) {
     expect_none(offset);
     if (difference_) return {};
-    if (arbiter_ && arbiter_->save() != state) {
+    const bool comparable =
+        !std::exchange(other_rules_, budget::Arbiter::has_other_rules(state)) && !other_rules_;
+    if (arbiter_ && comparable && arbiter_->save() != state) {
         difference_ = Difference{offset, at_, "a checkpoint with a different state",
                                  "the state after replaying the calls"};
         return {};
@@ -97,11 +112,8 @@ Result<void> BudgetPlayer::take_call(std::string_view bytes, std::size_t offset)
 void BudgetPlayer::take_line(std::string_view line, std::size_t offset) {
     if (!arbiter_) return;
     const std::string ours = next_line_ < lines_.size() ? lines_[next_line_] : std::string{};
-    if (ours != line) {
-        difference_ = Difference{offset, at_, std::string{line}, ours};
-        return;
-    }
     ++next_line_;
+    if (ours != line) return differ({offset, at_, std::string{line}, ours});
     ++verified_;
 }
 

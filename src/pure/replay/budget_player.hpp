@@ -1,5 +1,6 @@
 // Verifies the journal of a shared budget: loads the arbiter's state at a segment's checkpoint, makes the
 // recorded calls again, and compares what it answers with the recorded lines, byte for byte.
+// A release with other rules wrote lines that may differ now. Those are remarks.
 //
 // Such a journal has the same segments as a planner's (proto/journal.md); its calls are notes.
 #pragma once
@@ -41,6 +42,7 @@ private:
     Result<void> take_state(std::string_view state, std::size_t offset);
     // A line that the arbiter said and the journal does not have.
     void expect_none(std::size_t offset);
+    void differ(Difference);
 
     std::optional<budget::Arbiter> arbiter_;
     std::optional<std::uint64_t> last_segment_;
@@ -48,6 +50,8 @@ private:
     std::vector<std::string> lines_;  // of the last call
     std::size_t next_line_ = 0;
     std::optional<Difference> difference_;
+    bool other_rules_ = false;
+    std::uint64_t changed_ = 0;
     std::uint64_t verified_ = 0;
     std::uint64_t calls_ = 0;
     std::vector<std::string> remarks_;

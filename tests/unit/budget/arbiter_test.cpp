@@ -162,6 +162,31 @@ TEST_SUITE("unit") {
         }
     }
 
+    TEST_CASE("arbiter: replicas that wait out a window go at once to who misses its targets") {
+        Arbiter arbiter = arbiter_of(config_of({"waits", "misses"}, 10));
+        Ask waits = decode_ask(1, 8, 8, 100.0);
+        waits.role.decode->present = waits.role.decode->forecast = Replicas{2};
+        (void)arbiter.ask(0, waits, at(1.0));
+        (void)arbiter.ask(1, decode_ask(1, 2, 9), at(1.0));
+        CHECK(arbiter.limit(0) == Gpus{2});
+        waits.role.decode->running = waits.role.decode->target = Replicas{2};
+        waits.terminating = Gpus{4};
+        (void)arbiter.ask(0, waits, at(2.0));
+        CHECK(arbiter.limit(1) == Gpus{4});
+        waits.terminating = Gpus{0};
+        (void)arbiter.ask(0, waits, at(3.0));
+        CHECK(arbiter.limit(1) == Gpus{8});
+    }
+
+    TEST_CASE("arbiter: a deployment grows beside its terminating replicas while GPUs are unused") {
+        Arbiter arbiter = arbiter_of(config_of({"a", "b"}, 12));
+        Ask ask = decode_ask(1, 0, 4);
+        ask.terminating = Gpus{4};
+        (void)arbiter.ask(0, ask, at(1.0));
+        CHECK(arbiter.propose(0, Gpus{5}) == Permission::above_limit);
+        CHECK(arbiter.propose(0, Gpus{4}) == Permission::granted);
+    }
+
     TEST_CASE("arbiter: after its patience the least valued gets a replica, and keeps it for a turn") {
         ArbiterConfig c = config_of({"rich", "poor"}, 9, 1);
         c.patience = Seconds{1000.0};
@@ -243,7 +268,7 @@ TEST_SUITE("unit") {
         append_grant_json(line, arbiter.config(), at(2.5), grants[1]);
         CHECK(line ==
               R"({"t":2.5,"effect":"grant","deployment":"b","limit":3,"before":3,"wanted":4,"held":3,)"
-              R"("free":0,"reason":"scale_up","value_per_gpu":0.25,"standing":"waiting","waits_since":2.5,)"
+              R"("free":0,"reason":"scale_up","value_per_gpu":1,"standing":"waiting","waits_since":2.5,)"
               R"("givers":["a"]})");
         line.clear();
         append_refusal_json(line, arbiter.config(), at(3.0), 1, Gpus{9}, arbiter.propose(1, Gpus{9}),

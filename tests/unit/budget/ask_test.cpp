@@ -31,13 +31,10 @@ TEST_SUITE("unit") {
         CHECK(held_by(ask) == Gpus{6});
     }
 
-    TEST_CASE("ask: a limit is not trimmed to what its planner would then use less of") {
-        // 37 prefill replicas of 1 GPU and 17 of 8 are wanted: 18 GPUs give 3P1D, and 11 would give 2P1D.
-        const Ask ask = pair_ask(role_ask(1, 2, 37, 2), role_ask(8, 1, 17));
-        CHECK(usable(ask, Gpus{18}) == Gpus{11});
-        CHECK(usable(ask, Gpus{11}) == Gpus{10});
-        CHECK(trimmed(ask, Gpus{18}) == Gpus{18});
-        CHECK(trimmed(decode_ask(8, 1, 4), Gpus{23}) == Gpus{16});
+    TEST_CASE("ask: terminating replicas hold their GPUs beside the targets") {
+        Ask ask = decode_ask(2, 3, 3);
+        ask.terminating = Gpus{4};
+        CHECK(held_by(ask) == Gpus{10});
     }
 
     TEST_CASE("ask: replicas are whole, so that not every GPU is of use") {
@@ -69,11 +66,5 @@ TEST_SUITE("unit") {
         const Ask ask = decode_ask(1'000'000'000, 1, INT64_MAX);
         CHECK(wanted_of(ask) == unlimited_gpus);
         CHECK(usable(ask, Gpus{5'000'000'001}) == Gpus{5'000'000'000});
-    }
-
-    TEST_CASE("ask: a GPU is worth more to who needs fewer of them, and by weight") {
-        CHECK(decode_ask(1, 1, 4).value == doctest::Approx(0.25));
-        CHECK(decode_ask(1, 1, 40).value == doctest::Approx(0.025));
-        CHECK(decode_ask(1, 1, 40, 20.0).value == doctest::Approx(0.5));
     }
 }

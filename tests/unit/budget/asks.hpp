@@ -13,14 +13,14 @@ inline RoleAsk role_ask(std::int64_t each, std::int64_t running, std::int64_t wa
 inline Ask decode_ask(std::int64_t each, std::int64_t running, std::int64_t wanted, double weight = 1.0) {
     Ask ask;
     ask.role.decode = role_ask(each, running, wanted);
-    ask.value = loss_avoided_per_gpu(ask, weight);
+    ask.value = weight;
     return ask;
 }
 
 inline Ask pair_ask(const RoleAsk& prefill, const RoleAsk& decode, double weight = 1.0) {
     Ask ask;
     ask.role = {prefill, decode};
-    ask.value = loss_avoided_per_gpu(ask, weight);
+    ask.value = weight;
     return ask;
 }
 

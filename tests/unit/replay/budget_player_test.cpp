@@ -17,7 +17,7 @@ namespace {
 budget::Ask ask_of(std::int64_t running, std::int64_t wanted) {
     budget::Ask ask;
     ask.role.decode = {Gpus{1}, Replicas{1}, Replicas{wanted}, Replicas{running}, Replicas{running}};
-    ask.value = budget::loss_avoided_per_gpu(ask, 1.0);
+    ask.value = 1.0;
     return ask;
 }
 

@@ -175,6 +175,31 @@ TEST_SUITE("unit") {
         CHECK(pool.shared->refused().contains("above_limit"));
     }
 
+    TEST_CASE("shared budget: a minimum is checked against the budget, and not against the limit") {
+        Pool pool{8};
+        pool.run(16.0, 200'000);
+        REQUIRE(pool.shared->arbiter().limit(0).count() == 4);
+        Service& service = pool.all[0]->rig.service;
+        const auto refused = service.reconfigure({{"min_endpoint", std::int64_t{8}}});
+        REQUIRE(!refused);
+        CHECK(refused.error().message.ends_with("8 (a) + 1 (b) = 9 GPUs, budget 8"));
+        REQUIRE(service.reconfigure({{"min_endpoint", std::int64_t{6}}}));
+        pool.run(30.0, 200'000);
+        CHECK(pool.all[0]->target() >= 6);
+    }
+
+    TEST_CASE("shared budget: the first decision orders the whole need while GPUs are unused") {
+        Pool pool{16, {{"only", Role::decode}}};
+        pool.run(16.0, 1'000);
+        REQUIRE(pool.shared->arbiter().limit(0).count() == 8);
+        Service& service = pool.all[0]->rig.service;
+        service.take(
+            ScheduleSet{{{"launch", service.now(), service.now() + Seconds{600.0}, {{}, Replicas{12}}}}});
+        pool.run(15.0, 1'000);
+        REQUIRE(!service.coordinator().records().empty());
+        CHECK(service.coordinator().records().front().decode == Replicas{12});
+    }
+
     TEST_CASE("shared budget: a smaller one is asked back, one below the minimums is refused") {
         Pool pool{6};
         pool.run(400.0, 500'000);

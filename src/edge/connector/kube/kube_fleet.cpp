@@ -147,6 +147,7 @@ void KubeFleet::tell_of(Part& part) {
                            : wire::counts_of(*last_, part.role, fallback).rolling;
         read.unschedulable = pods_.unschedulable(*pool);
         read.unready_removed_first = pods_.unready_removed_first(*pool);
+        read.terminating = Replicas{pool->terminating};
     }
     read.gpus = part.cost.gpus;
     read.watts = part.cost.watts;

@@ -51,7 +51,7 @@ Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, 
         }
         const bool cost = key == "gpus_per_replica";
         if (key != "ready" && key != "expected" && key != "unschedulable" && key != "unready_removed_first" &&
-            !cost)
+            key != "terminating" && !cost)
             return failure(place + ": unknown field or wrong type for " + shown(key) + ": " +
                            inventory_shape);
         if (field.is_null()) continue;
@@ -67,6 +67,7 @@ Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, 
         if (key == "expected") read.expected = Replicas{count};
         if (key == "unschedulable") read.unschedulable = Replicas{count};
         if (key == "unready_removed_first") read.unready_removed_first = Replicas{count};
+        if (key == "terminating") read.terminating = Replicas{count};
         if (key == "gpus_per_replica") read.gpus = Gpus{count};
     }
     return read;

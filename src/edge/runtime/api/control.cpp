@@ -209,7 +209,10 @@ Result<PlannerConfig> Control::preview(const std::vector<NamedValue>& set) const
         if (is_budget(name) && budget_shared_) return failure(shared_budget_problem(name));
         sets_limits = sets_limits || is_minimum(name) || is_budget(name);
     }
-    std::vector<std::string> problems = set_fields(config, set, true);
+    std::vector<NamedValue> fitted = set;
+    if (const auto fits = service_.fit_to_budget ? service_.fit_to_budget(fitted) : Result<void>{}; !fits)
+        return tl::unexpected{fits.error()};
+    std::vector<std::string> problems = set_fields(config, fitted, true);
     if (problems.empty() && sets_limits) problems = budget_problems(config, service_.planner());
     if (problems.empty()) return config;
     std::string message;

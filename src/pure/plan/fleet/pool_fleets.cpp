@@ -140,6 +140,7 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
                      facts.lost + pool.unschedulable == Replicas{0} &&
                      fleet.starting_since() > now - least_stock_wait;
     facts.unready_kept = std::min(fleet.unready_kept(), missing);
+    facts.terminating = std::min(most, fleet.inventory().terminating);
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = gpus(index);

@@ -46,7 +46,7 @@ void RoleFleet::take(const InventoryRead& read, TimePoint now) {
         follow_rolling_flag(read);
         if ((inventory_.rolling || read.rolling) && !rolling_is_any_change_) rolled_at_ = now;
     }
-    inventory_ = {read.ready, read.expected, read.rolling, now, read.unready_removed_first};
+    inventory_ = {read.ready, read.expected, read.rolling, now, read.unready_removed_first, read.terminating};
     const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
     if (read.gpus || withdrawn) gpus_ = read.gpus;
     if (read.watts || withdrawn) watts_ = read.watts;

@@ -23,10 +23,13 @@ struct Inventory {
     bool rolling = false;
     TimePoint at{};
     std::optional<Replicas> unready_removed_first{};
+    Replicas terminating{};
     template <class Archive>
     void archive(Archive& a) {
         a(ready, expected, rolling, at);
-        if (Archive::reading || unready_removed_first) a.added(unready_removed_first);
+        const bool terminates = Archive::reading || terminating > Replicas{0};
+        if (terminates || unready_removed_first) a.added(unready_removed_first);
+        if (terminates) a.added(terminating);
     }
 };
 

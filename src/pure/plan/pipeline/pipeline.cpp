@@ -10,15 +10,34 @@ constexpr double min_step_share = 0.85;  // of a measuring interval; a tick this
 constexpr int max_replaced = 8;  // or as many as are ready; more unavailable replicas point to a full cluster
 constexpr double max_startup_s = 3600.0;  // no forecast reaches further
 
-// A role takes GPUs from the other one for its present load or a schedule, not for a margin or a trial.
-std::optional<Replicas> claim_of(const RoleStages& c) {
-    std::optional<Replicas> claim = c.recommended.needed;
-    if (c.demand.measured && !c.demand.traffic.floor)
-        claim = c.tick.replicas_for(c.capacity.engines_for(c.demand.load));
+// Call before the burst floor replaces the forecast.
+Needs needs_of_load(const RoleStages& c) {
+    const std::optional<Replicas> floor = c.demand.traffic.floor;
+    if (!c.demand.measured) return {floor, floor};
+    const auto replicas = [&](double load) {
+        return std::optional{c.tick.replicas_for(c.capacity.engines_for(load))};
+    };
+    return {std::max(replicas(c.demand.load), std::min(floor, replicas(c.demand.traffic.counted_load))),
+            std::max(replicas(c.demand.forecast), floor)};
+}
+
+void complete_needs(RoleStages& c) {
+    auto& [present, forecast] = c.needs;
+    if (!present || !forecast) return;
+    // Far above what its engines serve, a role's load is inferred from queues, and too rough to rank by.
+    present = std::min(*present, c.tick.ready + std::max(c.tick.ready, Replicas{2}));
+    // A role without a replica stops the other one too.
+    present = std::max({*present, c.recommended.scheduled.replicas.value_or(*present),
+                        Replicas{c.demand.traffic.idle ? 0 : 1}});
+    // The load reads low while a backlog drains.
+    if (c.tick.overloaded || c.tick.fleet.breach) present = std::max(*present, c.tick.ready);
     // Full engines that turn requests away show no more load than they serve.
-    if (c.tick.overloaded && (c.tick.breach || c.growth.symptom))
-        claim = std::max(claim, std::optional{c.tick.ready + Replicas{1}});
-    return std::max(claim, c.recommended.scheduled.replicas);
+    if (c.tick.overloaded && (c.tick.breach || c.growth.symptom)) {
+        present = std::max(*present, c.tick.ready + Replicas{1});
+        forecast = std::max(*forecast, c.recommended.result.replicas);
+    }
+    forecast = std::max(*forecast, *present) + c.tick.unavailable;
+    present = *present + c.tick.unavailable;
 }
 
 }  // namespace
@@ -35,6 +54,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         if (requested(in) && c.tick.counted_replicas == Replicas{0}) c.demand.traffic.arrivals = true;
         c.capacity = s.capacity.run(c.demand, s.meter.cost(), c.tick, config_);
         apply_learned_limit(c);
+        c.needs = needs_of_load(c);
         apply_burst_floor(c.demand, c.capacity);
         c.tick.breach = s.recommend.observe(c.demand, c.tick);
     }
@@ -61,6 +81,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
                                 can_wake(c.tick), c.recommended.scheduled.replicas},
                                config_);
         bound_growth(c);
+        complete_needs(c);
     }
     if (!config_.pools.empty()) {
         const PerRole<PooledResult> mixed = mix(stages, in);
@@ -71,7 +92,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     for (const Role role : roles_) {
         Limited& limited = stages[role].limited;
         plans[role].wish = plans[role].target = limited.without_budget = limited.result.replicas;
-        plans[role].claim = claim_of(stages[role]);
+        plans[role].needs = stages[role].needs;
     }
     limit_roles(stages, plans, in);
     finish(stages, scheduled, result);

@@ -27,7 +27,7 @@ double foreign_workers(const Market& market, const TickInput& in, Role role) {
     Replicas count = in.without_pool[role];
     for (const PoolView& pool : market.pools) {
         const PoolFacts& facts = in.pools[pool.index];
-        count = count - std::max(Replicas{0}, facts.ready - facts.workers);
+        count = count - std::max(Replicas{0}, facts.ready - facts.workers) - facts.terminating;
     }
     return static_cast<double>(std::max(Replicas{0}, count).count());
 }
@@ -61,6 +61,7 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput
         roles[role] = {&state(role).mix,
                        &c.market,
                        mix_demand(c, config_),
+                       c.needs,
                        {gpus * foreign_workers(c.market, in, role)}};
         state(role).mix.follow(roles[role].demand);
     }
@@ -95,8 +96,11 @@ void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<Poo
     for (const Role role : roles_) {
         RoleState& s = state(role);
         write_pools(stages[role], mixed[role].proposal, s.mix, s.meter, in, config_, result);
-        result.without_budget[role] =
-            Replicas{std::llround(std::min(mixed[role].gpus_without_budget, most_replicas))};
+        const auto gpus = [&](Tier tier) {
+            return Replicas{std::llround(std::min(mixed[role].gpus.up_to[tier], most_replicas))};
+        };
+        result.without_budget[role] = gpus(spare_tier);
+        result.needs[role] = {gpus(present_tier), gpus(forecast_tier)};
     }
     write_pool_decision(stages, in, config_, result);
     for (const Role role : roles_) {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <limits>
 
-#include "plan/sizing/budget.hpp"
+#include "plan/sizing/allocator.hpp"
 
 namespace dynaplan::plan {
 
@@ -68,43 +68,50 @@ void lower_growth(Plans& plans, const Resource& resource, std::optional<Reason> 
     lower(plans, resource, {kept(plans.prefill), kept(plans.decode)}, reason);
 }
 
-// Growth gives way first. A role loses replicas only if they exceed the budget, or if the other role is
-// clearly below its share.
-void divide(Plans& plans, const Resource& gpus, const PlannerConfig& config) {
-    constexpr double short_factor = 1.15;  // chance moves a share by less
-    PerRole<Replicas> minimum{config.minimum(Role::prefill), config.minimum(Role::decode)};
-    // A role without a replica stops the other one too.
-    PerRole<Replicas> serving;
-    for (const Role role : all_roles)
-        serving[role] = std::max(minimum[role], std::min(plans[role].target, Replicas{1}));
-    if (gpus.fit(serving)) minimum = serving;
-    const auto fixed = [&](Role role) { return plans[role].frozen && gpus.each[role] > 0.0; };
-    if (std::ranges::any_of(all_roles, fixed) || !gpus.fit(minimum)) return lower_growth(plans, gpus, {});
-    const auto claim = [&](Role role) { return *std::max(plans[role].claim, std::optional{Replicas{1}}); };
-    const Budget budget{Gpus{config.max_gpu_budget}, minimum, {plans.prefill.gpus, plans.decode.gpus}};
-    const PerRole<Replicas> claims{claim(Role::prefill), claim(Role::decode)};
-    const auto share = budget_pair_reference(budget, claims);
-    const auto number = [](Replicas n) { return static_cast<double>(n.count()); };
-    const auto takes = [&](Role role) {
-        const RolePlan& other = plans[other_of(role)];
-        const double current = number(plans[role].current);
-        // If the other role would then be as short, it would take the GPUs back.
-        const bool evens =
-            number(claims[role]) * (number(other.current) - 1.0) > number(claims[other_of(role)]) * current;
-        return other.may_yield && other.claim && plans[role].claim && evens &&
-               short_factor * current < number(share[role]);
+// Replicas that do not start are spare, so that they give way to a role whose replicas do.
+Claim claim_of(const RolePlan& plan, Replicas minimum, double each) {
+    const auto amount = [&](Replicas count) {
+        return each * static_cast<double>(std::min(count, plan.target).count());
     };
-    PerRole<Replicas> least;
+    const auto need = [&](std::optional<Replicas> count) {
+        return amount(std::min(count.value_or(plan.target),
+                               plan.overdue > Replicas{0} ? plan.current - plan.overdue : plan.target));
+    };
+    return {{amount(plan.frozen ? plan.target : minimum), need(plan.needs.present), need(plan.needs.forecast),
+             amount(plan.target)},
+            each,
+            each * static_cast<double>(plan.current.count())};
+}
+
+void divide(Plans& plans, const Resource& resource, const PlannerConfig& config,
+            std::optional<Reason> reason) {
+    if (resource.total(plans, &RolePlan::target) <= resource.limit) return;
+    PerRole<Claim> claims;
+    PerRole<double> unyielding;
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
-        Replicas stays = gpus.total(plans, &RolePlan::current) <= gpus.limit ? plan.current : plan.ready;
-        if (takes(other_of(role))) stays = std::min(stays, share[role]);
-        if (takes(role) && gpus.fit(claims)) stays = share[role];
-        least[role] = std::max(std::min(stays, plan.target), minimum[role]);
+        claims[role] = claim_of(plan, config.minimum(role), resource.each[role]);
+        if (plan.overdue > Replicas{0}) unyielding[role] = claims[role].up_to[present_tier];
+        if (!plan.may_yield || !plan.needs.present)
+            unyielding[role] = resource.of(role, plan.current - plan.overdue);
     }
-    lower(plans, gpus, gpus.fit(least) ? least : minimum, {});
-    RolePlan& decode = plans.decode;  // gives up no GPUs that prefill cannot use
-    decode.target = std::clamp(gpus.room(Role::decode, plans.prefill.target), decode.target, decode.wish);
+    const PerRole<double> granted = allocate_to_roles(resource.limit, claims, unyielding);
+    for (const Role role : all_roles) {
+        if (granted[role] < claims[role].all())
+            set(plans[role], replicas(granted[role] / resource.each[role]), reason);
+    }
+}
+
+// A replica takes its part of a budget until it is gone, so the scale-down comes first.
+void await_drain(Plans& plans, Resource resource, Reason reason) {
+    resource.limit -= resource.total(plans, &RolePlan::terminating);
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        const RolePlan& other = plans[other_of(role)];
+        const Replicas room =
+            resource.room(role, std::max({other.target, other.current - other.overdue, other.ready}));
+        set(plan, std::clamp(room, kept(plan), plan.target), reason);
+    }
 }
 
 // Raises the targets in proportion until they use `floor` GPUs, but not above `most` or the upper bound.
@@ -184,7 +191,7 @@ void keep_gpu_floor(Plans& plans, const Resource& gpus, double floor, const PerR
     }
 }
 
-void keep_power_budget(Plans& plans, double limit) {
+void keep_power_budget(Plans& plans, const PlannerConfig& config, Division division) {
     // During a rolling update, surge pods draw power that the counts do not show.
     if (!plans.prefill.watts || !plans.decode.watts || plans.prefill.rolling || plans.decode.rolling) {
         for (const Role role : all_roles)
@@ -192,21 +199,18 @@ void keep_power_budget(Plans& plans, double limit) {
     }
     const Resource watts{{static_cast<double>(plans.prefill.watts.value_or(0)),
                           static_cast<double>(plans.decode.watts.value_or(0))},
-                         limit};
+                         static_cast<double>(config.total_gpu_power_limit.value_or(0))};
+    if (division == Division::pending) {
+        divide(plans, watts, config, Reason::power_budget_clamped);
+        return await_drain(plans, watts, Reason::power_rebalance_staged);
+    }
     release_overdue(plans, watts, &RolePlan::target, Reason::power_budget_clamped);
     PerRole<Replicas> least;
     for (const Role role : all_roles) least[role] = std::max(kept(plans[role]), plans[role].minimum);
     lower(plans, watts, least, Reason::power_budget_clamped);
     lower(plans, watts, {plans.prefill.minimum, plans.decode.minimum}, Reason::power_budget_clamped);
     lower_growth(plans, watts, Reason::power_budget_scale_up_suppressed);
-    // A replica draws power until it is gone, so the scale-down comes first.
-    for (const Role role : all_roles) {
-        RolePlan& plan = plans[role];
-        const RolePlan& other = plans[other_of(role)];
-        const Replicas room =
-            watts.room(role, std::max({other.target, other.current - other.overdue, other.ready}));
-        set(plan, std::clamp(room, kept(plan), plan.target), Reason::power_rebalance_staged);
-    }
+    await_drain(plans, watts, Reason::power_rebalance_staged);
 }
 
 }  // namespace
@@ -222,7 +226,6 @@ void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
         RolePlan& plan = plans[role];
         maximum[role] = config.maximum(role).value_or(Replicas{INT64_MAX});
         capped[role] = !plan.frozen && std::max(plan.wish, plan.target) > maximum[role];
-        if (plan.claim) plan.claim = std::min(*plan.claim, maximum[role]);
         if (!capped[role]) continue;
         plan.wish = std::min(plan.wish, maximum[role]);
         plan.target = std::min(plan.target, maximum[role]);
@@ -231,18 +234,26 @@ void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
                          static_cast<double>(plans.decode.gpus.value_or(Gpus{1}).count())},
                         config.max_gpu_budget < 0 ? std::numeric_limits<double>::infinity()
                                                   : static_cast<double>(config.max_gpu_budget)};
-    if (plans.prefill.gpus && plans.decode.gpus && config.policy.scaling_guard == ScalingGuard::always) {
-        if (division == Division::pending) divide(plans, gpus, config);
+    const bool sized =
+        plans.prefill.gpus && plans.decode.gpus && config.policy.scaling_guard == ScalingGuard::always;
+    if (sized && division == Division::pending) {
+        divide(plans, gpus, config, {});
+        // Close to the lower bound, a swap has to be one decision.
+        Plans staged = plans;
+        await_drain(staged, gpus, Reason::budget_capped);
+        if (gpus.total(staged, &RolePlan::target) >= static_cast<double>(config.min_gpu_budget))
+            plans = staged;
+    } else if (sized) {
         release_overdue(plans, gpus, &RolePlan::wish, Reason::budget_capped);
         // A policy does not count replicas that it cannot hear.
         lower_growth(plans, gpus, Reason::budget_capped);
         use_remainder(plans, gpus);
-        await_open_order(plans, gpus);
     }
+    if (sized) await_open_order(plans, gpus);
     if (config.min_gpu_budget >= 0)
         keep_gpu_floor(plans, gpus, static_cast<double>(config.min_gpu_budget), maximum);
     if (config.enable_power_awareness && config.total_gpu_power_limit)
-        keep_power_budget(plans, static_cast<double>(*config.total_gpu_power_limit));
+        keep_power_budget(plans, config, division);
     for (const Role role : all_roles) {
         if (capped[role] && plans[role].target == maximum[role])
             plans[role].limited_by = Reason::maximum_applied;

@@ -1,5 +1,5 @@
-// The allocator: divides the GPU and power budgets between the roles, and keeps the lower GPU bound
-// and each role's maximum.
+// Keeps the roles of a deployment without pools within their maximums, the GPU and power budgets, and the
+// lower GPU bound.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 
 #include "core/config.hpp"
 #include "core/effect.hpp"
+#include "core/tick.hpp"
 
 namespace dynaplan::plan {
 
@@ -14,13 +15,14 @@ namespace dynaplan::plan {
 struct RolePlan {
     Replicas current{};  // desired before this tick
     Replicas ready{};
+    Replicas terminating{};
     Replicas overdue{};  // or lost for as long
     Replicas minimum{};
-    Replicas wish{};                // the policy's count without a GPU budget
-    Replicas target{};              // the policy's count; the allocator updates it
-    std::optional<Replicas> claim;  // what the present load needs; sets the role's share of a short budget
+    Replicas wish{};    // the policy's count without a GPU budget
+    Replicas target{};  // the policy's count; limit_fleet() updates it
+    Needs needs;
     bool frozen = true;
-    bool may_yield = false;  // the other role may take GPUs from it
+    bool may_yield = false;  // its load is known, so the other role may take GPUs from it
     bool ordering = false;   // `current` is an unacknowledged scale-up
     bool counted = true;     // false while more replicas than `current` may run
     bool rolling = false;
@@ -32,7 +34,7 @@ struct RolePlan {
 enum class Division : std::uint8_t { pending, done };  // the classic policy divides max_gpu_budget itself
 void limit_fleet(PerRole<RolePlan>&, const PlannerConfig&, Division);
 
-// The clamp that a reason of the allocator belongs to.
+// The clamp that a reason of limit_fleet() belongs to.
 [[nodiscard]] inline ClampStage clamp_of(Reason reason) {
     return reason == Reason::maximum_applied ? ClampStage::maximum : ClampStage::budget;
 }

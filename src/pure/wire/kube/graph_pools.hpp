@@ -62,6 +62,7 @@ struct GraphPool {
     // Of its status. Both include the replicas that a lower count is removing.
     std::int64_t present = 0;
     std::int64_t unready = 0;
+    std::int64_t terminating = 0;  // beyond `replicas` and `serving`
 };
 
 struct WorkerGraph {

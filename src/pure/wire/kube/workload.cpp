@@ -89,6 +89,12 @@ void read_workload_status(const ApiResource& resource, const json& status, Graph
     pool.serving = pool.serving_known ? ready.value_or(0) : pool.replicas;
     if (!pool.has_old_replicas) pool.serving = std::min(pool.serving, pool.replicas);
     pool.updated = pool.has_old_replicas ? updated : pool.serving;
+    // A Deployment counts its terminating pods apart, and the other kinds among their replicas.
+    constexpr std::int64_t most = 1'000'000;
+    const std::int64_t surplus = total - std::max(pool.replicas, pool.serving);
+    pool.terminating =
+        std::clamp<std::int64_t>(count_at(status, {"terminatingReplicas"}).value_or(0), 0, most) +
+        std::clamp<std::int64_t>(surplus, 0, most);
 }
 
 }  // namespace

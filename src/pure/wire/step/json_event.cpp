@@ -141,6 +141,7 @@ void json_fields(auto& field, Is<InventoryRead> auto& e) {
     field("pool", e.pool, FieldRule::if_set);
     field("unschedulable", e.unschedulable, FieldRule::if_set);
     field("unready_removed_first", e.unready_removed_first, FieldRule::if_set);
+    field("terminating", e.terminating, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<LengthBuckets> auto& b) {

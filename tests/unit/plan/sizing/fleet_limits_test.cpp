@@ -23,6 +23,8 @@ RolePlan role_plan(std::int64_t current, std::int64_t wish, std::int64_t gpus) {
     return plan;
 }
 
+Needs needs_of(std::int64_t present) { return {Replicas{present}, Replicas{present}}; }
+
 PerRole<RolePlan> plans_of(Counts current, Counts wish, Counts gpus = {1, 1}) {
     return {role_plan(current.first, wish.first, gpus.first),
             role_plan(current.second, wish.second, gpus.second)};
@@ -60,21 +62,34 @@ TEST_CASE("allocator: growth gives way first, and a fleet above the budget shrin
 TEST_CASE("allocator: a role gives up no GPU that the other cannot use") {
     PerRole<RolePlan> plans = plans_of({5, 7}, {11, 7}, {2, 1});
     plans.decode.may_yield = true;
-    plans.prefill.claim = plans.decode.claim = Replicas{6};
+    plans.prefill.needs = plans.decode.needs = needs_of(6);
     CHECK(allocated(plans, bounds(-1, 19)) == Counts{6, 7});
 }
 
 TEST_CASE("allocator: a role that is clearly below its share takes GPUs from the other") {
-    PerRole<RolePlan> plans = plans_of({8, 8}, {8, 24});
+    PerRole<RolePlan> plans = plans_of({8, 8}, {10, 24});
     plans.prefill.may_yield = true;
-    plans.prefill.claim = Replicas{4};
-    plans.decode.claim = Replicas{12};
-    SUBCASE("swap") { CHECK(allocated(plans, bounds(-1, 16)) == Counts{4, 12}); }
+    plans.prefill.needs = needs_of(4);
+    plans.decode.needs = needs_of(12);
+    SUBCASE("swap") {
+        CHECK(allocated(plans, bounds(-1, 16)) == Counts{4, 8});
+        plans.prefill.current = plans.prefill.ready = Replicas{4};
+        plans.prefill.terminating = Replicas{1};
+        CHECK(allocated(plans, bounds(-1, 16)) == Counts{4, 11});
+        plans.prefill.terminating = Replicas{0};
+        CHECK(allocated(plans, bounds(-1, 16)) == Counts{4, 12});
+    }
+    SUBCASE("in one decision, close to the lower bound") {
+        CHECK(allocated(plans, bounds(15, 16)) == Counts{4, 12});
+    }
     SUBCASE("no swap") {
-        SUBCASE("nearly at its share") { plans.decode.claim = Replicas{9}; }
-        SUBCASE("unknown load") { plans.prefill.claim.reset(); }
+        SUBCASE("nearly at its share") { plans.prefill.needs = needs_of(10); }
+        SUBCASE("unknown load") { plans.prefill.needs = {}; }
         SUBCASE("held") { plans.prefill.may_yield = false; }
-        SUBCASE("frozen") { plans.prefill.frozen = true; }
+        SUBCASE("frozen") {
+            plans.prefill.frozen = true;
+            plans.prefill.target = plans.prefill.current;
+        }
         CHECK(allocated(plans, bounds(-1, 16)) == Counts{8, 8});
     }
 }
@@ -141,7 +156,7 @@ TEST_CASE("fleet limits: growth never exceeds a budget, and a frozen role never 
         const std::int64_t most = up_to(40);
         const std::int64_t powered = up_to(60);
         for (const Role role : all_roles) {
-            plans[role].claim = Replicas{up_to(12)};
+            plans[role].needs = needs_of(up_to(12));
             plans[role].may_yield = up_to(2) == 1;
         }
         limit_fleet(plans, bounds(std::min(most, up_to(40) - 10), most, 500 * powered),
@@ -158,11 +173,14 @@ TEST_CASE("fleet limits: growth never exceeds a budget, and a frozen role never 
 TEST_CASE("allocator: a claim takes spare GPUs, but no last replica and none that would be taken back") {
     const auto claimed = [](Counts current, Counts wish, Counts claim) {
         PerRole<RolePlan> plans = plans_of(current, wish);
-        plans.prefill.claim = Replicas{claim.first};
-        plans.decode.claim = Replicas{claim.second};
+        plans.prefill.needs = needs_of(claim.first);
+        plans.decode.needs = needs_of(claim.second);
         plans.prefill.may_yield = plans.decode.may_yield = true;
         PlannerConfig config = bounds(-1, current.first + current.second);
         config.min_endpoint = 0;
+        const Counts first = allocated(plans, config);
+        plans.prefill.current = plans.prefill.ready = Replicas{first.first};
+        plans.decode.current = plans.decode.ready = Replicas{first.second};
         return allocated(plans, config);
     };
     CHECK(claimed({1, 5}, {2, 5}, {2, 2}) == Counts{2, 4});

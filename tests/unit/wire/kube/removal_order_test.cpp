@@ -32,6 +32,21 @@ std::int64_t removed_first(const std::string& kind, std::int64_t serving,
     return order.unready_removed_first(pool).value_or(Replicas{-1}).count();
 }
 
+TEST_CASE("workload: terminating pods are counted, whichever way the status shows them") {
+    const auto terminating = [](const char* kind, const std::string& status) {
+        const auto workload = parse_workload({{"apps/v1", "things", kind, true, true}, "ns", "w"},
+                                             R"({"metadata":{"name":"w"},"status":)" + status + "}",
+                                             R"({"kind":"Scale","spec":{"replicas":4}})");
+        return workload.value().pool.terminating;
+    };
+    CHECK(terminating("Deployment",
+                      R"({"replicas":4,"updatedReplicas":4,"readyReplicas":4,"terminatingReplicas":2})") ==
+          2);
+    CHECK(terminating("Deployment", R"({"replicas":3,"updatedReplicas":3,"readyReplicas":1})") == 0);
+    CHECK(terminating("StatefulSet",
+                      R"({"replicas":6,"readyReplicas":6,"currentRevision":"a","updateRevision":"a"})") == 2);
+}
+
 TEST_CASE("removal order: only some kinds remove unready replicas first") {
     for (const char* kind : {"Deployment", "ReplicaSet", "PodClique", ""})
         CHECK(removed_first(kind, 2, {}) == -1);

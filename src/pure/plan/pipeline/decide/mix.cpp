@@ -37,13 +37,6 @@ Replicas counted(Offers offers, const Counts& counts, double rounding) {
         capacity > 0.0 ? static_cast<std::int64_t>(std::clamp(capacity + rounding, 1.0, most_replicas)) : 0};
 }
 
-template <class Count>
-Counts counts_of(const Market& market, const Count& count) {
-    Counts counts(market.pools.size());
-    std::ranges::transform(market.pools, counts.begin(), count);
-    return counts;
-}
-
 }  // namespace
 
 void MixStage::configure(const PlannerConfig& config, Role role) {
@@ -119,6 +112,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         pool.ready = facts.ready.count() - pool.stuck;
         pool.desired = facts.desired.count() - pool.stuck;
         pool.unready_kept = facts.unready_kept.count();
+        pool.terminating = facts.terminating.count();
         pool.most = std::max<std::int64_t>(
             0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
         // A rolling update draws power that the counts do not show.

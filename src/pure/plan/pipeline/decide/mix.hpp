@@ -4,6 +4,7 @@
 // scheduler. What it orders for a move, a fallback, a probe or a loss stays hidden from them.
 #pragma once
 
+#include <algorithm>
 #include <vector>
 
 #include "plan/pipeline/decide/mix_search.hpp"
@@ -18,6 +19,7 @@ struct PoolView {
     std::int64_t ready = 0;
     std::int64_t desired = 0;
     std::int64_t stuck = 0;
+    std::int64_t terminating = 0;
     std::int64_t unready_kept = 0;  // a lower count removes a serving replica before these
     std::int64_t most = 0;          // if it had stock
     bool is_short = false;
@@ -39,6 +41,13 @@ struct Market {
     bool supersedes = false;    // a change replaces a decision that is not acknowledged
     bool keeps_all = false;     // engines are missing, so no replica goes for the sake of another
 };
+
+template <class Count>
+Counts counts_of(const Market& market, const Count& count) {
+    Counts counts(market.pools.size());
+    std::ranges::transform(market.pools, counts.begin(), count);
+    return counts;
+}
 
 // Loads are in replicas of the reference pool.
 struct MixDemand {

@@ -2,90 +2,73 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double over_share_factor = 1.15;  // chance moves a role's share of a short budget by less
+constexpr std::array budgeted{gpu_resource, watt_resource};
 
-// What a role's replicas use: those that are ordered, and those that have yet to stop.
-Amounts held_by(const Market& market, const Counts* target) {
-    Counts counts(market.pools.size());
-    for (std::size_t i = 0; i < counts.size(); ++i) {
+template <class Count>
+Amounts amounts_with(const Market& market, const Count& count) {
+    return amounts_of(market.offers, counts_of(market, count));
+}
+
+// What a role's replicas use with these targets, until those above them have stopped.
+Amounts in_use(const Market& market, Counts target) {
+    for (std::size_t i = 0; i < target.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        counts[i] =
-            std::max(pool.ready + pool.stuck, target != nullptr ? (*target)[i] : pool.desired + pool.stuck);
+        target[i] = std::max(target[i], pool.stuck + std::max(pool.ready, pool.is_short ? 0 : pool.desired));
     }
-    return amounts_of(market.offers, counts);
-}
-
-// Stuck replicas are in no plan, but they hold their GPUs.
-Amounts with_stuck(const Market& market, Counts counts) {
-    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += market.pools[i].stuck;
-    return amounts_of(market.offers, counts);
-}
-
-// The most of a budget that a role may order. A short one is divided in proportion to the claims.
-double share_of(double budget, double claim, double other_claim, double held, double least,
-                double other_least) {
-    if (claim + other_claim <= budget) return budget - other_claim;
-    const double share = budget * ratio(claim, claim + other_claim);
-    const double tolerated =
-        std::min(over_share_factor * share, budget - (budget - share) / over_share_factor);
-    return std::max(least, std::min(std::max(share, std::min(held, tolerated)), budget - other_least));
+    return amounts_of(market.offers, target);
 }
 
 bool fits(const Amounts& used, const Amounts& room) {
     return std::ranges::equal(used, room, std::less_equal{});
 }
 
-struct Claim {
-    Amounts planned{};
-    Amounts least{};
-    Amounts held{};
-};
-
-MixRoom room_of(const Amounts& budget, const Claim& own, const Claim& other, const Amounts& bounds) {
-    MixRoom room{bounds, bounds};
-    for (const Resource r : {gpu_resource, watt_resource}) {
-        if (!std::isfinite(budget[r])) continue;
-        room.limit[r] =
-            share_of(budget[r], own.planned[r], other.planned[r], own.held[r], own.least[r], other.least[r]);
-        room.free[r] = budget[r] - other.held[r];
-    }
-    return room;
-}
-
-// The least of a resource that gives the capacity of a plan, whatever the price.
-double least_for(const Market& market, const Counts& plan, Resource r) {
+// What a capacity takes in the leanest pools, or in the replicas that serve it now. A cheaper mix that takes
+// more is a move. Pools without stock count only if the others do not suffice.
+double amount_for(const Market& market, double capacity, Resource r) {
     std::vector<Offer> offers = market.offers;
     for (Offer& offer : offers) offer.price = offer.kept_price = offer.takes[r];
-    const double capacity = capacity_of(offers, plan);
-    const Mixture lean = cheapest_mixture(offers, {capacity, capacity}, {HUGE_VAL, HUGE_VAL, HUGE_VAL});
-    return std::min(with_stuck(market, lean.counts)[r], with_stuck(market, plan)[r]);
+    const auto leanest = [&] {
+        return cheapest_mixture(offers, {capacity, capacity}, {HUGE_VAL, HUGE_VAL, HUGE_VAL});
+    };
+    Mixture lean = leanest();
+    for (std::size_t i = 0; i < offers.size(); ++i) offers[i].most = market.pools[i].most;
+    if (lean.missing > 0.0) lean = leanest();
+    const Counts serving = counts_of(market, std::mem_fn(&PoolView::serving));
+    const double share = std::min(1.0, ratio(capacity, capacity_of(offers, serving)));
+    return std::max(amounts_of(offers, lean.counts)[r],
+                    std::ceil(share * amounts_of(offers, serving)[r] - replica_rounding)) +
+           amounts_with(market, std::mem_fn(&PoolView::stuck))[r];
 }
 
-// What one role needs comes before what makes the other one cheaper.
-void put_needs_first(PerRole<Claim>& claims, const PerRole<PooledRole>& in, const PerRole<PooledResult>& out,
-                     Resource r, double budget) {
-    const double planned = claims.prefill.planned[r] + claims.decode.planned[r];
-    if (planned <= budget) return;
-    PerRole<double> needs;
-    for (const Role role : all_roles) {
-        const Market& market = *in[role].market;
-        needs[role] = market.closed ? claims[role].planned[r] : least_for(market, out[role].proposal.plan, r);
+Claim claim_of(const PooledRole& role, const Counts& target, Resource r) {
+    const Market& market = *role.market;
+    Claim claim;
+    claim.held = amounts_with(market, [](const PoolView& pool) { return pool.desired + pool.stuck; })[r];
+    const double all = market.closed ? claim.held : amounts_of(market.offers, target)[r];
+    claim.up_to.fill(all);
+    if (market.closed || all <= 0.0) return claim;
+    double least = 0.0;
+    claim.replica = all;
+    for (std::size_t i = 0; i < target.size(); ++i) {
+        const Offer& offer = market.offers[i];
+        if (market.pools[i].most > 0 && offer.takes[r] > 0.0)
+            claim.replica = std::min(claim.replica, offer.takes[r]);
+        least += offer.takes[r] * static_cast<double>(offer.least);
     }
-    const double needed = needs.prefill + needs.decode;
-    const double share = std::max(0.0, ratio(budget - needed, planned - needed));
-    for (const Role role : all_roles) {
-        Claim& claim = claims[role];
-        claim.planned[r] = needs[role] + std::floor(share * (claim.planned[r] - needs[role]));
-        // A role without stock claims only what it has, so each cut would lead to the next.
-        const double unclaimed = budget - claims.prefill.least[r] - claims.decode.least[r];
-        if (out[role].proposal.lacks_stock)
-            claim.least[r] += std::max(0.0, std::min(needs[role] - claim.least[r], unclaimed));
-    }
+    const auto need = [&](std::optional<Replicas> count) {
+        const auto capacity =
+            static_cast<double>(std::min(count.value_or(role.demand.wanted), role.demand.wanted).count());
+        return std::min(all, amount_for(market, capacity, r));
+    };
+    claim.up_to = {std::min(all, std::max(least, claim.replica * role.demand.least[replica_resource])),
+                   need(role.needs.present), need(role.needs.forecast), all};
+    return claim;
 }
 
 Amounts bounds_of(Role role, const PlannerConfig& config) {
@@ -112,51 +95,62 @@ Amounts budget_of(const PlannerConfig& config) {
 }
 
 PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& config) {
+    const std::span<const Role> roles = roles_in(config.mode);
     Amounts budget = budget_of(config);
+    Amounts terminating{};
     PerRole<PooledResult> out;
-    PerRole<Claim> claims;
-    for (const Role role : roles_in(config.mode)) {
-        PooledRole& r = in[role];
-        const Offers offers = r.market->offers;
+    PerRole<Amounts> used;
+    auto least_gpus = static_cast<double>(config.min_gpu_budget);
+    for (const Role role : roles) {
+        PooledRole& own = in[role];
+        const Market& market = *own.market;
         const Amounts bounds = bounds_of(role, config);
         // The last role makes up the lower GPU bound.
-        if (role == roles_in(config.mode).back())
-            r.demand.least[gpu_resource] =
-                static_cast<double>(config.min_gpu_budget) - claims.prefill.planned[gpu_resource];
-        const MixProposal& unlimited = out[role].proposal =
-            r.mix->propose(*r.market, r.demand, {bounds, bounds});
-        out[role].gpus_without_budget = amounts_of(offers, unlimited.target)[gpu_resource];
-        Claim& claim = claims[role];
-        claim.held = held_by(*r.market, nullptr);
-        claim.planned = r.market->closed ? claim.held : with_stuck(*r.market, unlimited.plan);
-        for (const Resource k : {gpu_resource, watt_resource}) {
-            double smallest = HUGE_VAL;
-            for (std::size_t i = 0; i < offers.size(); ++i) {
-                const Offer& offer = offers[i];
-                if (r.market->pools[i].most > 0) smallest = std::min(smallest, offer.takes[k]);
-                claim.least[k] += offer.takes[k] * static_cast<double>(offer.least);
-            }
-            const double replicas =
-                std::max(r.demand.least[replica_resource], r.demand.wanted > Replicas{0} ? 1.0 : 0.0);
-            if (std::isfinite(smallest)) claim.least[k] = std::max(claim.least[k], replicas * smallest);
-            budget[k] -= r.foreign[k];
+        if (role == roles.back()) own.demand.least[gpu_resource] = least_gpus;
+        out[role].proposal = own.mix->propose(market, own.demand, {bounds, bounds});
+        used[role] =
+            in_use(market, counts_of(market, [](const PoolView& pool) { return pool.desired + pool.stuck; }));
+        least_gpus -=
+            (market.closed ? used[role] : amounts_of(market.offers, out[role].proposal.plan))[gpu_resource];
+        for (const Resource r : budgeted) {
+            budget[r] -= own.foreign[r];
+            terminating[r] += amounts_with(market, std::mem_fn(&PoolView::terminating))[r];
         }
     }
-    if (config.mode == Mode::disagg) {
-        for (const Resource r : {gpu_resource, watt_resource}) put_needs_first(claims, in, out, r, budget[r]);
+    PerRole<Amounts> granted;
+    for (const Resource r : budgeted) {
+        if (r == watt_resource && !std::isfinite(budget[r])) continue;
+        PerRole<Claim> claims;
+        PerRole<double> unyielding;
+        for (const Role role : roles) {
+            claims[role] = claim_of(in[role], out[role].proposal.target, r);
+            if (in[role].market->keeps_all || !in[role].needs.present) unyielding[role] = claims[role].held;
+            if (r == gpu_resource) out[role].gpus = claims[role];
+        }
+        const PerRole<double> amounts = allocate_to_roles(budget[r], claims, unyielding);
+        for (const Role role : roles) granted[role][r] = amounts[role];
     }
-    for (const Role role : roles_in(config.mode)) {
-        const PooledRole& r = in[role];
+    for (const Role role : roles) {
+        const PooledRole& own = in[role];
+        const Market& market = *own.market;
+        const Role other = role == Role::prefill ? Role::decode : Role::prefill;
+        MixRoom room{bounds_of(role, config), bounds_of(role, config)};
+        for (const Resource r : budgeted) {
+            room.limit[r] = std::max(granted[role][r], budget[r] - granted[other][r]);
+            room.free[r] = budget[r] - terminating[r] - used[other][r];
+        }
         PooledResult& result = out[role];
-        const Claim& other = claims[role == Role::prefill ? Role::decode : Role::prefill];
-        const MixRoom room = room_of(budget, claims[role], other, bounds_of(role, config));
         const MixProposal unlimited = result.proposal;
-        if (!fits(amounts_of(r.market->offers, unlimited.target), room.limit) ||
-            !fits(held_by(*r.market, &unlimited.target), room.free))
-            result.proposal = r.mix->propose(*r.market, r.demand, room);
-        if (result.proposal.capacity < static_cast<double>(r.demand.wanted.count()) - replica_rounding)
-            result.limited_by = limit_reason(*r.market, unlimited, result.proposal, room);
-        if (!r.market->closed) claims[role].held = held_by(*r.market, &result.proposal.target);
+        if (!fits(amounts_of(market.offers, unlimited.target), room.limit) ||
+            !fits(in_use(market, unlimited.target), room.free))
+            result.proposal = own.mix->propose(market, own.demand, room);
+        if (result.proposal.capacity < static_cast<double>(own.demand.wanted.count()) - replica_rounding)
+            result.limited_by = limit_reason(market, unlimited, result.proposal, room);
+        if (market.closed) continue;
+        used[role] = in_use(market, result.proposal.target);
+        // What is too little for one more replica of this role may be enough for the next one.
+        const Amounts ordered = amounts_of(market.offers, result.proposal.target);
+        for (const Resource r : budgeted) granted[role][r] = std::max(granted[role][r], ordered[r]);
     }
     return out;
 }

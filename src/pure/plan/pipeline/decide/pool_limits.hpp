@@ -3,6 +3,7 @@
 #pragma once
 
 #include "plan/pipeline/decide/mix.hpp"
+#include "plan/sizing/allocator.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -10,13 +11,14 @@ struct PooledRole {
     const MixStage* mix = nullptr;  // null: the mode does not have the role
     const Market* market = nullptr;
     MixDemand demand;
+    Needs needs;        // in replicas of the reference pool
     Amounts foreign{};  // used by workers that belong to no pool
 };
 
 struct PooledResult {
     MixProposal proposal;
     std::optional<Reason> limited_by;  // the role gets less capacity than it wants
-    double gpus_without_budget = 0.0;
+    Claim gpus;
 };
 
 [[nodiscard]] Amounts budget_of(const PlannerConfig&);

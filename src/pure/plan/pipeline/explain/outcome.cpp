@@ -166,6 +166,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     out.diagnostics.throughput_lower_bound[role] = why.floor.value_or(Replicas{1});
     out.asked[role] = c.recommended.result.replicas + tick.unavailable;
     out.without_budget[role] = c.limited.without_budget;
+    out.needs[role] = c.needs;
     out.engines_silent += tick.fleet.silent;
     out.engines_stuck += tick.fleet.stuck;
     out.hot_engine[role] = tick.fleet.hot;

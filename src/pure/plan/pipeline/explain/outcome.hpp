@@ -14,6 +14,7 @@ struct RoleStages {
     Work work;      // of the measuring interval that this tick ended, if any
     Demand demand;
     Capacity capacity;
+    Needs needs;
     Misses misses;  // of `work`, that more replicas might prevent
     Growth growth;
     Recommendation recommended;
