@@ -30,7 +30,9 @@ void complete_needs(RoleStages& c) {
     present = std::max({*present, c.recommended.scheduled.replicas.value_or(*present),
                         Replicas{c.demand.traffic.idle ? 0 : 1}});
     // The load reads low while a backlog drains.
-    if (c.tick.overloaded || c.tick.fleet.breach) present = std::max(*present, c.tick.ready);
+    present = std::max(*present, c.tick.fleet.breach
+                                     ? c.tick.ready
+                                     : std::min(c.tick.ready, c.tick.replicas_for(c.demand.served)));
     // Full engines that turn requests away show no more load than they serve.
     if (c.tick.overloaded && (c.tick.breach || c.growth.symptom)) {
         present = std::max(*present, c.tick.ready + Replicas{1});
