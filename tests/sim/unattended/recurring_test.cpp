@@ -31,4 +31,15 @@ TEST_CASE("recurring symptoms, bursts and restarts leave the fleet bounded, in t
     CHECK_MESSAGE(failed == 0, failed, " of ", seeds, " seeds failed");
 }
 
+TEST_CASE("recurring: a limit that pauses every two minutes teaches no limit per replica") {
+    const RecurringCase c = RecurringCase::parse(
+        "trouble=concurrency_limit,restarts=none,fleet=190678,load=3.06,startup_s=40."
+        "4,startup_spread=0.178,"
+        "wander=0.17,memory_s=122,strength=0.973,length=1.92,period=3,irregularity=0,"
+        "queue_s=0,restart_s=169");
+    const Run twin = run(c.deployment(), {});
+    const RecurringRules rules{c, twin};
+    CHECK(rules.mean(rules.run_case()).holds());
+}
+
 }  // namespace dynaplan::unattended

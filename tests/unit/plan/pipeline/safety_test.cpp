@@ -87,6 +87,8 @@ TEST_CASE("safety: beyond the bound, each step must have raised the work served"
     };
     CHECK(size_after_steps([](std::int64_t, int) { return 400.0; }) == 13);
     CHECK(size_after_steps([](std::int64_t, int step) { return step % 2 == 0 ? 200.0 : 400.0; }) <= 26);
+    CHECK(size_after_steps(
+              [](std::int64_t, int step) { return step % 2 == 0 ? 40.0 : 100.0 + 20.0 * step; }) == 13);
     const std::int64_t limited = size_after_steps(
         [](std::int64_t ready, int) { return std::min(10.0 * static_cast<double>(ready), 400.0); });
     CHECK(limited >= 40);

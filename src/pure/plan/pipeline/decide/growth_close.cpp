@@ -56,10 +56,14 @@ TrialSample GrowthCheck::sample_after(const GrowthInput& input, Roles roles) con
         symptom == Symptom::late_requests ? lasting_share * trial_->before.level[symptom] : 0.0;
     const bool gone = seen.level[symptom] <= std::max(tolerated_[symptom], rest) &&
                       window_.mean(swing_window_s).level[symptom] <= tolerated_[symptom];
+    // The work of a symptom that is just ending would pass for the effect of the replicas.
+    if (!gone && symptom != Symptom::late_requests && window_.mean(0.0).level[symptom] <= tolerated_[symptom])
+        return {};
     return {.replicas = static_cast<double>(input.tick->ready.count()),
             .requests = seen.requests(),
             .work = seen.tokens_per_s[role],
-            .utilization = gone ? seen.utilization[role] : window_.utilization_with(symptom, role, seconds),
+            .utilization = std::max(seen.utilization[role],
+                                    gone ? 0.0 : window_.utilization_with(symptom, role, seconds)),
             .level = seen.level[symptom],
             .peak = std::max(window_.peak(seconds)[symptom], window_.mean(0.0).level[symptom]),
             .gone = gone,

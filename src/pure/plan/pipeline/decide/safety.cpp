@@ -14,6 +14,7 @@ constexpr double growth_factor = 2.0;          // covers the margin, a backlog a
 constexpr Replicas few{3};                     // a small role needs these for the same
 constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
 constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
+constexpr Seconds proof_time{300.0};           // the pauses of a symptom that comes and goes are shorter
 
 double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
     double capacity = 0.0;
@@ -67,20 +68,21 @@ std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double lo
     return std::nullopt;
 }
 
-// Each proof must exceed the work of the last one, so a load that only comes and goes proves one step at
-// most.
+// Each proof must last, and exceed the work of the last one, so a load that only comes and goes proves one
+// step at most.
 void GrowthBound::observe(TimePoint now, double need, Replicas ready, double served) {
     bounds_.add(now,
                 Replicas{static_cast<std::int64_t>(growth_factor * std::min(need, most_replicas))} + few);
     bounds_.forget_before(now - load_memory);
     if (proved_ && now - proved_->at > load_memory) proved_.reset();
     const auto bound = static_cast<double>(most().value_or(ready).count());
-    if (static_cast<double>(ready.count()) <= near_bound_share * bound) {
-        before_ = {now, ready, served};
-    } else if (before_ && ready > before_->ready &&
-               served > served_more_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work)) {
-        proved_ = {now, ready, served};
-    }
+    const bool near = static_cast<double>(ready.count()) > near_bound_share * bound;
+    if (!near) before_ = {now, ready, served};
+    const bool higher =
+        before_ && ready > before_->ready &&
+        served > served_more_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work);
+    higher_since_ = higher ? std::optional{higher_since_.value_or(now)} : std::nullopt;
+    if (higher_since_ && now - *higher_since_ >= proof_time) proved_ = {now, ready, served};
 }
 
 std::optional<Replicas> GrowthBound::most() const {

@@ -57,12 +57,14 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(bounds_, before_, proved_);
+        a.added(higher_since_);
     }
 
 private:
     RecentPeak bounds_;
     std::optional<ServedWork> before_;  // the role came close to the bound
     std::optional<ServedWork> proved_;  // it served more with these replicas
+    std::optional<TimePoint> higher_since_;
 };
 
 }  // namespace dynaplan::plan::pipeline
