@@ -216,7 +216,8 @@ private:
     [[nodiscard]] double capacity(std::size_t pool) const { return capacities_[pool]; }
 
     [[nodiscard]] double factor_at(double at_s) const {
-        constexpr double backlog_factor = 3.0;  // as for lost replicas without pools
+        constexpr double backlog_factor =
+            4.0;  // 3 as for lost replicas without pools, beside the older order
         double factor = overlap_factor;
         for (const Pool& pool : d_.pools) {
             for (const StockOut& out : pool.stock_outs)
