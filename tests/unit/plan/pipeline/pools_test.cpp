@@ -268,7 +268,7 @@ TEST_CASE("pools: a schedule is met in the cheapest pool") {
 TEST_CASE("pools: a pool that misses the ITL target when idle is not used, however cheap") {
     PooledFleet fleet{{priced("tiny", 0.1, 0, 6.0), priced("large", 7.0, 6)}};
     fleet.run(600);
-    CHECK(fleet.run(3600) == 1.0);
+    CHECK(fleet.run(2700) == 1.0);  // the next probe is an hour after the first
     CHECK(fleet.result(0).reason == PoolReason::too_slow);
     CHECK(fleet.most_gpus <= 8);
 }
