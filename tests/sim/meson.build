@@ -39,7 +39,7 @@ unattended_lib_units = custom_target(command: unify, output: units.format('unatt
 unattended_dep = declare_dependency(dependencies: trial_dep,
   link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: trial_dep))
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
-  input: files('unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
+  input: files('unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
 unattended_others = '-tce=pools*,recurring*,incident*'

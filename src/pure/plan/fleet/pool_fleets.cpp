@@ -12,6 +12,7 @@ constexpr Seconds overdue_slack{15.0};       // for the acknowledgement and the 
 constexpr double stock_wait_startups = 4.0;  // a start that takes longer has waited for stock,
 constexpr Seconds least_stock_wait{600.0};   // unless it takes less than this
 constexpr Seconds first_stock_wait{1800.0};  // the same before any start has been measured
+constexpr Seconds longest_node_wait{900.0};  // Cluster Autoscaler gives a node up after this time
 
 }  // namespace
 
@@ -136,9 +137,9 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
     facts.overdue =
         std::min(std::max(delivers ? Replicas{0} : fleet.overdue(now), pool.unschedulable - facts.lost),
                  missing - facts.lost);
-    facts.may_come = !pool.startup && deadline_ <= Seconds{0.0} && facts.overdue > Replicas{0} &&
+    facts.may_come = deadline_ <= Seconds{0.0} && facts.overdue > Replicas{0} &&
                      facts.lost + pool.unschedulable == Replicas{0} &&
-                     fleet.starting_since() > now - least_stock_wait;
+                     fleet.starting_since() > now - std::max(longest_node_wait, stock_wait_startups * usual);
     facts.unready_kept = std::min(fleet.unready_kept(), missing);
     facts.terminating = std::min(most, fleet.inventory().terminating);
     facts.rolling = fleet.inventory().rolling;

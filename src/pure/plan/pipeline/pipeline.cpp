@@ -180,8 +180,11 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.lead = in.startup_expected;
     tick.restraint = in.restraint[role];
-    if (!config_.pools.empty())
+    if (!config_.pools.empty()) {
         market = s.mix.observe(tick, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
+        // Bursts are left to a quick pool for as long as the error budget bears it.
+        if (s.capacity.budget().overspent()) tick.warm_engines = 0.0;
+    }
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead = std::min(tick.lead, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;
     if (tick.rules.has(Rule::late_acknowledgement))

@@ -138,8 +138,10 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
                                      c.demand, c.tick, config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
-        const double missed = growth_.misses_are_baseline() ? 0.0 : std::min(1.0, misses.ttft + misses.itl);
-        if (!config_.pools.empty()) state(role).mix.spend(down ? 1.0 : missed, allowed_misses(role, config_));
+        const double missed = telling ? std::min(1.0, misses.ttft + misses.itl) : 0.0;
+        if (!config_.pools.empty())
+            state(role).capacity.budget().charge(c.market.elapsed, down ? 1.0 : missed, c.market.after_loss,
+                                                 role, config_);
         constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
                                     Reason::gpu_budget_guard_hold, Reason::power_budget_clamped,
                                     Reason::safety_limit};

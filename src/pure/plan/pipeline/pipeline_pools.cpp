@@ -16,9 +16,8 @@ MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
     d.forecast = c.capacity.engines_for(c.demand.forecast) / tick.ranks;
     const bool urgent = tick.fleet.breach || c.growth.symptom;
     if (!urgent) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
-    // The requests of one role may still wait at the other one.
-    d.surges = urgent || tick.overloaded || c.stabilized.reason == Reason::scale_down_stabilizing ||
-               static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.present);
+    d.surges =
+        urgent || tick.overloaded || static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.forecast);
     return d;
 }
 
@@ -63,6 +62,7 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput
                        mix_demand(c, config_),
                        c.needs,
                        {gpus * foreign_workers(c.market, in, role)}};
+        roles[role].demand.cover_time = state(role).capacity.budget().cover_time();
         state(role).mix.follow(roles[role].demand);
     }
     PerRole<PooledResult> mixed = limit_pools(roles, config_);
@@ -83,7 +83,7 @@ PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput
         if (result.proposal.lacks_stock && granted == c.tick.desired())
             c.limited.result.reason = Reason::pools_unavailable;
     }
-    keep_serving(stages, workloads, in);
+    if (!config_.advisory) keep_serving(stages, workloads, in);
     for (const Role role : roles_) {
         std::ranges::transform(workloads[role], mixed[role].proposal.target.begin(),
                                [](const Workload& w) { return w.target.count(); });
@@ -108,7 +108,7 @@ void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<Poo
         const Market& market = stages[role].market;
         const PoolIndex next =
             MixStage::next_reference(market, mixed[role].proposal.plan, s.meter.pools().reference());
-        if (!next || market.closed) continue;
+        if (!next || market.closed || market.advises) continue;
         const double capacity = market.offers[*next].level * market.offers[*next].pace;
         s.mix.change_unit(capacity);
         s.demand.scale(s.meter.set_reference(market.pools[*next].index));

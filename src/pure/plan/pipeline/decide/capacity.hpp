@@ -24,6 +24,7 @@ public:
                  const PlannerConfig&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
     [[nodiscard]] const ErrorBudget& budget() const { return budget_; }
+    [[nodiscard]] ErrorBudget& budget() { return budget_; }
 
     template <class Archive>
     void archive(Archive& a) {

@@ -52,4 +52,22 @@ void ErrorBudget::measure(double elapsed, double requests, const Misses& misses,
         std::clamp(correction_ + spent - budget, (least_gain_share - 1.0) * first, max_gain - first);
 }
 
+void ErrorBudget::charge(double elapsed, double missed, bool after_loss, Role role,
+                         const PlannerConfig& config) {
+    constexpr double planned_share = 0.85;  // of the budget; the rest is for the loss that comes last
+    constexpr double most_owed_s = 86400.0;
+    constexpr double nearly = 0.9;
+    if (!after_loss && incident_ > nearly * max_incident_gain) missed = 0.0;
+    overspent_s_ =
+        std::clamp(overspent_s_ + (ratio(missed, allowed_misses(role, config)) - planned_share) * elapsed,
+                   0.0, most_owed_s);
+}
+
+// Losses come in clusters, so the time after one is the most worth covering.
+Seconds ErrorBudget::cover_time() const {
+    constexpr double affordable_s = 7200.0;  // at 99%, a minute of all requests
+    constexpr double time_share = 0.3;       // at 99%, each further minute adds half an hour
+    return Seconds{time_share * (overspent_s_ - affordable_s)};
+}
+
 }  // namespace dynaplan::plan::pipeline

@@ -12,18 +12,17 @@ constexpr double same_speed_factor = 1.05;   // like engines differ this much by
 constexpr double useless_pace = 0.01;        // of a pool that is too slow
 constexpr double least_saving_share = 0.05;  // of the price; errors of the speeds must not cause a move
 constexpr double payback_s = 3600.0;         // a move must earn its overlap back within this time
-constexpr double max_discount_share = 0.5;
+constexpr double max_discount_share = 0.45;  // twice the price always empties a pool
 // After a move, the next one needs the highest saving for this long. That then falls over the same time.
 constexpr double settling_s = 3600.0;
 constexpr double preference_factor =
     4.0;  // between neighbours in a list without prices; outweighs any discount
-constexpr double last_resort_factor = 1e3;   // times the highest price
-constexpr double ready_rounding = 0.25;      // of a replica, for a count that no order has rounded
-constexpr double planned_miss_share = 0.85;  // of the error budget; the rest is for the loss that comes last
-constexpr double debt_unit_s = 21600.0;      // the error budget of this time is a debt of 1
-constexpr double least_debt = -2.0;          // bound how long the past counts
-constexpr double most_debt = 4.0;
-constexpr double need_memory_s = 21600.0;   // a move follows the peaks of the load, and not each dip
+constexpr double last_resort_factor = 1e3;  // times the highest price
+constexpr double ready_rounding = 0.25;     // of a replica, for a count that no order has rounded
+constexpr double loss_startups = 3.0;  // to notice a loss, replace the replicas, and work off the backlog
+constexpr double day_s = 86400.0;
+constexpr double probe_factor = 3.0;       // a pool that was hardly seen may be this much faster for each GPU
+constexpr double need_memory_s = 21600.0;  // a move follows the peaks of the load, and not each dip
 constexpr double warm_startup_share = 0.5;  // of the usual start-up time
 constexpr double warm_room_share = 0.25;    // of the role; a smaller reserve covers no jump
 
@@ -41,7 +40,7 @@ Replicas counted(Offers offers, const Counts& counts, double rounding) {
 
 void MixStage::configure(const PlannerConfig& config, Role role) {
     role_ = role;
-    if (std::exchange(config_, config.pools) != config.pools) moved_at_.reset();
+    config_ = config.pools;
     match_pools(records_, config_);
 }
 
@@ -76,6 +75,10 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
         moved_at_.reset();
     set_prices(market);
     set_startup(tick, market);
+    market.elapsed = elapsed_;
+    market.after_loss = std::ranges::any_of(market.pools, [&](const PoolView& pool) {
+        return record(pool).at_risk() > 0.0 && in.now - record(pool).steady_since < loss_startups * tick.lead;
+    });
     return market;
 }
 
@@ -93,8 +96,13 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         any_usable = any_usable || (fast && (!records_[i].is_short() || in.pools[i].ready > Replicas{0}));
     }
     const bool power = config.enable_power_awareness && config.total_gpu_power_limit;
+    const auto gpus_of = [&](PoolIndex pool) {
+        return (pool && in.pools[*pool].gpus ? in.pools[*pool].gpus : gpus).value_or(Gpus{0});
+    };
+    const bool alone = std::ranges::count(config_, role_, &PoolConfig::role) == 1;
     Market market;
     market.reference = reference;
+    market.advises = config.advisory;
     market.all_too_slow = !any_fast && std::ranges::any_of(all, &PoolSpeed::too_slow);
     market.pools.reserve(config_.size());
     market.offers.reserve(config_.size());
@@ -119,17 +127,25 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
         pool.is_short = records_[i].is_short();
         pool.may_come = facts.may_come;
-        pool.known = speed.known() || records_[i].unmeasurable();
+        pool.known = speed.known() || records_[i].unmeasurable() || config.advisory;
         pool.too_slow = speed.too_slow && any_usable;
         pool.startup_s = facts.startup.value_or(config.startup_time).count();
 
         offer.least = std::min(pool.most, std::max<std::int64_t>(0, config_[i].min_replicas - pool.stuck));
-        if (pool.too_slow) pool.most = offer.least;
-        offer.most = pool.is_short ? std::min(pool.most, pool.serving()) : pool.most;
+        offer.most = pool.too_slow ? offer.least : pool.most;
+        if (pool.is_short) offer.most = std::min(offer.most, pool.serving());
         offer.least = std::min(offer.least, offer.most);
-        offer.at_risk = records_[i].at_risk();
-        offer.takes = {static_cast<double>(facts.gpus.value_or(gpus.value_or(Gpus{0})).count()),
-                       static_cast<double>(facts.watts.value_or(0)), 1.0};
+        // A role's only pool has nothing to be covered by.
+        offer.at_risk = alone ? 0.0 : records_[i].at_risk();
+        offer.takes = {static_cast<double>(gpus_of(i).count()), static_cast<double>(facts.watts.value_or(0)),
+                       1.0};
+        if (!pool.known || (speed.stale() && !config.advisory)) {
+            const double size =
+                ratio(offer.takes[gpu_resource], static_cast<double>(gpus_of(reference).count()), 1.0);
+            pool.hoped = speed.intervals < PoolSpeed::settled_intervals
+                             ? probe_factor * std::max(1.0, size)
+                             : ratio(speeds.slowdown(reference), speed.least_slowdown, 1.0);
+        }
         if (pool.too_slow) {
             offer.pace = useless_pace;
         } else if (unit != nullptr && speed.request_load > 0.0) {
@@ -150,10 +166,11 @@ void MixStage::set_prices(Market& market) const {
         const PoolView& pool = market.pools[i];
         Offer& offer = market.offers[i];
         offer.price = config_[pool.index].price.value_or((preference *= preference_factor) * offer.pace);
-        offer.kept = records_[pool.index].planned;
+        // Replicas that are on their way are kept too, and a plan that got no room is not.
+        offer.kept = pool.desired > pool.ready ? pool.desired : std::min(record(pool).planned, pool.desired);
         highest = std::max(highest, offer.price);
         any_known = any_known || pool.known;
-        measuring = measuring || (!pool.known && offer.kept > 0);
+        measuring = measuring || (!pool.known && record(pool).planned > 0);
     }
     // Needs are rounded to the reference pool, so each of two mixtures can look cheaper from the other.
     const double settling =
@@ -162,6 +179,10 @@ void MixStage::set_prices(Market& market) const {
     for (std::size_t i = 0; i < market.pools.size(); ++i) {
         const PoolView& pool = market.pools[i];
         Offer& offer = market.offers[i];
+        // Each loss pays for the start of a replacement, and for that of a fallback.
+        const double starting_share =
+            record(pool).losses_per_day().value_or(0.0) * offer.at_risk * pool.startup_s / day_s;
+        if (config_[pool.index].price) offer.price += starting_share * (offer.price + highest);
         const double discount = std::max(settling, least_saving_share + pool.startup_s / payback_s);
         offer.kept_price = offer.price * (1.0 - std::min(max_discount_share, discount));
         // Nothing moves on a speed that is not measured yet.
@@ -225,17 +246,11 @@ void MixStage::set_startup(RoleTick& tick, const Market& market) const {
             continue;
         quickest = std::min(quickest, pool.startup_s);
         room += market.offers[i].pace *
-                static_cast<double>(std::max<std::int64_t>(0, pool.most - record.planned));
+                static_cast<double>(std::max<std::int64_t>(0, market.offers[i].most - record.planned));
     }
     const bool warm = room >= warm_room_share * static_cast<double>(tick.counted_replicas.count());
     tick.startup = Seconds{warm ? quickest : usual};
-    // Bursts are left to the quick pool for as long as the error budget bears it.
-    if (debt_ <= 0.0) tick.warm_engines = room * tick.ranks;
-}
-
-void MixStage::spend(double misses, double allowed) {
-    debt_ = std::clamp(debt_ + (ratio(misses, allowed) - planned_miss_share) * elapsed_ / debt_unit_s,
-                       least_debt, most_debt);
+    tick.warm_engines = room * tick.ranks;
 }
 
 void MixStage::follow(const MixDemand& demand) {
@@ -263,7 +278,6 @@ Replicas MixStage::commit(const Market& market, const MixDemand& demand, const M
         record.ordered = proposal.target[i];
     }
     if (rises && falls) moved_at_ = now_;
-    covers_losses_ = proposal.covers_losses;
     granted_ = demand.wanted;
     if (proposal.capacity < wanted_of(demand).unrounded - replica_rounding || proposal.capacity <= 0.0) {
         const auto whole = static_cast<std::int64_t>(proposal.capacity + replica_rounding);

@@ -23,9 +23,11 @@ struct PoolView {
     std::int64_t unready_kept = 0;  // a lower count removes a serving replica before these
     std::int64_t most = 0;          // if it had stock
     bool is_short = false;
-    bool may_come = false;  // it is short only by an assumed start-up time
+    bool may_come = false;  // its missing replicas are merely late
     bool known = false;     // its speed
     bool too_slow = false;
+    // While its speed is unknown or stale: the most that a replica may turn out to carry.
+    std::optional<double> hoped;
     double startup_s = 0.0;
 
     [[nodiscard]] std::int64_t serving() const { return std::min(ready, desired); }
@@ -40,6 +42,9 @@ struct Market {
     bool closed = false;        // no count may change
     bool supersedes = false;    // a change replaces a decision that is not acknowledged
     bool keeps_all = false;     // engines are missing, so no replica goes for the sake of another
+    bool advises = false;       // nobody carries the counts out, so they are the final mixture
+    bool after_loss = false;    // requests may miss because a pool has lost replicas
+    double elapsed = 0.0;       // since the last tick
 };
 
 template <class Count>
@@ -55,7 +60,8 @@ struct MixDemand {
     double forecast = 0.0;  // with headroom, not rounded
     double present = 0.0;   // what must not wait for a slow start
     double load = 0.0;
-    bool surges = false;  // overloaded, or the count is far above the load or about to fall
+    bool surges = false;  // overloaded, or the count is far above the forecast
+    Seconds cover_time{};
     Amounts least{};
 };
 
@@ -68,7 +74,6 @@ struct MixProposal {
     Counts plan;    // the mixture to arrive at
     Counts target;  // what to order now
     std::vector<PoolReason> reasons;
-    bool covers_losses = false;
     double capacity = 0.0;  // of the replicas that are asked for
     bool lacks_stock = false;
 };
@@ -79,8 +84,6 @@ public:
     // Call once per tick. Rewrites the counts of the tick in replicas of the reference pool.
     [[nodiscard]] Market observe(RoleTick&, const TickInput&, PoolSpeeds&, std::optional<Gpus>,
                                  const PlannerConfig&);
-    // Takes the share of the requests that missed since the last tick.
-    void spend(double misses, double allowed);
     // Call once per tick, before propose().
     void follow(const MixDemand&);
     [[nodiscard]] MixProposal propose(const Market&, const MixDemand&, const MixRoom&) const;
@@ -94,7 +97,8 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(records_, granted_, now_, debt_, recent_need_, covered_load_, covers_losses_, moved_at_);
+        a(records_, granted_, now_, Dropped<double>{}, recent_need_, covered_load_, Dropped<bool>{},
+          moved_at_);
         if constexpr (Archive::reading) match_pools(records_, config_);
     }
 
@@ -105,8 +109,6 @@ private:
     void count_as_reference(RoleTick&, Market&, const TickInput&);
     void set_startup(RoleTick&, const Market&) const;
     [[nodiscard]] Wanted wanted_of(const MixDemand&) const;
-    [[nodiscard]] bool worth_covering(const Market&, const Wanted&, const Mixture& open,
-                                      const Mixture& covered) const;
     [[nodiscard]] std::vector<std::size_t> likeliest_stock_first(const Market&) const;
     [[nodiscard]] PoolIndex bridge_of(const Market&, const Counts& plan, bool overloaded) const;
     [[nodiscard]] Counts probes_of(const Market&, const Counts& plan, bool at_any_price) const;
@@ -118,10 +120,8 @@ private:
     std::optional<TimePoint> now_;
     std::optional<TimePoint> moved_at_;
     double elapsed_ = 0.0;  // since the last tick
-    double debt_ = 0.0;     // misses beyond the error budget; below 0 while some of it is saved
     double recent_need_ = 0.0;
     double covered_load_ = 0.0;
-    bool covers_losses_ = false;
 };
 
 }  // namespace dynaplan::plan::pipeline

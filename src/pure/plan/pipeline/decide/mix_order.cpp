@@ -10,16 +10,11 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr std::size_t max_asked_pools = 8;  // without stock; each costs a search
-constexpr double probe_price_factor = 3.0;  // a pool that was never seen may be this much faster for each GPU
-constexpr double bridge_wait_share = 0.5;   // a bridge must come this much earlier than the mixture
-constexpr double bridged_share = 0.95;      // of the need; the headroom bears a smaller lack for one start
-constexpr double stock_out_startups = 2.0;  // the time that it takes to find out that a pool has run out
-constexpr double cover_premium =
-    1.1;  // without a debt, a second cheap pool is worth its price, and a dear one is not
-constexpr double half_risk_s =
-    14400.0;  // a pool that has kept its replicas this long is half as likely to lose them
-constexpr double cover_keep_factor = 1.5;      // so that the cover is not bought and dropped in turn
+constexpr std::size_t max_probes = 8;          // of pools without stock; each takes room in the budget
+constexpr double bridge_wait_share = 0.5;      // a bridge must come this much earlier than the mixture
+constexpr double bridged_share = 0.95;         // of the need; the headroom bears a smaller lack for one start
+constexpr double stock_out_startups = 2.0;     // the time that it takes to find out that a pool has run out
+constexpr double surge_price_share = 1e-3;     // keeps the order of the prices
 constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is not worth a dip
 
 // Grants replicas in the order in which they are asked for, while they fit.
@@ -80,8 +75,7 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
     Counts kept(plan.size());
     std::vector<std::size_t> leaving;
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        kept[i] =
-            std::min(market.pools[i].serving(), market.pools[i].too_slow ? INT64_MAX : market.pools[i].most);
+        kept[i] = std::min(market.pools[i].serving(), market.pools[i].most);
         if (kept[i] > plan[i]) leaving.push_back(i);
     }
     if (leaving.empty() || market.keeps_all) return kept;
@@ -144,59 +138,46 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
     target[*leaving] -= std::max<std::int64_t>(0, std::min(step, spare));
 }
 
-// What each pool without stock would get if it alone had stock again, and what all would get if all had.
-std::pair<Counts, Counts> asks_of(const Market& market, const Wanted& wanted, const Amounts& room,
-                                  const Counts& plan) {
-    std::vector<std::size_t> asked;
+// What the pools without stock are asked for. A fallback adds to an order, which stays until one of the two
+// is ready. Then one replica shows when a pool that is worth a move has stock again.
+Counts asks_of(const Market& market, const Wanted& wanted, const Counts& plan, const Counts& kept) {
+    const Offers offers = market.offers;
+    const double unplanned = wanted.capacity - capacity_of(offers, plan);
+    const double unserved = wanted.capacity - capacity_of(offers, kept);
+    double dearest = 0.0;
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        if (market.offers[i].most < market.pools[i].most) asked.push_back(i);
+        if (plan[i] > offers[i].least) dearest = std::max(dearest, offers[i].kept_price / offers[i].pace);
     }
+    const bool arrived = std::ranges::equal(plan, kept, std::less_equal{});
+    const bool suffices = capacity_of(offers, plan) >= wanted.unrounded - replica_rounding;
     Counts asks(plan.size());
-    if (asked.empty()) return {asks, plan};
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        if (!pool.is_short || pool.too_slow) continue;
+        const auto with = [&](double capacity) {
+            const double more = std::ceil(capacity / (offers[i].level * offers[i].pace) - replica_rounding);
+            return pool.serving() + static_cast<std::int64_t>(std::clamp(more, 0.0, most_replicas));
+        };
+        if (!arrived) asks[i] = std::min(pool.desired, with(unserved));
+        if (!suffices) asks[i] = std::max(asks[i], with(unplanned));
+        if (pool.known && offers[i].kept_price / offers[i].pace < dearest)
+            asks[i] = std::max(asks[i], pool.serving() + 1);
+        if (market.keeps_all) asks[i] = std::max(asks[i], pool.desired);
+        asks[i] = std::min(asks[i], pool.most);
+    }
+    return asks;
+}
+
+// The mixture if every pool had stock.
+Counts with_all_stock(const Market& market, const Wanted& wanted, const Amounts& room) {
     std::vector<Offer> offers = market.offers;
-    std::ranges::stable_sort(asked, {}, [&](std::size_t i) { return offers[i].price / offers[i].pace; });
-    asked.resize(std::min(asked.size(), max_asked_pools));
-    // The minimum of a slow pool holds every mixture down.
-    double level = HUGE_VAL;
-    for (const Offer& offer : offers) {
-        if (offer.least > 0) level = std::min(level, offer.level);
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        if (!market.pools[i].too_slow) offers[i].most = market.pools[i].most;
     }
-    for (const std::size_t i : asked) {
-        // An order that may still come is no new move, so it need not pay for an overlap again.
-        if (market.pools[i].may_come) offers[i].kept = std::max(offers[i].kept, market.pools[i].desired);
-        // More of its own replicas do not cover the loss of a pool that runs out.
-        const double alone = std::ceil(wanted.capacity / (std::min(level, offers[i].level) * offers[i].pace));
-        offers[i].most = std::clamp(static_cast<std::int64_t>(std::min(alone, most_replicas)), offers[i].most,
-                                    market.pools[i].most);
-        asks[i] = cheapest_mixture(offers, wanted, room).counts[i];
-        offers[i].most = market.offers[i].most;
-    }
-    for (const std::size_t i : asked) offers[i].most = market.pools[i].most;
-    return {asks, cheapest_mixture(offers, wanted, room).counts};
+    return cheapest_mixture(offers, wanted, room).counts;
 }
 
 }  // namespace
-
-// What a cover may add to the price grows with the debt of the error budget, and falls with the time since
-// the last loss.
-bool MixStage::worth_covering(const Market& market, const Wanted& wanted, const Mixture& open,
-                              const Mixture& covered) const {
-    double youngest_s = HUGE_VAL;
-    double open_price = 0.0;
-    double covered_price = 0.0;
-    for (std::size_t i = 0; i < open.counts.size(); ++i) {
-        const Offer& offer = market.offers[i];
-        const std::size_t index = market.pools[i].index;
-        if (offer.at_risk * offer.pace * static_cast<double>(open.counts[i]) >
-            wanted.capacity - wanted.after_loss)
-            youngest_s = std::min(youngest_s, (*now_ - records_[index].steady_since).count());
-        open_price += config_[index].price.value_or(1.0) * static_cast<double>(open.counts[i]);
-        covered_price += config_[index].price.value_or(1.0) * static_cast<double>(covered.counts[i]);
-    }
-    const double premium = std::max(0.0, ratio(covered_price, open_price, 2.0) - 1.0);
-    const double worth = cover_premium * std::exp(debt_) / (1.0 + youngest_s / half_risk_s);
-    return covered.missing <= 0.0 && premium < worth * (covers_losses_ ? cover_keep_factor : 1.0);
-}
 
 // Under a short budget, replicas that are only late must not be cancelled for a pool that has long had no
 // stock.
@@ -242,31 +223,30 @@ PoolIndex MixStage::bridge_of(const Market& market, const Counts& plan, bool ove
     return best;
 }
 
-// One replica of the cheapest pool that was never measured, and of those that were tried and had no stock.
+// One replica of the cheapest pool whose speed is unknown or stale, and of those that were tried and had no
+// stock.
 Counts MixStage::probes_of(const Market& market, const Counts& plan, bool at_any_price) const {
     Counts probes(plan.size());
-    const auto price = [&](std::size_t i) { return config_[market.pools[i].index].price; };
-    PoolIndex dearest;
-    const auto rank = [&](std::size_t i) {
-        return price(i) ? *price(i) / market.offers[i].pace : static_cast<double>(i);
+    const auto rank = [&](std::size_t i, double pace) {
+        const std::optional<double>& price = config_[market.pools[i].index].price;
+        return price ? *price / pace : static_cast<double>(i);
     };
+    std::optional<double> dearest;
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        if (plan[i] > 0 && market.pools[i].known && (!dearest || rank(i) > rank(*dearest))) dearest = i;
+        if (plan[i] > 0 && market.pools[i].known)
+            dearest = std::max(dearest, std::optional{rank(i, market.offers[i].pace)});
     }
     PoolIndex next;
     std::size_t waiting = 0;
     for (std::size_t i = 0; dearest && i < plan.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        if (pool.known || pool.most <= 0) continue;
-        const double size =
-            ratio(market.offers[i].takes[gpu_resource], market.offers[*dearest].takes[gpu_resource], 1.0);
-        const double worth = rank(*dearest) * (price(i) ? probe_price_factor * std::max(1.0, size) : 1.0);
-        if (rank(i) >= worth && !at_any_price && (pool.desired <= 0 || pool.is_short)) continue;
-        if (pool.is_short || pool.desired > 0)
-            probes[i] = !pool.is_short || waiting++ < max_asked_pools ? 1 : 0;
+        if (!pool.hoped || pool.most <= 0) continue;
+        if (rank(i, *pool.hoped) >= *dearest && !at_any_price && (pool.desired <= 0 || pool.is_short))
+            continue;
+        if (pool.is_short || pool.desired > 0) probes[i] = !pool.is_short || waiting++ < max_probes ? 1 : 0;
         if (pool.is_short) continue;
-        if (!next ||
-            std::pair{pool.desired <= 0, rank(i)} < std::pair{market.pools[*next].desired <= 0, rank(*next)})
+        if (!next || std::pair{pool.desired <= 0, rank(i, 1.0)} <
+                         std::pair{market.pools[*next].desired <= 0, rank(*next, 1.0)})
             next = i;
     }
     if (next) probes[*next] = 1;
@@ -274,32 +254,32 @@ Counts MixStage::probes_of(const Market& market, const Counts& plan, bool at_any
 }
 
 MixProposal MixStage::propose(const Market& market, const MixDemand& demand, const MixRoom& room) const {
-    const Offers offers = market.offers;
+    std::vector<Offer> offers = market.offers;
+    bool covers = false;
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        // Replicas for a surge are not ordered twice: it is over before a move could end.
+        if (demand.surges) offers[i].kept_price *= surge_price_share;
+        // No price decides this, so that a lower price never buys more cover.
+        if (*now_ - record(market.pools[i]).steady_since >= demand.cover_time) offers[i].at_risk = 0.0;
+        covers = covers || offers[i].at_risk > 0.0;
+    }
     MixProposal p;
     Wanted wanted = wanted_of(demand);
     const Mixture open = cheapest_mixture(offers, wanted, room.limit);
     p.plan = open.counts;
-    if (wanted.capacity > 0.0 &&
-        std::ranges::any_of(offers, [](const Offer& o) { return o.at_risk > 0.0; })) {
+    if (covers && wanted.capacity > 0.0) {
         Wanted safe = wanted;
         safe.after_loss = std::min(covered_load_, wanted.capacity);
-        const Mixture covered = cheapest_mixture(offers, safe, room.limit);
-        p.covers_losses = worth_covering(market, safe, open, covered);
-        if (p.covers_losses) p.plan = covered.counts;
-        if (p.covers_losses) wanted = safe;
+        if (Mixture covered = cheapest_mixture(offers, safe, room.limit); covered.missing <= 0.0) {
+            p.plan = std::move(covered.counts);
+            wanted = safe;
+        }
     }
-    Counts asks;
-    Counts with_stock;
-    std::tie(asks, with_stock) = asks_of(market, wanted, room.limit, p.plan);
-    // Replicas for a surge are not ordered twice: it is over before a move could end. Neither are those that
-    // may still come.
-    const bool ordered =
-        (demand.surges && open.missing <= 0.0) || std::ranges::any_of(market.pools, &PoolView::may_come);
-    for (std::size_t i = 0; ordered && i < asks.size(); ++i) {
-        if (!market.pools[i].may_come)
-            asks[i] = std::min(asks[i], std::max<std::int64_t>(1, market.pools[i].desired));
-    }
+    const Counts with_stock = std::ranges::any_of(market.pools, &PoolView::is_short)
+                                  ? with_all_stock(market, wanted, room.limit)
+                                  : p.plan;
     const Counts kept = kept_ready(market, p.plan, wanted);
+    Counts asks = asks_of(market, wanted, p.plan, kept);
     // The measured pools cannot serve the load, so another one is tried, and gets room in a full budget.
     const bool stranded =
         market.all_too_slow ||
@@ -327,7 +307,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         const PoolView& pool = market.pools[i];
         if (kept[i] > 0) placement.raise(i, std::min({kept[i] + pool.unready_kept, pool.desired, pool.most}));
     }
-    // Their fallback would have to start from the beginning.
+    // Replicas that are merely late keep their room, since a fallback would start from the beginning.
     for (std::size_t i = 0; i < offers.size(); ++i) {
         if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));
     }
@@ -363,6 +343,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     p.lacks_stock = open.missing > 0.0 && asked != p.plan;
     placement.release();
     if (!made_way) placement.raise(probes);
+    if (market.advises) target = p.plan;
 
     for (std::size_t i = 0; i < offers.size(); ++i) {
         const PoolView& pool = market.pools[i];

@@ -94,8 +94,7 @@ Mixture fill(Offers offers, std::span<const Lot> lots, double lowest_level, Want
         }
         std::int64_t up_to = lot.up_to;
         if (o.at_risk > 0.0)
-            up_to = std::min(up_to, whole(std::max(1.0, exposure / (o.at_risk * with.level() * o.pace) +
-                                                            replica_rounding)));
+            up_to = std::min(up_to, whole(exposure / (o.at_risk * with.level() * o.pace) + replica_rounding));
         take(lot.offer,
              std::max<std::int64_t>(
                  0, std::min({whole(std::ceil(count)), up_to - m.counts[lot.offer], fitting(o, room)})),
@@ -113,7 +112,7 @@ std::vector<double> exposures_of(Offers offers, const Wanted& wanted) {
     const double load = wanted.after_loss;
     if (load <= 0.0) return {HUGE_VAL};
     const double share = std::ranges::max(offers, {}, &Offer::at_risk).at_risk;
-    std::vector<double> exposures{std::max(1.0, std::floor(wanted.capacity - load))};
+    std::vector<double> exposures{std::max(0.0, wanted.capacity - load)};
     for (const double others : {3.0, 2.0, 1.0}) exposures.push_back(std::ceil(load / others));
     if (share <= max_own_cover_share) exposures.push_back(std::ceil(load * share / (1.0 - share)));
     return exposures;

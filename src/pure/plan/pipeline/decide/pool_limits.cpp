@@ -37,7 +37,8 @@ double amount_for(const Market& market, double capacity, Resource r) {
         return cheapest_mixture(offers, {capacity, capacity}, {HUGE_VAL, HUGE_VAL, HUGE_VAL});
     };
     Mixture lean = leanest();
-    for (std::size_t i = 0; i < offers.size(); ++i) offers[i].most = market.pools[i].most;
+    for (std::size_t i = 0; i < offers.size(); ++i)
+        if (!market.pools[i].too_slow) offers[i].most = market.pools[i].most;
     if (lean.missing > 0.0) lean = leanest();
     const Counts serving = counts_of(market, std::mem_fn(&PoolView::serving));
     const double share = std::min(1.0, ratio(capacity, capacity_of(offers, serving)));

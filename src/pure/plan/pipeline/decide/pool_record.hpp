@@ -31,9 +31,9 @@ struct PoolRecord {
     Replicas lost{};
     TimePoint starting_since{};  // of the replicas that are not ready
     std::optional<TimePoint> short_since;
-    TimePoint asked_at{};  // when it last had unavailable replicas
-    TimePoint steady_since{};
-    double stock_outs = 0.0;  // decayed counts
+    TimePoint asked_at{};      // when it last had unavailable replicas
+    TimePoint steady_since{};  // its last loss, or its return from one
+    double stock_outs = 0.0;   // decayed counts
     double losses = 0.0;
     double lost_share = 0.0;
     double used_s = 0.0;  // decayed time with ready replicas

@@ -113,6 +113,7 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     if (e.pool && seen.typical > 0.0 && facts.seconds > 0.0 && !seen.outlier) {
         pools_.all()[*e.pool].seconds += facts.weight * seconds;
         pools_.all()[*e.pool].predicted += facts.weight * seen.typical;
+        pools_.all()[*e.pool].pass = facts.shape;
     }
     const EngineLimits limits = known_limits(e);
     e.batch.observe(facts, queue, limits);

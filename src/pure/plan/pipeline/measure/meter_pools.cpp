@@ -32,7 +32,7 @@ void Meter::close_pools(double elapsed, bool expire) {
         pools_.all()[*e.pool].arrivals += std::max(0.0, e.arrivals);
         pools_.all()[*e.pool].working += 1.0;
     }
-    pools_.close(elapsed);
+    pools_.close(elapsed, model_);
 }
 
 // A pool has the lowest limits of its engines. All engines are then priced as those of the reference pool.

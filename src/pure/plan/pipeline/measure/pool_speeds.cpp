@@ -2,17 +2,23 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
+
+#include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;             // of an interval, until the speed is known
-constexpr double speed_intervals = 60.0;       // the memory of a known speed
+constexpr double young_gain = 0.5;  // of an interval, until the speed is known
+constexpr double longest_wait_s = 86400.0;
+constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
 constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
 constexpr double routing_requests = 2000.0;    // the memory of the routing; leaves an error of 3%
 constexpr double least_routing_requests = 300.0;
+
+bool measured(const PoolSpeed& pool) { return pool.seconds > 0.0 && pool.predicted > 0.0; }
 
 }  // namespace
 
@@ -27,41 +33,67 @@ void PoolSpeeds::restore(const std::string& reference) {
         pool.slowdown = std::clamp(pool.slowdown, 1.0 / max_slowdown, max_slowdown);
     const auto found = std::ranges::find(pools_, reference, &PoolSpeed::name);
     reference_ = found == pools_.end() ? std::nullopt : PoolIndex{found - pools_.begin()};
-    any_known_ = std::ranges::any_of(pools_, &PoolSpeed::known);
+    any_current_ = std::ranges::any_of(
+        pools_, [](const PoolSpeed& pool) { return pool.known() && pool.relearning <= 0.0; });
 }
 
 double PoolSpeeds::pace(std::size_t pool) const {
     return following_ == 1.0 ? 1.0 / pools_[pool].slowdown : std::pow(pools_[pool].slowdown, -following_);
 }
 
-void PoolSpeeds::close(double elapsed) {
+void PoolSpeeds::close(double elapsed, const model::FleetPassModel& model) {
     learn_speeds();
+    age(elapsed, model);
     learn_routing();
     for (PoolSpeed& pool : pools_) {
         pool.running_s = pool.working > 0.0 ? pool.running_s + elapsed : 0.0;
         pool.seconds = pool.predicted = 0.0;
     }
-    any_known_ = std::ranges::any_of(pools_, &PoolSpeed::known);
+    any_current_ = std::ranges::any_of(
+        pools_, [](const PoolSpeed& pool) { return pool.known() && pool.relearning <= 0.0; });
 }
 
 void PoolSpeeds::learn_speeds() {
-    const auto measured = [](const PoolSpeed& pool) { return pool.seconds > 0.0 && pool.predicted > 0.0; };
     const auto error = [](const PoolSpeed& pool) { return pool.seconds / (pool.predicted * pool.slowdown); };
     const PoolSpeed* anchor = nullptr;
     for (const PoolSpeed& pool : pools_) {
-        if (measured(pool) && (pool.known() || !any_known_) &&
+        if (measured(pool) && (pool.current() || !any_current_) &&
             (anchor == nullptr || pool.intervals > anchor->intervals))
             anchor = &pool;
     }
     const double common = anchor != nullptr ? error(*anchor) : 1.0;
     for (PoolSpeed& pool : pools_) {
         if (!measured(pool)) continue;
-        const double gain = pool.known() ? 1.0 / std::min(speed_intervals, pool.intervals) : young_gain;
+        if (std::exchange(pool.idle_s, 0.0) > pool.wait_s) {
+            pool.relearning = PoolSpeed::convincing_intervals;
+            pool.wait_s = std::min(2.0 * pool.wait_s, longest_wait_s);
+        }
+        const double gain =
+            pool.current() ? 1.0 / std::min(PoolSpeed::settled_intervals, pool.intervals) : young_gain;
         const double factor = error(pool) / common;
         if (std::isfinite(factor))
             pool.slowdown =
                 std::clamp(pool.slowdown * std::pow(factor, gain), 1.0 / max_slowdown, max_slowdown);
         pool.intervals += 1.0;
+        pool.relearning = std::max(0.0, pool.relearning - 1.0);
+        if (pool.current() && !(pool.least_slowdown > 0.0 && pool.least_slowdown < pool.slowdown))
+            pool.least_slowdown = pool.slowdown;
+    }
+}
+
+void PoolSpeeds::age(double elapsed, const model::FleetPassModel& model) {
+    if (std::ranges::none_of(pools_, measured)) return;
+    for (PoolSpeed& pool : pools_) {
+        if (pool.running_s > PoolSpeed::first_wait_s) pool.wait_s = PoolSpeed::first_wait_s;
+        if (!measured(pool) && pool.known()) pool.idle_s += elapsed;
+        const double modelled = model.predict(std::nullopt, pool.pass);
+        if (measured(pool)) pool.modelled_s = modelled;
+        // The running pools have become slower or faster, and the model with them.
+        const double change = ratio(modelled, pool.modelled_s, 1.0);
+        if (!(change > 0.0) || std::max(change, 1.0 / change) < changed_model_factor) continue;
+        pool.slowdown = std::clamp(pool.slowdown / change, 1.0 / max_slowdown, max_slowdown);
+        pool.least_slowdown /= change;
+        pool.modelled_s = modelled;
     }
 }
 
