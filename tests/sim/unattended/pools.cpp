@@ -264,7 +264,8 @@ std::int64_t most_moves_in_an_hour(const Deployment& d, const Run& run) {
             // An order that is withdrawn from an unavailable pool moves no replica.
             const bool withdrawn = rise < 0 && run.steps[i - 1].pools[k].reason == PoolReason::unavailable &&
                                    run.steps[i].pools[k].target >= run.steps[i].pools[k].ready;
-            if (rise == 0 || withdrawn) continue;
+            const bool probe = run.steps[rise > 0 ? i : i - 1].pools[k].reason == PoolReason::probe;
+            if (rise == 0 || withdrawn || probe) continue;
             std::erase_if(unmatched,
                           [&](const Change& c) { return c.pool == k || at_s - c.at_s > move_window_s; });
             const auto other = std::ranges::find_if(unmatched, [&](const Change& c) {
