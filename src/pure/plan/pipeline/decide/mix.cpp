@@ -167,7 +167,9 @@ void MixStage::set_prices(Market& market) const {
         Offer& offer = market.offers[i];
         offer.price = config_[pool.index].price.value_or((preference *= preference_factor) * offer.pace);
         // Replicas that are on their way are kept too, and a plan that got no room is not.
-        offer.kept = pool.desired > pool.ready ? pool.desired : std::min(record(pool).planned, pool.desired);
+        offer.kept = pool.desired > 0
+                         ? std::max(record(pool).planned, pool.desired > pool.ready ? pool.desired : 0)
+                         : 0;
         highest = std::max(highest, offer.price);
         any_known = any_known || pool.known;
         measuring = measuring || (!pool.known && record(pool).planned > 0);
