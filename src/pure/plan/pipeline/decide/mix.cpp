@@ -125,6 +125,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
             0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
         // A rolling update draws power that the counts do not show.
         if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
+        pool.has_minimum = config_[i].min_replicas > 0;
         pool.is_short = records_[i].is_short();
         pool.may_come = facts.may_come;
         pool.known = speed.known() || records_[i].unmeasurable() || config.advisory;

@@ -22,6 +22,7 @@ struct PoolView {
     std::int64_t terminating = 0;
     std::int64_t unready_kept = 0;  // a lower count removes a serving replica before these
     std::int64_t most = 0;          // if it had stock
+    bool has_minimum = false;
     bool is_short = false;
     bool may_come = false;  // its missing replicas are merely late
     bool known = false;     // its speed

@@ -23,15 +23,18 @@ public:
     Placement(const Market& market, const MixRoom& room)
         : counts(market.pools.size()), market_{market}, room_{room} {
         for (std::size_t i = 0; i < counts.size(); ++i) {
-            use(room_.limit, i, market.pools[i].stuck);
-            use(room_.free, i, market.pools[i].ready + market.pools[i].stuck);
+            const PoolView& pool = market.pools[i];
+            use(room_.limit, i, pool.has_minimum ? pool.stuck : 0);
+            use(room_.free, i, pool.ready + pool.stuck);
         }
     }
     void raise(std::size_t i, std::int64_t to) {
         if (to <= counts[i]) return;
         const Offer& offer = market_.offers[i];
         const std::int64_t held = std::max(counts[i], market_.pools[i].ready);
-        grant(i, std::min({to, counts[i] + fitting(offer, room_.limit), held + fitting(offer, room_.free)}));
+        grant(i,
+              std::min({to, std::max(counts[i], counts[i] + fitting(offer, room_.limit) - stuck_with(i, to)),
+                        held + fitting(offer, room_.free)}));
     }
     void raise(const Counts& to) {
         for (std::size_t i = 0; i < counts.size(); ++i) raise(i, to[i]);
@@ -52,7 +55,7 @@ public:
         for (std::size_t r = 0; r < resource_count; ++r) room_.limit[r] += std::exchange(reserved_[r], 0.0);
     }
     void grant(std::size_t i, std::int64_t to) {
-        use(room_.limit, i, to - counts[i]);
+        use(room_.limit, i, to - counts[i] + stuck_with(i, to));
         use(room_.free, i, std::max<std::int64_t>(0, to - std::max(counts[i], market_.pools[i].ready)));
         counts[i] = to;
     }
@@ -60,6 +63,10 @@ public:
     Counts counts;
 
 private:
+    // A pool's stuck replicas stay, and take room, as long as it has any others or a minimum.
+    [[nodiscard]] std::int64_t stuck_with(std::size_t i, std::int64_t count) const {
+        return counts[i] == 0 && count > 0 && !market_.pools[i].has_minimum ? market_.pools[i].stuck : 0;
+    }
     void use(Amounts& room, std::size_t i, std::int64_t count) const {
         for (std::size_t r = 0; r < resource_count; ++r)
             room[r] -= market_.offers[i].takes[r] * static_cast<double>(count);
