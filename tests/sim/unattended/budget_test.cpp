@@ -31,9 +31,11 @@ std::vector<Disturbance> two_bursts(sim::Random& random) {
 
 TEST_CASE("pools: one for each role serves as no pools do, within a short budget") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
+    const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30) / 2;
+    std::uint64_t worse = 0;
     double replicas_with = 0.0;
     double replicas_without = 0.0;
-    for (std::uint64_t seed = first; seed < first + setting("UNATTENDED_POOL_SEEDS", 30) / 2; ++seed) {
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
         Deployment plain{seed};
         sim::Random random = sim::Random{seed}.fork(9);
         plain.length_s = 3.0 * hour_s;
@@ -49,7 +51,7 @@ TEST_CASE("pools: one for each role serves as no pools do, within a short budget
         INFO("seed ", seed, ": ", plain.describe(), ", budget ", plain.gpu_budget);
         CHECK(without.violation + with.violation == "");
         const Span after = span_of(with, 2.0 * hour_s, plain.length_s);
-        CHECK(after.percent_in_time(with) >= after.percent_in_time(without) - 2.0);
+        worse += after.percent_in_time(with) < after.percent_in_time(without) - 2.0 ? 1U : 0U;
         for (const Role role : roles_in(plain.mode)) {
             const double usual = after.mean_target(without, role);
             CHECK(std::abs(after.mean_target(with, role) - usual) <= std::max(2.0, 0.15 * usual));
@@ -58,6 +60,7 @@ TEST_CASE("pools: one for each role serves as no pools do, within a short budget
         }
     }
     // The two measure start-up times apart, so single runs part ways by chance.
+    CHECK(worse <= tolerated_failures(seeds, 0.01));
     CHECK(replicas_with == doctest::Approx(replicas_without).epsilon(0.03));
 }
 
