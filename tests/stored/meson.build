@@ -6,3 +6,5 @@ test('stored removal order', find_program('python3'), args: [files('removal_orde
   suite: 'integration', timeout: 120)
 test('pipeline_12_test', find_program('python3'), args: [files('pipeline_12_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('pipeline_13_test', find_program('python3'), args: [files('pipeline_13_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)
