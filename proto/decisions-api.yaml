@@ -629,7 +629,7 @@ components:
         held: {$ref: '#/components/schemas/Count'}
         free: {type: integer, description: Of the budget after this grant. Negative while the deployments exceed it.}
         reason: {type: string, description: The reason that the deployment's last tick gave.}
-        value_per_gpu: {type: number, description: "The missed targets that a GPU avoids, times the deployment's `weight`."}
+        value_per_gpu: {type: number, description: "The requests per second that a GPU serves, times the deployment's `weight`."}
         standing: {type: string, enum: [satisfied, waiting, outranked]}
         waits_since: {type: number, nullable: true, description: "Since when it has wanted more than its limit, in the same clock as `t`."}
         givers: {type: array, items: {type: string}, description: The deployments that must release GPUs while it is `waiting`.}
@@ -919,6 +919,7 @@ components:
         rolling: {type: boolean, default: false}
         pool: {type: string, description: Required if the role has several pools.}
         unschedulable: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: A pool's replicas that no node has room for.}
+        terminating: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: Replicas beyond the expected ones that still hold their GPUs.}
         unready_removed_first:
           description: How many unready replicas a lower count removes before it removes a ready one. If null or left out, all of them.
           type: integer
