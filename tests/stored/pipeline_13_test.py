@@ -43,7 +43,7 @@ class Revision13(stored_test.WithCopy):
 
     def test_terminating_replicas_still_hold_their_gpus(self):
         planner = self.serve("budget")
-        until(lambda: [one["held"] for one in planner.call("GET", "/v1/deployments")[1]["deployments"]] == [5, 1], "chat holds 3 and 2 GPUs")
+        until(lambda: [one["held"] for one in planner.call("GET", "/v1/deployments")[1]["deployments"]] == [5, 1], "chat holds 5 GPUs")
 
 
 if __name__ == "__main__":
