@@ -14,7 +14,7 @@ constexpr double growth_factor = 2.0;          // covers the margin, a backlog a
 constexpr Replicas few{3};                     // a small role needs these for the same
 constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
 constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
-constexpr Seconds proof_time{300.0};           // the pauses of a symptom that comes and goes are shorter
+constexpr Seconds proof_time{150.0};  // a short pause of a symptom has left the mean of a minute by then
 
 double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
     double capacity = 0.0;
