@@ -357,7 +357,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     p.lacks_stock = open.missing > 0.0 && asked != p.plan;
     placement.release();
     if (!made_way) placement.raise(probes);
-    if (market.advises) target = p.plan;
+    if (market.advises) target = asked;
 
     for (std::size_t i = 0; i < offers.size(); ++i) {
         const PoolView& pool = market.pools[i];
