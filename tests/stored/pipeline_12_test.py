@@ -9,28 +9,38 @@ import case_runner
 from continued import Continued
 from stored_test import DYNAPLAN, HERE
 
-SHA256 = "2b6d7f08388767f0a1cbf14b36e7d33b6a0ded5ecba659931773b30fd174e87c"
-
 
 class Revision12(stored_test.WithCopy):
+    folder = "v10-pipeline-12"
+    sha256 = "316b0b3a02aff7bd012a5ef5b6e69eae774bc0cffc57ab63fb912c9090406a80"
+    journals = (("trial-agg", 1018, 405), ("burst-disagg", 3211, 902))
+    gains = (("prefill", 1.44), ("decode", 1.07))
+
     def test_the_files_are_unchanged(self):
-        files = sorted((HERE / "v10-pipeline-12").rglob("*.xz"))
-        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), SHA256)
+        files = sorted((HERE / self.folder).rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), self.sha256)
 
     def test_replay_reads_every_record(self):
-        for name, reports, effects in (("trial-agg", 1018, 402), ("burst-disagg", 3211, 900)):
+        for name, reports, effects in self.journals:
             with self.subTest(name):
-                result = json.loads(self.dynaplan("replay", *self.unpack(f"v10-pipeline-12/{name}"), "--json"))
+                result = json.loads(self.dynaplan("replay", *self.unpack(f"{self.folder}/{name}"), "--json"))
                 self.assertEqual((result["problems"], result["differences"], result["summary"]["fpm"]["taken"]), ([], [], reports))
                 if "written by policy pipeline" not in " ".join(result["warnings"]):
                     self.assertEqual(result["summary"]["effects_verified"], effects)
 
     def test_the_gain_of_each_role_survives(self):
         """The last segment has no FPMs, so the gains come from its checkpoint."""
-        last = self.unpack("v10-pipeline-12/burst-disagg")[-1]
+        last = self.unpack(f"{self.folder}/burst-disagg")[-1]
         stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(5, rps=15)
-        for role, gain in (("prefill", 2.38), ("decode", 2.09)):
+        for role, gain in self.gains:
             self.assertAlmostEqual(stages[role]["capacity"]["gain"], gain, delta=0.02)
+
+
+class WithLaterGain(Revision12):
+    folder = "v10-pipeline-12-gain"
+    sha256 = "2b6d7f08388767f0a1cbf14b36e7d33b6a0ded5ecba659931773b30fd174e87c"
+    journals = (("trial-agg", 1018, 402), ("burst-disagg", 3211, 900))
+    gains = (("prefill", 2.38), ("decode", 2.09))
 
 
 if __name__ == "__main__":
