@@ -123,6 +123,16 @@ TEST_CASE("pipeline: one hot engine buys only trials") {
     CHECK(r.target.prefill <= Replicas{5});
 }
 
+TEST_CASE(
+    "pipeline: the trial for a hot engine is large enough to show an effect, however idle the others are") {
+    Setup s = fpm_only(Mode::prefill, 34.0, 8);
+    s.planner.min_endpoint = 8;
+    s.fleet.router_skew.prefill = {0.55, Seconds{400}};
+    const Run r = run(s, 1);
+    INFO(r.story());
+    CHECK(r.most(Role::prefill, Replicas{8}, Seconds{0}, s.length) >= Replicas{11});
+}
+
 TEST_CASE("pipeline: losing 9 FPMs in 10 does not change the size of the fleet") {
     for (const Mode mode : {Mode::disagg, Mode::agg}) {
         Setup s = step(mode, 6.0, 20.0, 2);

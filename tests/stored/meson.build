@@ -8,3 +8,5 @@ test('pipeline_12_test', find_program('python3'), args: [files('pipeline_12_test
   suite: 'integration', timeout: 120)
 test('pipeline_13_test', find_program('python3'), args: [files('pipeline_13_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('pipeline_14_test', find_program('python3'), args: [files('pipeline_14_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)

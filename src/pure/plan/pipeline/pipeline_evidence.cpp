@@ -131,7 +131,10 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         // Only a trial tells whether replicas prevent the misses of engines that have room and show none.
         const bool little_room =
             c.demand.load >= little_room_share * c.tick.ready_engines() && !c.growth.symptom;
-        const bool shown = c.tick.overloaded || little_room || shows_late(c, misses.ttft + misses.itl);
+        // No margin prevents the misses of a queue that is let in at once.
+        const bool shown = c.demand.load >= full_share * c.tick.ready_engines() || little_room ||
+                           (growth_.lasted_s(Symptom::queue) <= 0.0 &&
+                            (c.tick.overloaded || shows_late(c, misses.ttft + misses.itl)));
         const bool telling = !growth_.misses_are_baseline() && !state(role).refused;
         state(role).capacity.measure(c.work,
                                      telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,

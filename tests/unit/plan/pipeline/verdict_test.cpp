@@ -57,6 +57,13 @@ TEST_CASE("verdict: no replica, a cut order, an overload or too little time is n
     CHECK(verdict_of(before, after, level_load) == Verdict::unknown);
 }
 
+TEST_CASE("verdict: a symptom that the engines have passed needs no replica to fail") {
+    TrialHistory passed = level_load;
+    passed.came_and_went = true;
+    CHECK(verdict_of(serving(10, 50), {}, passed) == Verdict::did_not_help);
+    CHECK(verdict_of(serving(10, 50), serving(15, 75), passed) == Verdict::did_not_help);
+}
+
 TEST_CASE("verdict: a load that rises behind a small quota is no help") {
     TrialSample after = serving(12, 98);
     after.work *= 1.2;

@@ -92,8 +92,9 @@ void GrowthCheck::observe(Roles roles, const Observation& interval, const Planne
     const bool starting = std::ranges::any_of(
         roles, [](const GrowthInput& r) { return r.level[Symptom::late_requests] > 0.0 && !settled(r); });
     if (!seen(Symptom::late_requests)) explained_s_ = 0.0;
-    late_s_ =
-        seen(Symptom::late_requests) && !starting && explained_s_ <= 0.0 ? late_s_ + interval.seconds : 0.0;
+    // Requests that a queue has just let in are late because of that symptom.
+    const bool explained = starting || explained_s_ > 0.0 || released() > tolerated_[Symptom::queue];
+    late_s_ = seen(Symptom::late_requests) && !explained ? late_s_ + interval.seconds : 0.0;
     if (trial_ || minute.seconds < outcome_window_s / 2.0) return;
     if (calm) calm_work_ = minute.tokens_per_s;
     test_limits(roles, calm, interval.seconds);
@@ -126,6 +127,13 @@ void GrowthCheck::follow_trial(Roles roles, double seconds) {
         return r.tick->ready >= std::min(trial.target[r.tick->role], r.tick->counted_replicas);
     });
     trial.settled_s = has_grown(roles) && arrived ? trial.settled_s + seconds : 0.0;
+    const double shown_s = has_grown(roles) ? evidence_s() : trial.seconds;
+    if (at_the_gateway(trial.symptom) && shown_s >= least_evidence_s &&
+        window_.mean(0.0).level[trial.symptom] > tolerated_[trial.symptom]) {
+        for (const Role role : all_roles)
+            trial.held_at[role] = std::min(trial.held_at[role],
+                                           window_.utilization_with(trial.symptom, role, least_evidence_s));
+    }
     if (has_grown(roles)) return;
     // The first interval may have shown only the beginning. A suspect stays one, because it has its order.
     if (trial.seconds <= least_evidence_s) {
@@ -165,7 +173,7 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
         if (s != Symptom::queue || last.level[s] + ahead > tolerated_[s]) return s;
     }
     if (baselines_[Symptom::late_requests] <= 0.0 && explained_s_ <= 0.0 &&
-        std::ranges::any_of(roles, in_unexplained_breach))
+        lasted_s_[Symptom::queue] <= 0.0 && std::ranges::any_of(roles, in_unexplained_breach))
         return Symptom::late_requests;
     return std::nullopt;
 }
@@ -261,7 +269,9 @@ void GrowthCheck::scale(Role role, double factor, bool by_batch_limit) {
     if (factor == 1.0) return;
     window_.scale_utilization(role, factor);
     limit_[role].scale(factor, by_batch_limit);
-    if (trial_) trial_->before.utilization[role] *= factor;
+    if (!trial_) return;
+    trial_->before.utilization[role] *= factor;
+    if (trial_->held_at[role] < 1.0) trial_->held_at[role] *= factor;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -51,15 +51,16 @@ struct Trial {
     PerRole<Replicas> target;
     Observation before;
     Levels before_peak;
-    double settled_s = 0.0;       // since all ordered replicas were ready
-    double paused_s = 0.0;        // the symptom has been absent, until the fleet grew
-    double highest = 0.0;         // level of the symptom
-    PerRole<bool> overloaded;     // before the fleet grew
-    PerRole<double> still_batch;  // likewise; 0 if the batches varied
+    double settled_s = 0.0;             // since all ordered replicas were ready
+    double paused_s = 0.0;              // the symptom has been absent, until the fleet grew
+    double highest = 0.0;               // level of the symptom
+    PerRole<bool> overloaded;           // before the fleet grew
+    PerRole<double> still_batch;        // likewise; 0 if the batches varied
+    PerRole<double> held_at{1.0, 1.0};  // the lowest utilization with the symptom
     template <class Archive>
     void archive(Archive& a) {
         a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
-        a.added(paused_s, highest, overloaded, still_batch);
+        a.added(paused_s, highest, overloaded, still_batch, held_at);
     }
 };
 
@@ -94,6 +95,8 @@ public:
     [[nodiscard]] double usable_share(Role role, double load) const { return limit_[role].share_at(load); }
     // The symptom is above what the targets allow.
     [[nodiscard]] bool seen(Symptom s) const { return level_now(s) > tolerated_[s]; }
+    // For how long the symptom has been seen, with pauses of less than a minute.
+    [[nodiscard]] double lasted_s(Symptom s) const { return lasted_s_[s]; }
     // The symptom is clearly above its baseline.
     [[nodiscard]] bool present(Symptom) const;
     // Requests miss, and no more of them than a trial has failed to prevent.
@@ -103,11 +106,8 @@ public:
 
     // Long enough to even out random arrivals.
     [[nodiscard]] Observation recent() const { return window_.mean(outcome_window_s); }
-    // Requests that left the queue in front of the engines in the last two intervals.
-    [[nodiscard]] double released() const {
-        const Observation last = window_.mean(2.0 * max_step_s);
-        return std::max(0.0, -last.queue_growth * last.seconds);
-    }
+    // Requests that have left the queue in front of the engines, and may not show as work yet.
+    [[nodiscard]] double released() const { return window_.queue_fall(swing_window_s); }
 
     template <class Archive>
     void archive(Archive& a) {

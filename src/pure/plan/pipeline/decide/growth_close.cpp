@@ -73,8 +73,13 @@ TrialSample GrowthCheck::sample_after(const GrowthInput& input, Roles roles) con
 
 TrialHistory GrowthCheck::history_of(Symptom symptom, const GrowthInput& input) const {
     const Role role = input.tick->role;
+    // No engine gets past a limit per replica.
+    constexpr double far_factor = 1.35;  // utilization varies less within swing_window_s
+    const Observation seen = window_.mean(swing_window_s);
     return {symptom, calm_work_[role], limit_explains(symptom, role) && limit_[role].has_passed_a_test(),
-            input.refused};
+            input.refused,
+            seen.seconds >= least_evidence_s && seen.level[symptom] <= tolerated_[symptom] &&
+                std::min(1.0, seen.utilization[role]) > far_factor * trial_->held_at[role]};
 }
 
 // No verdict can come any more.
@@ -109,9 +114,9 @@ void GrowthCheck::judge(Roles roles) {
     PerRole<std::optional<Verdict>> own;
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        if (trial_->suspect[role] && (r.tick->ready > trial_->ready[role]))
-            own[role] =
-                verdict_of(sample_before(role), sample_after(r, roles), history_of(trial_->symptom, r));
+        const TrialHistory history = history_of(trial_->symptom, r);
+        if (trial_->suspect[role] && (r.tick->ready > trial_->ready[role] || history.came_and_went))
+            own[role] = verdict_of(sample_before(role), sample_after(r, roles), history);
     }
     const auto any = [&](Verdict verdict) { return own.prefill == verdict || own.decode == verdict; };
     Verdict verdict = Verdict::unknown;
@@ -180,6 +185,8 @@ void GrowthCheck::set_baselines(Roles roles) {
     bool untried = false;
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
+        // A limit that was learned for this symptom is not its cause either.
+        if (trial.suspect[role] && limit_explains(trial.symptom, role)) limit_[role].refute();
         const auto before = static_cast<double>(trial.ready[role].count());
         untried =
             untried || (possible[role] && !trial.suspect[role] &&
@@ -189,7 +196,9 @@ void GrowthCheck::set_baselines(Roles roles) {
     const Wait wait = baselines_.wait(trial.symptom);
     for (const Symptom s : all_symptoms) {
         const bool lasts = after.level[s] > std::max(tolerated_[s], lasting_share * trial.before.level[s]);
-        if (s != trial.symptom && !lasts) continue;
+        const bool ended_too = at_the_gateway(s) && after.level[trial.symptom] <= tolerated_[trial.symptom] &&
+                               trial.before_peak[s] > tolerated_[s];
+        if (s != trial.symptom && !lasts && !ended_too) continue;
         baselines_.set(s, std::max({after.level[s], trial.before_peak[s], peak[s], level_now(s)}));
         if (s != trial.symptom) baselines_.wait(s) = {wait.length, wait.until, baselines_[s]};
     }

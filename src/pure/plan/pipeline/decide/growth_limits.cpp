@@ -36,7 +36,9 @@ void GrowthCheck::test_limits(Roles roles, bool calm, double seconds) {
     }
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        if (!calm && !overloaded && at_its_limit(r)) limit_[role].confirm();
+        const bool returned = std::ranges::any_of(
+            all_symptoms, [&](Symptom s) { return present(s) && limit_explains(s, role); });
+        if (returned && !overloaded && at_its_limit(r)) limit_[role].confirm();
         limit_[role].age(seconds, r.demand->served);
         if (calm && r.tick->ready > Replicas{0}) limit_[role].observe(recent().utilization[role]);
     }

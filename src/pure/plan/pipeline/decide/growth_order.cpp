@@ -96,8 +96,9 @@ Replicas GrowthCheck::largest_order(const GrowthInput& r, Roles roles) const {
     const bool retry = baselines_.wait(trial_->symptom).level > 0.0 && !is_news(trial_->symptom, roles);
     Replicas by_size = tick.replicas_for((retry ? 1.0 + retry_growth_share : max_growth_factor) * engines);
     if (tick.overloaded) by_size = std::max(by_size, ready + small_trial);
-    // Nothing counts the work that these hide.
-    if (!r.demand->measured || tick.fleet.breach || trial_->symptom == Symptom::saturation) return by_size;
+    // Nothing counts the work that these hide, and the role's work says nothing about its hottest engine.
+    if (!r.demand->measured || tick.fleet.breach || tick.fleet.hot || trial_->symptom == Symptom::saturation)
+        return by_size;
     if (!warmed_up() && !tick.overloaded && ready > small_role) return ready;
     const Role role = tick.role;
     const double factor =

@@ -37,7 +37,8 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
     const double gap = dead_band(demand) * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load =
-        (demand.forecast + tick.rules.part(Rule::dead_band, gap)) * std::max(1.0, usual / sensitivity);
+        std::max(demand.forecast + tick.rules.part(Rule::dead_band, gap), demand.hidden_load) *
+        std::max(1.0, usual / sensitivity);
     return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
 }
 
@@ -67,11 +68,9 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
                                 const RoleTick& tick, const PlannerConfig& config) {
     track_changes(tick);
     const Seconds window = this->window(demand, tick, config);
-    Replicas enough = enough_now(demand, capacity, tick, config);
-    if (tick.fleet.breach) enough = std::max(enough, tick.ready);
-    // Behind a broken gateway, idle engines are no evidence.
-    const Replicas shown = tick.gateway_silent_since ? std::max(enough, tick.counted_replicas) : enough;
-    enough_.add(tick.now, std::min(shown, std::max(tick.counted_replicas, in.replicas)));
+    const Replicas enough = enough_now(demand, capacity, tick, config);
+    // The window holds only needs. If it held counts, a symptom that recurs would keep any count for good.
+    enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
     // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
     if (in.replicas > tick.counted_replicas)
         enough_.add(
@@ -93,7 +92,8 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
         if (count > out.replicas) out = {count, reason};
     };
     // Engines that still work off a backlog cannot take over the load of others.
-    keep(enough + tick.replicas_for(static_cast<double>(tick.fleet.backlogged)),
+    keep(std::max(enough + tick.replicas_for(static_cast<double>(tick.fleet.backlogged)),
+                  tick.fleet.breach ? tick.ready : enough),
          Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;
     keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);

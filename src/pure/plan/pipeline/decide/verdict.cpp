@@ -10,6 +10,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
+constexpr double admitted_share = 0.25;     // the same for the share of requests, since clients may retry
 constexpr double verdict_deviations = 3.0;  // from the noise of two samples, which are compared at every tick
 constexpr double work_noise_factor = 1.5;   // work varies more than requests, because lengths differ
 constexpr double as_full_factor = 1.15;     // utilization varies this much at one limit
@@ -52,11 +53,11 @@ bool fell(const TrialSample& before, const TrialSample& after, Symptom symptom) 
 bool eased(const TrialSample& before, const TrialSample& after, Symptom symptom) {
     const bool lower = after.complete && fell(before, after, symptom);
     if (symptom == Symptom::late_requests && lower) return true;
-    // A few rejections cannot have hidden much work. Then the load has risen by itself.
-    const double level = std::max(before.level, after.level);
-    const bool too_few =
-        symptom == Symptom::rejections && level < expected_share * growth_of(before, after) * (1.0 - level);
-    return as_full(before, after) && (lower || (!too_few && serves_more_than(before.work, before, after)));
+    // A quota admits the same share of a load that rises by itself.
+    const bool same_share =
+        symptom == Symptom::rejections &&
+        1.0 - after.level < (1.0 - before.level) * (1.0 + admitted_share * growth_of(before, after));
+    return as_full(before, after) && (lower || (!same_share && serves_more_than(before.work, before, after)));
 }
 
 }  // namespace
@@ -66,6 +67,7 @@ bool passed_its_limit(const TrialSample& before, const TrialSample& after) {
 }
 
 Verdict verdict_of(const TrialSample& before, const TrialSample& after, const TrialHistory& history) {
+    if (history.came_and_went) return Verdict::did_not_help;
     if (after.replicas <= before.replicas || after.requests <= 0.0) return Verdict::unknown;
     if (before.replicas <= 0.0) return Verdict::helped;
     if (before.gone) return Verdict::unknown;

@@ -24,9 +24,10 @@ struct TrialSample {
 
 struct TrialHistory {
     Symptom symptom{};
-    double calm_work = 0.0;    // served per second before the symptom; 0 if unknown
-    bool stayed_away = false;  // for as long as a learned limit was kept, and returned in its test
-    bool refused = false;      // a maximum or a budget has cut the order
+    double calm_work = 0.0;      // served per second before the symptom; 0 if unknown
+    bool stayed_away = false;    // for as long as a learned limit was kept, and returned in its test
+    bool refused = false;        // a maximum or a budget has cut the order
+    bool came_and_went = false;  // the engines run far fuller without the symptom than they did with it
 };
 
 // The engines are fuller without the symptom than they were with it, so they had no limit.

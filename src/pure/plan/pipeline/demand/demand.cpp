@@ -114,10 +114,10 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
             arrivals.load = std::max(arrivals.load, coverage * own * (1.0 - tick.backlog_share));
         }
         // Requests that waited in front of the engines are no rise of the load when they are let in.
-        const double rise = arrivals.load - series_.mean(series_.steps_in(level_window_s)) * work.elapsed;
-        if (const double released = tick.released * cost.per_waiting;
-            fleet.breach || rise > let_in_share * released)
-            arrivals.load -= std::min(rise, (1.0 + let_in_share) * released);
+        const double usual = series_.mean(series_.steps_in(level_window_s));
+        const double rise = arrivals.load - usual * work.elapsed;
+        if (fleet.breach || rise > LoadSeries::clear_deviations * series_.swing(usual) * work.elapsed)
+            arrivals.load -= std::min(rise, (1.0 + let_in_share) * tick.released * cost.per_waiting);
         random_swing_ = cost.random_swing();
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.
@@ -232,6 +232,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     if (!d.measured) return d;
 
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
+    if (tick.unserved || tick.gateway_silent_since) d.hidden_load = series_.highest();
     // A minimum of 0 says that the first requests after a pause may wait.
     if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
         d.burst_floor = tick.rules.part(

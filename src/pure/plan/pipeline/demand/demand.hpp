@@ -32,6 +32,7 @@ struct Demand {
     double margin = 0.0;      // the part of `forecast` for its error
     double error = 0.0;       // of past forecasts, as a share of the load
     double burst_floor = 0.0;
+    double hidden_load = 0.0;            // what the engines got before a gateway began to hold requests back
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report

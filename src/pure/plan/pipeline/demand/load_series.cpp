@@ -88,6 +88,15 @@ double LoadSeries::level() const {
     return mean(accepted);
 }
 
+double LoadSeries::highest() const {
+    const std::size_t block = steps_in(level_window_s);
+    double most = mean(block);
+    for (std::size_t back = block / 2; back + block <= std::min(size(), steps_in(kept_s));
+         back += 1 + block / 2)
+        most = std::max(most, mean(block, back));
+    return most;
+}
+
 // A trend is a rise through four consecutive blocks. A jump leaves at least one of the three differences
 // flat.
 double LoadSeries::ahead(double seconds) const {

@@ -112,13 +112,16 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
 
 // The imbalance also follows how many engines have a batch limit, while the first one at its limit sets the
 // price.
-Repricing Cost::repriced_from(const Cost& before, const Work& mix) const {
+Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_batch) const {
     const bool other_limit = before.limits.sequences != limits.sequences;
     if (!other_limit && bottleneck != Bottleneck::sequences) return {imbalance / before.imbalance, false};
     EngineLimits earlier = limits;
     earlier.sequences = before.limits.sequences;
     const double old_load = before.share * load_on(mix, earlier, before.slowdown / before.pace * pace);
-    return {ratio(load(mix), old_load, 1.0), other_limit};
+    // A limit that the batches have passed is wrong, so no learned limit may take it over.
+    constexpr double passed_factor = 1.15;  // a mean batch varies less at one limit
+    const bool passed = earlier.sequences > 0.0 && mean_batch > passed_factor * earlier.sequences;
+    return {ratio(load(mix), old_load, 1.0), other_limit && !passed};
 }
 
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {

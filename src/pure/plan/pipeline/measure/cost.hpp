@@ -95,7 +95,7 @@ struct Cost {
     [[nodiscard]] double load(const Work& work) const {
         return overhead * share * limited(work, limits, slowdown, true).seconds;
     }
-    [[nodiscard]] Repricing repriced_from(const Cost& before, const Work& mix) const;
+    [[nodiscard]] Repricing repriced_from(const Cost& before, const Work& mix, double mean_batch) const;
     // The load on other engines, behind a router that fills them all at once.
     [[nodiscard]] double load_on(const Work& work, const EngineLimits& own, double slower) const {
         return overhead * limited(work, own, slower, true).seconds;

@@ -194,7 +194,7 @@ Work Meter::close(Seconds elapsed) {
     }
     const Cost before = cost_;
     update_cost();
-    repriced_ = cost_.repriced_from(before, mix_);
+    repriced_ = cost_.repriced_from(before, mix_, ratio(work.decodes, work.passes));
     return work;
 }
 

@@ -78,6 +78,13 @@ double SymptomWindow::utilization_with(Symptom symptom, Role role, double second
     return ratio(sum, weight, mean(seconds).utilization[role]);
 }
 
+double SymptomWindow::queue_fall(double seconds) const {
+    double fall = 0.0;
+    for (std::size_t i = first_within(seconds); i < intervals_.size(); ++i)
+        fall = std::max(0.0, fall - intervals_[i].queue_growth * intervals_[i].seconds);
+    return fall;
+}
+
 double SymptomWindow::steady_queue_growth(double seconds) const {
     std::vector<double> rates;
     for (std::size_t i = first_within(seconds); i < intervals_.size(); ++i)

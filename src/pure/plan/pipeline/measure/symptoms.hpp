@@ -12,6 +12,9 @@ namespace dynaplan::plan::pipeline {
 inline constexpr std::array all_symptoms{Symptom::rejections, Symptom::queue, Symptom::late_requests,
                                          Symptom::saturation, Symptom::traffic_count};
 
+// A gateway shows these at once, and they keep requests from the engines.
+constexpr bool at_the_gateway(Symptom s) { return s == Symptom::rejections || s == Symptom::queue; }
+
 struct Levels {
     std::array<double, all_symptoms.size()> values{};
     [[nodiscard]] double& operator[](Symptom s) { return values[static_cast<std::size_t>(s)]; }
@@ -56,6 +59,8 @@ public:
     // The growth of the queue that most of the last `seconds` show, and at least 2 reports. A gauge that
     // has jumped shows none.
     [[nodiscard]] double steady_queue_growth(double seconds) const;
+    // How far the queue is below its highest level of the last `seconds`.
+    [[nodiscard]] double queue_fall(double seconds) const;
 
     template <class Archive>
     void archive(Archive& a) {
