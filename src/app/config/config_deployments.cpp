@@ -154,11 +154,8 @@ std::int64_t minimum_gpus(const PlannerConfig& c) {
     std::int64_t all = 0;
     for (const Role role : all_roles) {
         if (!has_role(c.mode, role)) continue;
-        const std::int64_t usual = c.gpus(role).value_or(Gpus{1}).count();
-        all +=
-            c.pools.empty()
-                ? c.minimum(role).count() * usual
-                : std::llround(std::min(most, minimum_gpus_of(c.pools, role, c.minimum(role), Gpus{usual})));
+        all += std::llround(
+            std::min(most, minimum_gpus_of(c.pools, role, c.minimum(role), c.gpus(role).value_or(Gpus{1}))));
     }
     return all;
 }

@@ -298,9 +298,7 @@ Result<void> SharedBudget::fit_minimum(std::size_t member, std::vector<NamedValu
     double least = 0.0;
     for (const Role role : roles_in(config.mode)) {
         const Gpus each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
-        least += config.pools.empty()
-                     ? static_cast<double>(config.minimum(role).count()) * static_cast<double>(each.count())
-                     : minimum_gpus_of(config.pools, role, config.minimum(role), each);
+        least += minimum_gpus_of(config.pools, role, config.minimum(role), each);
     }
     const Gpus minimum{
         static_cast<std::int64_t>(std::min(least, static_cast<double>(budget::unlimited_gpus.count())))};

@@ -8,6 +8,7 @@ namespace dynaplan {
 
 double minimum_gpus_of(std::vector<PoolConfig> pools, Role role, Replicas minimum, Gpus usual) {
     std::erase_if(pools, [role](const PoolConfig& pool) { return pool.role != role; });
+    if (pools.empty()) pools.emplace_back();  // no pools is one pool
     const auto each = [usual](const PoolConfig& pool) {
         return static_cast<double>(pool.gpus.value_or(usual.count()));
     };

@@ -75,7 +75,9 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
     result.reason =
         first.limited_by.value_or(first.target > first.current ? Reason::scale_up : Reason::scale_down);
     result.diagnostics.load_decision_reason = result.reason;
-    result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
+    // With pools, the policy has named the count of each.
+    if (config().pools.empty())
+        result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
 }
 
 }  // namespace dynaplan::plan

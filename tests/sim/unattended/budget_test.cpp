@@ -4,13 +4,13 @@
 #include <cmath>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "rules.hpp"
 #include "setting.hpp"
-#include "span.hpp"
 
 namespace dynaplan::unattended {
 
@@ -29,12 +29,9 @@ std::vector<Disturbance> two_bursts(sim::Random& random) {
 
 }  // namespace
 
-TEST_CASE("pools: one for each role serves as no pools do, within a short budget") {
+TEST_CASE("pools: one for each role gives the same counts as no pools, within a short budget") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
     const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30) / 2;
-    std::uint64_t worse = 0;
-    double replicas_with = 0.0;
-    double replicas_without = 0.0;
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
         Deployment plain{seed};
         sim::Random random = sim::Random{seed}.fork(9);
@@ -45,23 +42,19 @@ TEST_CASE("pools: one for each role serves as no pools do, within a short budget
         Deployment pooled = plain;
         for (const Role role : roles_in(plain.mode))
             pooled.pools.push_back({{std::string{to_string(role)}, role}, 1.0, plain.startup_s});
-        const std::vector<Disturbance> bursts = two_bursts(random);
-        const Run without = run(plain, bursts);
-        const Run with = run(pooled, bursts);
+        const std::vector<Disturbance> troubles =
+            seed % 2 == 0 ? two_bursts(random) : draw_disturbances(plain, seed);
+        const Run without = run(plain, troubles);
+        const Run with = run(pooled, troubles);
         INFO("seed ", seed, ": ", plain.describe(), ", budget ", plain.gpu_budget);
         CHECK(without.violation + with.violation == "");
-        const Span after = span_of(with, 2.0 * hour_s, plain.length_s);
-        worse += after.percent_in_time(with) < after.percent_in_time(without) - 2.0 ? 1U : 0U;
-        for (const Role role : roles_in(plain.mode)) {
-            const double usual = after.mean_target(without, role);
-            CHECK(std::abs(after.mean_target(with, role) - usual) <= std::max(2.0, 0.15 * usual));
-            replicas_with += after.mean_target(with, role);
-            replicas_without += usual;
-        }
+        const auto counts = [](const Step& step) {
+            return std::pair{step.role.prefill.target, step.role.decode.target};
+        };
+        const auto parted = std::ranges::mismatch(with.steps, without.steps, {}, counts, counts).in1;
+        CHECK_MESSAGE(parted == with.steps.end(), "they part after ",
+                      step_s * static_cast<double>(parted - with.steps.begin()), " s");
     }
-    // The two measure start-up times apart, so single runs part ways by chance.
-    CHECK(worse <= tolerated_failures(seeds, 0.01));
-    CHECK(replicas_with == doctest::Approx(replicas_without).epsilon(0.03));
 }
 
 }  // namespace dynaplan::unattended

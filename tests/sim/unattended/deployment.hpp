@@ -47,12 +47,21 @@ struct StockOut {
     std::int64_t replicas = 0;
 };
 
+// From this time on, a pool has another speed, start-up time and price.
+struct PoolChange {
+    double at_s = 0.0;
+    double slowness = 1.0;
+    double startup_s = 0.0;
+    double price = 0.0;
+};
+
 struct Pool {
     PoolConfig config;      // without a name, it is the whole role
     double slowness = 1.0;  // factor on the deployment's pass times
     double startup_s = 0.0;
     bool dependable = true;  // the fleet begins in it
     std::vector<StockOut> stock_outs{};
+    std::optional<PoolChange> change{};
 };
 
 struct Deployment {

@@ -26,7 +26,8 @@ double deviation(double count, double u) { return u * std::min(0.5, 0.85 / std::
 
 sim::Random noise_of(const Deployment& deployment, const PoolConfig& pool) {
     const sim::Random random = sim::Random{deployment.seed}.fork(pool.role == Role::prefill ? 2 : 3);
-    return pool.name.empty() ? random : random.fork(static_cast<unsigned char>(pool.name.back()));
+    const bool whole_role = pool.name.empty() || pool.name == to_string(pool.role);
+    return whole_role ? random : random.fork(static_cast<unsigned char>(pool.name.back()));
 }
 
 }  // namespace
@@ -244,7 +245,19 @@ void Engines::set_target(std::int64_t target, double now_s) {
     start_replicas(now_s);
 }
 
+void Engines::change(const PoolChange& later) {
+    Pool relative = pool_;
+    relative.slowness = later.slowness / pool_.slowness;
+    relative.startup_s = later.startup_s;
+    p_ = p_.in_pool(relative);
+    speed_ = p_.speed[role_];
+    pool_.slowness = later.slowness;
+    pool_.startup_s = later.startup_s;
+    out_.emplace_back(ConfigChanged{{{"pools." + pool_.config.name + ".price", later.price}}});
+}
+
 void Engines::reconcile(double now_s) {
+    if (pool_.change && now_s >= pool_.change->at_s) change(*std::exchange(pool_.change, std::nullopt));
     while (!starting_.empty() && held() > in_stock(now_s)) starting_.pop_back();
     while (ready() > in_stock(now_s)) leave(ready_.size() - 1);
     for (auto due = std::erase_if(starting_, [&](double at_s) { return at_s <= now_s; }); due > 0; --due)

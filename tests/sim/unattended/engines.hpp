@@ -48,6 +48,7 @@ public:
     [[nodiscard]] std::int64_t target() const { return target_; }
     [[nodiscard]] std::int64_t held() const { return ready() + std::ssize(starting_); }
     [[nodiscard]] const Pool& pool() const { return pool_; }
+    [[nodiscard]] double replica_rps() const { return p_.capacity(role_); }
     [[nodiscard]] double speed() const { return working_ / pool_.slowness; }
     [[nodiscard]] double working() const { return working_; }
     [[nodiscard]] double queue() const { return queue_; }
@@ -62,6 +63,7 @@ private:
     };
 
     [[nodiscard]] EngineJoined joined(const Engine&) const;
+    void change(const PoolChange&);
     void join();
     void leave(std::size_t index);
     void count_working();

@@ -99,6 +99,10 @@ std::string describe_pools(const Deployment& d) {
              << " GPUs, starts in " << std::round(pool.startup_s) << " s";
         if (c.min_replicas > 0) text << ", min " << c.min_replicas;
         if (c.max_replicas) text << ", max " << *c.max_replicas;
+        if (const auto& later = pool.change)
+            text << ", from minute " << std::round(later->at_s / minute_s) << " price " << later->price
+                 << ", slowness " << later->slowness << ", starts in " << std::round(later->startup_s)
+                 << " s";
         for (const StockOut& out : pool.stock_outs)
             text << ", stock " << out.replicas << " in minutes " << std::floor(out.begin_s / minute_s) << '-'
                  << std::ceil(out.end_s / minute_s);

@@ -66,6 +66,7 @@ std::optional<InventoryRead> PoolFleets::take(const InventoryRead& read, TimePoi
     if (!index) return std::nullopt;
     pools_[*index].fleet.take(read, now);
     pools_[*index].unschedulable = read.unschedulable;
+    if (std::ranges::count(config_, read.role, &PoolConfig::role) == 1) return read;
     InventoryRead sum{read.role, Replicas{0}, Replicas{0}};
     const auto add = [](std::optional<Replicas>& total, const std::optional<Replicas>& count) {
         constexpr Replicas most{1'000'000'000};  // keeps the sum far from overflow

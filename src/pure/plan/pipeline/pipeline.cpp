@@ -85,19 +85,16 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         bound_growth(c);
         complete_needs(c);
     }
-    if (!config_.pools.empty()) {
-        const PerRole<PooledResult> mixed = mix(stages, in);
+    if (config_.pools.empty()) {
+        limit_roles(stages, plans, in);
         finish(stages, scheduled, result);
-        finish_pools(stages, mixed, in, result);
         return result;
     }
-    for (const Role role : roles_) {
-        Limited& limited = stages[role].limited;
-        plans[role].wish = plans[role].target = limited.without_budget = limited.result.replicas;
-        plans[role].needs = stages[role].needs;
-    }
-    limit_roles(stages, plans, in);
+    close_markets(stages, in);
+    const PerRole<PooledResult> pooled =
+        has_choice(in) ? mix(stages, in) : name_only_pools(stages, plans, in);
     finish(stages, scheduled, result);
+    finish_pools(stages, pooled, in, result);
     return result;
 }
 
@@ -125,7 +122,6 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Role
         stalled_since_ = stalled ? std::optional{stalled_since_.value_or(in.now)} : std::nullopt;
     }
     double upstream_requests = 0.0;
-    // The engines' queues are confirmed up to two intervals after the gateway's has fallen.
     const double released =
         std::max(0.0, -work.prefill.held_back - work.decode.held_back) + growth_.released();
     for (const Role role : roles_) {
@@ -181,9 +177,11 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.lead = in.startup_expected;
     tick.restraint = in.restraint[role];
     if (!config_.pools.empty()) {
-        market = s.mix.observe(tick, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
+        RoleTick mixed = tick;
+        market = s.mix.observe(mixed, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
         // Bursts are left to a quick pool for as long as the error budget bears it.
-        if (s.capacity.budget().overspent()) tick.warm_engines = 0.0;
+        if (s.capacity.budget().overspent()) mixed.warm_engines = 0.0;
+        if (has_choice(in)) tick = mixed;
     }
     // One tick may come too late, and the next covers a start that takes a little longer.
     tick.lead = std::min(tick.lead, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;

@@ -1,6 +1,6 @@
 // The default scaling policy. It sizes each role by the work that its engines report, in seven stages:
-// demand, capacity, recommend, stabilize, hold, limit and safety. With pools, the stage mix comes before
-// limit.
+// demand, capacity, recommend, stabilize, hold, limit and safety. With a choice of pools, the stage mix comes
+// before limit.
 #pragma once
 
 #include <vector>
@@ -111,6 +111,10 @@ private:
     void bound_growth(RoleStages&);
     void keep_serving(PerRole<RoleStages>&, PerRole<std::vector<Workload>>&, const TickInput&) const;
     void limit_roles(PerRole<RoleStages>&, PerRole<RolePlan>&, const TickInput&) const;
+    [[nodiscard]] bool has_choice(const TickInput&) const;
+    void close_markets(PerRole<RoleStages>&, const TickInput&) const;
+    [[nodiscard]] PerRole<PooledResult> name_only_pools(PerRole<RoleStages>&, PerRole<RolePlan>&,
+                                                        const TickInput&);
     [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const TickInput&);
     void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&,
                       TickResult&);

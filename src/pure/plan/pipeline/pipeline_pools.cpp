@@ -47,15 +47,65 @@ std::vector<Workload> workloads_of(const Market& market, const Counts& target, c
 
 }  // namespace
 
-PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput& in) {
-    // A decision names every pool, so it must not be made from the engines that were heard first.
+// A role's only pool is the role, unless it has bounds of its own, or workers run outside it.
+bool Pipeline::has_choice(const TickInput& in) const {
+    const auto bounded = [](const PoolConfig& pool) { return pool.min_replicas > 0 || pool.max_replicas; };
+    return config_.pools.size() > roles_.size() || std::ranges::any_of(config_.pools, bounded) ||
+           in.without_pool.prefill + in.without_pool.decode > Replicas{0};
+}
+
+// A decision names every pool, so it must not be made from the engines that were heard first.
+void Pipeline::close_markets(PerRole<RoleStages>& stages, const TickInput& in) const {
     const bool uncounted = std::ranges::any_of(
         roles_, [&](Role role) { return in.restraint[role].ready_unknown && !stages[role].tick.expected; });
+    for (const Role role : roles_) {
+        RoleStages& own = stages[role];
+        own.market.closed = own.held.frozen || uncounted;
+        if (uncounted && !own.held.frozen) own.limited.result = {own.tick.desired(), Reason::engines_missing};
+    }
+}
+
+// The counts are those of a deployment without pools.
+PerRole<PooledResult> Pipeline::name_only_pools(PerRole<RoleStages>& stages, PerRole<RolePlan>& plans,
+                                                const TickInput& in) {
+    for (const Role role : roles_) {
+        const Market& market = stages[role].market;
+        if (const auto& gpus = in.pools[market.pools.front().index].gpus) plans[role].gpus = gpus;
+        plans[role].frozen = plans[role].frozen || market.closed;
+    }
+    limit_roles(stages, plans, in);
+    PerRole<PooledResult> named;
+    for (const Role role : roles_) {
+        RoleStages& own = stages[role];
+        const RolePlan& plan = plans[role];
+        const auto gpus = [&](std::optional<Replicas> count) {
+            return static_cast<double>(std::min(count.value_or(plan.wish), plan.wish).count()) *
+                   own.market.offers.front().takes[gpu_resource];
+        };
+        named[role].gpus.up_to = {0.0, gpus(own.needs.present), gpus(own.needs.forecast), gpus(plan.wish)};
+        MixProposal& proposal = named[role].proposal;
+        const std::int64_t count = plan.target.count();
+        const PoolView& pool = own.market.pools.front();
+        proposal = {{count},
+                    {count},
+                    {PoolReason::cheapest},
+                    static_cast<double>(count),
+                    pool.is_short && count > pool.ready};
+        if (count == 0) proposal.reasons = {PoolReason::not_needed};
+        if (plan.target < plan.wish) proposal.reasons = {PoolReason::budget};
+        if (proposal.lacks_stock) proposal.reasons = {PoolReason::unavailable};
+        if (proposal.lacks_stock && plan.wish == own.tick.desired() && plan.target == plan.wish &&
+            !plan.limited_by)
+            own.limited.result.reason = Reason::pools_unavailable;
+        state(role).mix.commit(own.market, {plan.target}, proposal);
+    }
+    return named;
+}
+
+PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput& in) {
     PerRole<PooledRole> roles;
     for (const Role role : roles_) {
         RoleStages& c = stages[role];
-        c.market.closed = c.held.frozen || uncounted;
-        if (uncounted && !c.held.frozen) c.limited.result = {c.tick.desired(), Reason::engines_missing};
         const auto gpus = static_cast<double>(capabilities_[role].num_gpu.value_or(Gpus{0}).count());
         roles[role] = {&state(role).mix,
                        &c.market,

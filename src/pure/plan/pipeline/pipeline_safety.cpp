@@ -85,8 +85,13 @@ void Pipeline::keep_serving(PerRole<RoleStages>& stages, PerRole<std::vector<Wor
     }
 }
 
-// The stages limit and safety for a deployment without pools.
+// The stages limit and safety for a deployment without a choice of pools.
 void Pipeline::limit_roles(PerRole<RoleStages>& stages, PerRole<RolePlan>& plans, const TickInput& in) const {
+    for (const Role role : roles_) {
+        Limited& limited = stages[role].limited;
+        plans[role].wish = plans[role].target = limited.without_budget = limited.result.replicas;
+        plans[role].needs = stages[role].needs;
+    }
     limit_fleet(plans, config_, Division::pending);
     PerRole<std::vector<Workload>> workloads;
     for (const Role role : roles_) {

@@ -217,7 +217,7 @@ void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInpu
     tick.counted_replicas = *granted_;
     tick.unavailable = Replicas{0};
     Restraint& r = tick.restraint;
-    r.lost = r.overdue = Replicas{0};
+    r.lost = r.overdue = r.unready_kept = Replicas{0};
     for (std::optional<Replicas>* floor : {&r.growth_at_least, &r.minimum_at_least}) {
         if (*floor) *floor = granted_;
     }
