@@ -35,14 +35,15 @@ test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, su
 unattended_lib_units = custom_target(command: unify, output: units.format('unattended_lib').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
     'unattended/fleet.cpp', 'unattended/pools.cpp', 'unattended/recurring_case.cpp', 'unattended/recurring_rules.cpp',
-    'unattended/role_engines.cpp', 'unattended/rules.cpp', 'unattended/run.cpp'))
-unattended_dep = declare_dependency(dependencies: trial_dep,
-  link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: trial_dep))
+    'unattended/role_engines.cpp', 'unattended/rules.cpp', 'unattended/run.cpp', 'unattended/shared_case.cpp',
+    'unattended/shared_run.cpp'))
+unattended_dep = declare_dependency(dependencies: [trial_dep, runtime_dep],
+  link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: [trial_dep, runtime_dep]))
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
-    'unattended/recurring_test.cpp', 'unattended/unattended_test.cpp'))
+    'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
-unattended_others = '-tce=pools*,recurring*,incident*'
+unattended_others = '-tce=pools*,recurring*,incident*,shared*'
 test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
@@ -51,9 +52,14 @@ test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_
   suite: 'sim', timeout: 600)
 test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long'], timeout: 7200)
-test('unattended recurring', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '60'},
+test('unattended recurring', unattended_test, args: sanitized ? '-tc=recurring sym*,recurring: a limit*' : '-tc=recurring*',
+  env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '60'},
   suite: 'sim', timeout: 600)
 test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
+  suite: ['sim', 'long'], timeout: 7200)
+test('unattended shared', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '1' : '20'},
+  suite: 'sim', timeout: 600)
+test('unattended shared, many seeds', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long'], timeout: 7200)
 test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 1200)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',

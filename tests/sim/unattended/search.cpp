@@ -1,6 +1,7 @@
 #include "search.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 namespace dynaplan::unattended {
@@ -57,6 +58,32 @@ RecurringCase start_of(std::uint64_t seed, bool restart_loops) {
     return c;
 }
 
+// `draw` runs the case of a seed, and `vary` a variation of a case.
+template <class Found, class Draw, class Vary>
+Found climb(std::uint64_t seed, const std::function<bool(std::uint64_t, const Found&)>& goes_on,
+            const Draw& draw, const Vary& vary) {
+    sim::Random random = sim::Random{seed}.fork(10);
+    std::uint64_t next_seed = seed;
+    Found overall;
+    Found top;      // of the current climb
+    int draws = 0;  // for it
+    int stale = 0;
+    for (std::uint64_t tried = 0; tried == 0 || goes_on(tried, overall); ++tried) {
+        if (stale >= patience) {
+            draws = stale = 0;
+            next_seed = seeds_per_twin * (random.bits() >> 32U);
+        }
+        const bool climbs = draws == draws_before_a_climb;
+        const Found next = climbs ? vary(top.found, random) : draw(next_seed++);
+        const double share = next.figure.share_of_allowed();
+        if (climbs) stale = share > progress * top.figure.share_of_allowed() ? 0 : stale + 1;
+        if (draws == 0 || share >= top.figure.share_of_allowed()) top = next;
+        if (tried == 0 || share > overall.figure.share_of_allowed()) overall = next;
+        if (!climbs) ++draws;
+    }
+    return overall;
+}
+
 }  // namespace
 
 Figure figure_for(Goal goal, const RecurringCase& c, const RecurringRules& rules, const Run& r) {
@@ -66,27 +93,25 @@ Figure figure_for(Goal goal, const RecurringCase& c, const RecurringRules& rules
 
 Finding Search::worst(const std::function<bool(std::uint64_t, const Finding&)>& goes_on) const {
     Evaluator evaluator{goal};
-    sim::Random random = sim::Random{seed}.fork(10);
-    std::uint64_t next_seed = seed;
-    Finding overall;
-    Finding top;    // of the current climb
-    int draws = 0;  // for it
-    int stale = 0;
-    for (std::uint64_t tried = 0; tried == 0 || goes_on(tried, overall); ++tried) {
-        if (stale >= patience) {
-            draws = stale = 0;
-            next_seed = seeds_per_twin * (random.bits() >> 32U);
-        }
-        const bool climbs = draws == draws_before_a_climb;
-        const Finding next = evaluator.evaluate(climbs ? top.found.varied(random, most_load)
-                                                       : start_of(next_seed++, restart_loops));
-        const double share = next.figure.share_of_allowed();
-        if (climbs) stale = share > progress * top.figure.share_of_allowed() ? 0 : stale + 1;
-        if (draws == 0 || share >= top.figure.share_of_allowed()) top = next;
-        if (tried == 0 || share > overall.figure.share_of_allowed()) overall = next;
-        if (!climbs) ++draws;
-    }
-    return overall;
+    return climb(
+        seed, goes_on,
+        [&](std::uint64_t start) { return evaluator.evaluate(start_of(start, restart_loops)); },
+        [&](const RecurringCase& c, sim::Random& random) {
+            return evaluator.evaluate(c.varied(random, most_load));
+        });
+}
+
+SharedFinding shortage_of(const SharedCase& c, std::ostream* timeline, double every_s) {
+    const SharedOutcome outcome = run_shared(c, timeline, every_s);
+    if (!outcome.violation.empty()) throw std::runtime_error{"case " + c.text() + ": " + outcome.violation};
+    return {c, outcome.worst};
+}
+
+SharedFinding Search::worst_shared(
+    const std::function<bool(std::uint64_t, const SharedFinding&)>& goes_on) const {
+    return climb(
+        seed, goes_on, [](std::uint64_t start) { return shortage_of(SharedCase::of_seed(start)); },
+        [](const SharedCase& c, sim::Random& random) { return shortage_of(c.varied(random)); });
 }
 
 }  // namespace dynaplan::unattended

@@ -22,6 +22,15 @@ std::string verdict(const Figure& figure) {
     return sentence(figure.share_of_allowed(), " of the bound", ratio, " (", figure.describe(), ')');
 }
 
+std::string verdict(const Shortage& figure) {
+    return sentence(figure.share_of_allowed(), " of the bound (", figure.describe(), ')');
+}
+
+int report(const SharedFinding& finding) {
+    std::cout << "Worst: " << verdict(finding.figure) << "\n    " << describe(finding.found) << '\n';
+    return finding.figure.share_of_allowed() <= 1.0 ? 0 : 1;
+}
+
 int report(const Finding& finding) {
     std::cout << "Worst: " << verdict(finding.figure) << "\n    " << finding.found.deployment().describe()
               << '\n';
@@ -39,10 +48,9 @@ int repeat(Goal goal, const RecurringCase& c, double every_s) {
     return report({c, figure_for(goal, c, rules, disturbed)});
 }
 
-// Searches for `runs` cases, or without that number for `seconds`.
-Finding search_for(const Search& search, std::uint64_t runs, double seconds) {
-    double shown = 0.0;
-    return search.worst([&](std::uint64_t tried, const Finding& worst) {
+// Lets a search go on for `runs` cases, or without that number for `seconds`, and shows its progress.
+auto progress_for(std::uint64_t runs, double seconds) {
+    return [=, shown = 0.0](std::uint64_t tried, const auto& worst) mutable {
         const bool goes_on = runs > 0 ? tried < runs : cpu_seconds() < seconds;
         if (worst.figure.share_of_allowed() > shown || !goes_on) {
             shown = worst.figure.share_of_allowed();
@@ -50,7 +58,7 @@ Finding search_for(const Search& search, std::uint64_t runs, double seconds) {
                       << std::flush;
         }
         return goes_on;
-    });
+    };
 }
 
 }  // namespace
@@ -63,12 +71,14 @@ int main(int argc, char** argv) try {
     double every_s = 300.0;
     std::uint64_t runs = 0;
     CLI::App app{
-        "Varies recurring symptoms that replicas do not cure, and prints the worst case for the default "
-        "policy"};
+        "Varies recurring symptoms that replicas do not cure, or deployments on one budget, and prints the "
+        "worst case for the default policy"};
     app.option_defaults()->always_capture_default();
-    app.add_option("--goal", goal, "The highest mean count, or the most misses, as a share of its bound")
-        ->check(CLI::IsMember({"replicas", "misses"}));
-    auto* seed = app.add_option("--seed", search.seed, "The recurring seed to begin with");
+    app.add_option("--goal", goal,
+                   "The highest mean count, the most misses, or the longest wait for shared GPUs, as a share "
+                   "of its bound")
+        ->check(CLI::IsMember({"replicas", "misses", "shortage"}));
+    auto* seed = app.add_option("--seed", search.seed, "The seed to begin with");
     auto* time = app.add_option("--seconds", seconds, "CPU time to search for")->check(CLI::Range(0.0, 1e6));
     auto* count = app.add_option("--runs", runs, "Cases to try, in place of a time")
                       ->check(CLI::Range(1, 100'000'000))
@@ -88,16 +98,22 @@ int main(int argc, char** argv) try {
         return app.exit(error) == 0 ? 0 : 2;
     }
     search.goal = goal == "misses" ? Goal::misses : Goal::replicas;
-    if (search.restart_loops && search.goal == Goal::misses) {
-        std::cerr << "unattended_search: misses have no bound in a loop of restarts; use --goal replicas\n";
+    if (search.restart_loops && goal != "replicas") {
+        std::cerr
+            << "unattended_search: only the count has a bound in a loop of restarts; use --goal replicas\n";
         return 2;
     }
+    const bool shared = goal == "shortage";
+    if (one->count() > 0 && shared) return report(shortage_of(SharedCase::parse(text), &std::cout, every_s));
     if (one->count() > 0) return repeat(search.goal, RecurringCase::parse(text), every_s);
 
-    const Finding worst = search_for(search, runs, seconds);
-    const int code = report(worst);
-    std::cout << "Repeat: " << argv[0] << " --goal " << goal << " --case " << worst.found.text() << '\n';
-    return code;
+    const auto conclude = [&](const auto& worst) {
+        const int code = report(worst);
+        std::cout << "Repeat: " << argv[0] << " --goal " << goal << " --case " << worst.found.text() << '\n';
+        return code;
+    };
+    const auto goes_on = progress_for(runs, seconds);
+    return shared ? conclude(search.worst_shared(goes_on)) : conclude(search.worst(goes_on));
 } catch (const std::exception& error) {
     std::cerr << "unattended_search: " << error.what() << '\n';
     return 2;

@@ -19,7 +19,8 @@ def line_after(label: str, output: str) -> str:
 
 class SearchTest(unittest.TestCase):
     def test_the_printed_command_repeats_the_worst_case(self) -> None:
-        for options in ("--goal replicas --runs 2", "--goal misses --seconds 0", "--restart-loops --runs 1"):
+        for options in ("--goal replicas --runs 2", "--goal misses --seconds 0", "--restart-loops --runs 1",
+                        "--goal shortage --runs 2"):
             with self.subTest(options):
                 search = run(PROGRAM, "--seed", "1", *options.split())
                 worst = line_after("Worst: ", search.stdout)
@@ -32,6 +33,7 @@ class SearchTest(unittest.TestCase):
     def test_bad_options_are_named(self) -> None:
         for options, words in (("--goal cost", "--goal"), ("--runs 1 --seconds 1", "excludes"),
                                ("--goal misses --restart-loops", "use --goal replicas"),
+                               ("--goal shortage --case 100,1", "the seeds of 1 to 5 deployments"),
                                ("--case load=nan", "load must be a number from 1 to 60")):
             with self.subTest(options):
                 result = run(PROGRAM, *options.split())

@@ -32,6 +32,10 @@ struct PoolView {
     double startup_s = 0.0;
 
     [[nodiscard]] std::int64_t serving() const { return std::min(ready, desired); }
+    // Replicas that start have their GPUs too, unless the pool has no stock.
+    [[nodiscard]] std::int64_t holding() const {
+        return std::max(ready, is_short && !may_come ? 0 : desired);
+    }
 };
 
 // A role's pools at a tick. `offers` and all counts are in the order of `pools`.

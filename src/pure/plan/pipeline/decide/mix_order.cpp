@@ -25,13 +25,13 @@ public:
         for (std::size_t i = 0; i < counts.size(); ++i) {
             const PoolView& pool = market.pools[i];
             use(room_.limit, i, pool.has_minimum ? pool.stuck : 0);
-            use(room_.free, i, pool.ready + pool.stuck);
+            use(room_.free, i, pool.holding() + pool.stuck);
         }
     }
     void raise(std::size_t i, std::int64_t to) {
         if (to <= counts[i]) return;
         const Offer& offer = market_.offers[i];
-        const std::int64_t held = std::max(counts[i], market_.pools[i].ready);
+        const std::int64_t held = std::max(counts[i], market_.pools[i].holding());
         grant(i,
               std::min({to, std::max(counts[i], counts[i] + fitting(offer, room_.limit) - stuck_with(i, to)),
                         held + fitting(offer, room_.free)}));
@@ -56,7 +56,7 @@ public:
     }
     void grant(std::size_t i, std::int64_t to) {
         use(room_.limit, i, to - counts[i] + stuck_with(i, to));
-        use(room_.free, i, std::max<std::int64_t>(0, to - std::max(counts[i], market_.pools[i].ready)));
+        use(room_.free, i, std::max<std::int64_t>(0, to - std::max(counts[i], market_.pools[i].holding())));
         counts[i] = to;
     }
 
@@ -321,18 +321,17 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         const PoolView& pool = market.pools[i];
         if (kept[i] > 0) placement.raise(i, std::min({kept[i] + pool.unready_kept, pool.desired, pool.most}));
     }
-    // Replicas that are merely late keep their room, since a fallback would start from the beginning.
-    for (std::size_t i = 0; i < offers.size(); ++i) {
-        if (market.pools[i].may_come) placement.raise(i, std::min(asks[i], market.pools[i].desired));
-    }
     const double serving = capacity_of(offers, kept);
+    const bool lacks = serving < bridged_share * demand.present;
+    // Replicas that are needed and on their way keep their room, since others would start from the beginning.
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        const PoolView& pool = market.pools[i];
+        placement.raise(i, std::min(pool.desired, pool.may_come ? asks[i] : lacks ? offers[i].most : 0));
+    }
     const PoolIndex bridge = bridge_of(market, p.plan, serving < covered_load_);
-    const bool bridges = bridge && serving < bridged_share * demand.present;
-    // Under a full budget, a plan that starts slowly must not cancel the replicas that come first.
-    if (bridges) placement.raise(*bridge, std::min(offers[*bridge].most, market.pools[*bridge].desired));
     const Counts staying = target;
     placement.raise(p.plan);
-    if (bridges) {
+    if (bridge && lacks) {
         const double more = std::ceil((demand.present - serving) / offers[*bridge].pace - replica_rounding);
         const std::int64_t count = kept[*bridge] + static_cast<std::int64_t>(std::min(more, most_replicas));
         placement.raise(*bridge, std::min(offers[*bridge].most, count));

@@ -19,7 +19,7 @@ Amounts amounts_with(const Market& market, const Count& count) {
 Amounts in_use(const Market& market, Counts target) {
     for (std::size_t i = 0; i < target.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        target[i] = std::max(target[i], pool.stuck + std::max(pool.ready, pool.is_short ? 0 : pool.desired));
+        target[i] = std::max(target[i], pool.stuck + pool.holding());
     }
     return amounts_of(market.offers, target);
 }

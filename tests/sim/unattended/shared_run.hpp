@@ -1,0 +1,32 @@
+// Runs the services of several deployments on one budget, each against a fluid fleet.
+#pragma once
+
+#include <ostream>
+#include <string>
+
+#include "shared_case.hpp"
+
+namespace dynaplan::unattended {
+
+// A time in which a role's ready replicas could not carry its load and got no more, although GPUs were free,
+// or were held for more than a present load.
+struct Shortage {
+    [[nodiscard]] double share_of_allowed() const { return length_s / allowed_s; }
+    [[nodiscard]] std::string describe() const;
+
+    double length_s = 0.0;
+    double allowed_s = 1.0;
+    std::string where;
+};
+
+struct SharedOutcome {
+    std::string violation;  // the first step at which more GPUs were held than the budget has
+    Shortage worst;
+};
+
+// Prints one line for every `every_s` if there is a `timeline`.
+SharedOutcome run_shared(const SharedCase&, std::ostream* timeline = nullptr, double every_s = minute_s);
+
+std::string describe(const SharedCase&);
+
+}  // namespace dynaplan::unattended
