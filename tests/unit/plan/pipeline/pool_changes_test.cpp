@@ -3,6 +3,7 @@
 #include <cmath>
 #include <cstdint>
 #include <cstdlib>
+#include <numeric>
 #include <random>
 #include <string>
 #include <utility>
@@ -70,7 +71,8 @@ TEST_CASE("pool changes: a lower price never gives a dearer mix, even after loss
 }
 
 TEST_CASE("pool changes: hours after a change of speed, the mix costs little more than the best pool alone") {
-    for_each_seed([](const auto& draw) {
+    std::vector<double> ratios;
+    for_each_seed([&](const auto& draw) {
         const double load = draw(6.0, 16.0);
         std::vector pools{offered("a", draw(1.0, 7.0), 0, draw(1.0, 2.5)), offered("b", draw(3.0, 7.0), 20)};
         const std::vector slowdowns{draw(1.0, 2.0), draw(1.0, 2.0)};
@@ -84,9 +86,15 @@ TEST_CASE("pool changes: hours after a change of speed, the mix costs little mor
         };
         const double mixed = cost(pools, slowdowns);
         pools[0].initial = 20;
-        // A move must save more than its overlap and the error of the speeds.
-        CHECK(mixed <= 1.15 * std::min(cost({pools[0]}, {slowdowns[0]}), cost({pools[1]}, {slowdowns[1]})));
+        ratios.push_back(mixed /
+                         std::min(cost({pools[0]}, {slowdowns[0]}), cost({pools[1]}, {slowdowns[1]})));
+        // The misses of a change or a probe raise the margin for some hours.
+        CHECK(ratios.back() <= 1.15);
     });
+    const double mean = std::reduce(ratios.begin(), ratios.end()) / static_cast<double>(ratios.size());
+    MESSAGE("mean ", mean, ", above 1.05: ", std::ranges::count_if(ratios, [](double r) { return r > 1.05; }),
+            " of ", ratios.size());
+    CHECK(mean <= 1.05);
 }
 
 TEST_CASE("pool changes: pools cover a rise as soon as one pool alone, when starts become slow") {
