@@ -48,8 +48,10 @@ Result<std::vector<RouterWorker>> parse_worker_list(std::string_view text, std::
         ++index;
         const std::string type = ascii_lower(text_at(item, {"worker_type"}).value_or(""));
         const std::string served = listed_model(item);
-        if (type == "encode" || (!model.empty() && !served.empty() && served != model)) continue;
-        if (!served.empty()) models.insert(served);
+        if (type == "encode" ||
+            (!model.empty() && !served.empty() && ascii_lower(served) != ascii_lower(model)))
+            continue;
+        if (!served.empty() && model.empty()) models.insert(served);
         if (models.size() > 1)
             return failure("it lists several models, such as " + in_quotes(*models.begin()) + " and " +
                            in_quotes(*models.rbegin()) + "; set model_name to one of them");

@@ -28,6 +28,7 @@ TEST_CASE("worker list: the workers of several models need a model name") {
         R"({"url": "a", "model_id": "m"}, {"url": "b", "model_id": "n"}, {"url": "c", "model_id": "unknown"})";
     CHECK(workers_of(entries).error().message.ends_with("'m' and 'n'; set model_name to one of them"));
     CHECK(workers_of(entries, "n").value() == std::vector<RouterWorker>{{"b"}, {"c"}});
+    CHECK(workers_of(entries, "N").value() == std::vector<RouterWorker>{{"b"}, {"c"}});
 }
 
 TEST_CASE("worker list: a damaged or oversized list is an error, not an empty fleet") {
