@@ -33,7 +33,7 @@ std::vector<AppField> kubernetes_rows() {
                                    "they are removed first."),
         row<&K::unschedulable_grace>(
             "unschedulable_grace_s", {.unit = "s", .minimum = 0, .maximum = day_s},
-            "How long a pod may wait for a node before its pool counts as out of stock. Only with pools."),
+            "How long a pod may be unable to start before its pool counts as out of stock. Only with pools."),
         row<&K::name_space>("namespace", {.environment = "DYN_PARENT_DGD_K8S_NAMESPACE"},
                             "Kubernetes namespace of the graph, workloads and Services. null: POD_NAMESPACE, "
                             "then the namespace of "

@@ -104,6 +104,11 @@ private:
         callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));
         };
+        callbacks.on_obstacle = [this](const connector::NamedPool& pool, const std::string& message) {
+            log_line(true, message);
+            if (service_ != nullptr && service_->leading() && !service_->planner().config().advisory)
+                record({"ReplicasCannotStart", true, pool.role, {pool.name}, message});
+        };
         if (scales_workloads(config)) return callbacks;
         callbacks.on_graph = [this](const wire::WorkerGraph& graph) {
             const auto names = wire::worker_namespaces(graph, base_name_space_);

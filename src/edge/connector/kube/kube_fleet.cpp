@@ -5,6 +5,7 @@
 
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
+#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::connector {
 
@@ -148,10 +149,24 @@ void KubeFleet::tell_of(Part& part) {
         read.unschedulable = pods_.unschedulable(*pool);
         read.unready_removed_first = pods_.unready_removed_first(*pool);
         read.terminating = Replicas{pool->terminating};
+        tell_obstacle(part, *pool);
     }
     read.gpus = part.cost.gpus;
     read.watts = part.cost.watts;
     callbacks_.on_inventory(read);
+}
+
+void KubeFleet::tell_obstacle(Part& part, const wire::GraphPool& pool) {
+    constexpr std::size_t longest_message = 600;  // the scheduler's has a part for each kind of node
+    const wire::Obstacle now = pods_.obstacle(pool).value_or(wire::Obstacle{});
+    if (std::exchange(part.obstacle, now.reason) == now.reason || now.reason.empty() ||
+        !callbacks_.on_obstacle)
+        return;
+    const std::int64_t count = pods_.unschedulable(pool).count();
+    callbacks_.on_obstacle(part, "Pool " + part.name + ": " + std::to_string(count) +
+                                     (count == 1 ? " replica" : " replicas") + " cannot start (" +
+                                     now.reason +
+                                     "): " + wire::printable_ascii(now.message.substr(0, longest_message)));
 }
 
 bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {

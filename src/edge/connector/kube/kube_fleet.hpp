@@ -67,6 +67,8 @@ public:
         std::function<void(const std::string&)> on_remark;  // one line for the log
         // After each write that changed a count. `pool` is empty without named pools.
         std::function<void(const std::string& pool, const wire::PoolChange&)> on_scaled{};
+        // When replicas of a named pool turn out to be unable to start, or the reason for that changes.
+        std::function<void(const NamedPool&, const std::string& message)> on_obstacle{};
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);
@@ -105,6 +107,7 @@ private:
         wire::PoolCost cost{};
         Replicas expected{0};  // while its workload or component is gone, the count that was last ordered
         bool gone = false;
+        std::string obstacle{};  // the last reason that was told
     };
     struct Work {
         port::FleetOrder order;
@@ -120,6 +123,7 @@ private:
     void check_pods();
     void tell();
     void tell_of(Part&);
+    void tell_obstacle(Part&, const wire::GraphPool&);
     [[nodiscard]] std::vector<wire::GraphTarget> targets_in(const wire::WorkerGraph&);
     [[nodiscard]] Part* part_of(const port::FleetTarget&);
     void plan();

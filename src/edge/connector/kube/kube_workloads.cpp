@@ -111,6 +111,10 @@ void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& obj
                 : " also runs the pool '" + same->alias + "'; give each pool its own workload";
         return fail(progress, {net::http_status::unprocessable, same->name + why});
     }
+    if (!target.seen && workload->starts_in_order)
+        options_.on_warning(
+            workload->pool.name +
+            " starts one pod at a time, so scale-ups are slow; create it with podManagementPolicy: Parallel");
     target.seen = true;
     target.object = reference_to(object);
     target.pod_selector = workload->pool.pod_selector;

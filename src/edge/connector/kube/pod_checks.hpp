@@ -25,6 +25,7 @@ public:
     // Calls `on_change` later if the answer changes one of the pool's counts below.
     void check(const wire::WorkerGraph&, const wire::GraphPool&, std::function<void()> on_change);
     [[nodiscard]] Replicas unschedulable(const wire::GraphPool&) const;
+    [[nodiscard]] std::optional<wire::Obstacle> obstacle(const wire::GraphPool&) const;
     [[nodiscard]] std::optional<Replicas> unready_removed_first(const wire::GraphPool&) const;
 
 private:

@@ -62,7 +62,8 @@ struct GraphPool {
     // Of its status. Both include the replicas that a lower count is removing.
     std::int64_t present = 0;
     std::int64_t unready = 0;
-    std::int64_t terminating = 0;  // beyond `replicas` and `serving`
+    std::int64_t terminating = 0;                   // beyond `replicas` and `serving`
+    std::optional<std::string> creation_failure{};  // why the controller does not create a pod
 };
 
 struct WorkerGraph {

@@ -1,10 +1,14 @@
-// Finds the replicas of a pool that no node has room for.
+// Finds the replicas of a pool that cannot come, and why.
 //
 // A pod is also unschedulable while a node autoscaler starts its node. Cluster Autoscaler and Karpenter show
-// that only in events, which they also write before the cloud refuses the node. So time decides.
+// that only in events, which they also write before the cloud refuses the node. A queue, a quota or a
+// registry may give way too. So time decides.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -13,19 +17,33 @@
 
 namespace dynaplan::wire {
 
-// The label selector of the pool's pods. Empty if its workload publishes none.
+// The label selector of all pods of the pool. Empty if its workload publishes none.
 std::string pod_selector_of(const WorkerGraph&, const GraphPool&);
 
-// Follows one pool over successive lists of its pods.
+struct Obstacle {
+    std::string reason;  // as Kubernetes names it, such as Unschedulable or ImagePullBackOff
+    std::string message;
+};
+
+// Follows one pool over successive reads of its workload and lists of its pods.
 class PendingPods {
 public:
-    // Once one pod has been unschedulable for `grace`, no node is on its way, so newer pods count too.
+    // Once one pod has met an obstacle for `grace`, newer pods that meet one count too.
     void update(std::string_view pod_list, TimePoint now, Seconds grace);
+    // The same for the pods that the workload fails to create.
+    void update(const GraphPool&, TimePoint now, Seconds grace);
+    void forget_pods();
+
     [[nodiscard]] Replicas unschedulable(const GraphPool&) const;
+    // One that has lasted for the grace time.
+    [[nodiscard]] std::optional<Obstacle> obstacle() const { return of_pod_ ? of_pod_ : of_creation_; }
 
 private:
     std::map<std::string, TimePoint> first_seen_;  // by uid: a StatefulSet reuses names
-    bool past_grace_ = false;
+    std::set<std::string> groups_;                 // of those pods, in a LeaderWorkerSet
+    std::optional<Obstacle> of_pod_;
+    std::optional<TimePoint> uncreated_since_;
+    std::optional<Obstacle> of_creation_;
 };
 
 }  // namespace dynaplan::wire

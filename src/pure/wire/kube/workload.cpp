@@ -97,6 +97,19 @@ void read_workload_status(const ApiResource& resource, const json& status, Graph
         std::clamp<std::int64_t>(surplus, 0, most);
 }
 
+// A quota or an admission webhook refuses a pod. A StatefulSet says so only in Events, so it shows as a set
+// that lacks a pod and waits for none.
+std::optional<std::string> creation_failure_of(const json& status, const GraphPool& pool) {
+    for (const json& condition : items_at(status, {"conditions"})) {
+        if (text_at(condition, {"type"}) == "ReplicaFailure" && text_at(condition, {"status"}) == "True" &&
+            text_at(condition, {"reason"}) == "FailedCreate")
+            return text_at(condition, {"message"}).value_or("");
+    }
+    const bool is_set = pool.component_kind == "StatefulSet" || pool.component_kind == "LeaderWorkerSet";
+    if (!is_set || pool.present >= pool.replicas || pool.unready > 0) return std::nullopt;
+    return "no pod is created; look for a quota or an admission webhook in the StatefulSet's Events";
+}
+
 }  // namespace
 
 std::vector<std::string> discovery_paths(std::string_view group_list, std::string_view type) {
@@ -159,6 +172,8 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
     pool.replicas = count_at(counts, {"spec", "replicas"}).value_or(0);  // 0 is omitted
     read_workload_templates(whole, pool);
     read_workload_status(address.resource, value_at(whole, {"status"}), pool);
+    pool.creation_failure = creation_failure_of(value_at(whole, {"status"}), pool);
+    workload.starts_in_order = text_at(whole, {"spec", "podManagementPolicy"}) == "OrderedReady";
     const auto observed = count_at(whole, {"status", "observedGeneration"});
     workload.status_current = !observed || observed >= count_at(whole, {"metadata", "generation"});
     pool.pod_selector = text_at(counts, {"status", "selector"}).value_or("");

@@ -39,7 +39,7 @@ class NodeCase(WorkloadCase):
         self.peak.deployments = self.closing(Informer(self.api, "deployments", self.peak))
 
     def add_node(self, pool_name: str, gpus: int) -> None:
-        name, room = f"{self.namespace}-{pool_name}", {"pods": "100", "nvidia.com/gpu": str(gpus)}
+        name, room = f"{self.namespace}-{pool_name}", {"pods": "100", "cpu": "100", "nvidia.com/gpu": str(gpus)}
         self.api.create({"kind": "Node", "metadata": {"name": name, "labels": {self.namespace: pool_name}},
                          "status": {"capacity": room, "allocatable": room}})
         self.api.patch("nodes", name, {"spec": {"taints": None}})  # A new node is tainted as not ready.

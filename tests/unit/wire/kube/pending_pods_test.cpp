@@ -12,6 +12,14 @@ nlohmann::json waiting_pod(const std::string& uid, const std::string& reason = "
         {"status", {{"conditions", {{{"type", "PodScheduled"}, {"status", "False"}, {"reason", reason}}}}}}};
 }
 
+nlohmann::json pod_with_container(const nlohmann::json& status, const char* list = "containerStatuses") {
+    return {{"metadata", {{"uid", "a"}}}, {"status", {{list, {status}}}}};
+}
+
+nlohmann::json waiting_container(const char* reason) {
+    return {{"state", {{"waiting", {{"reason", reason}}}}}};
+}
+
 struct PendingRig {
     PendingRig() { pool.replicas = 5; }
     std::int64_t at(double seconds, const std::vector<nlohmann::json>& items) {
@@ -32,14 +40,61 @@ TEST_CASE("pending pods: all count once one has waited for the grace time") {
     CHECK(rig.at(120, {}) == 0);
 }
 
-TEST_CASE("pending pods: gated, nominated and terminating pods do not count") {
+TEST_CASE("pending pods: nominated, terminating and failed pods do not count") {
     nlohmann::json nominated = waiting_pod("b");
     nominated["status"]["nominatedNodeName"] = "node";
     nlohmann::json terminating = waiting_pod("c");
     terminating["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+    nlohmann::json failed = waiting_pod("a");
+    failed["status"]["phase"] = "Failed";
     PendingRig rig;
     for (const double seconds : {0.0, 600.0})
-        CHECK(rig.at(seconds, {waiting_pod("a", "SchedulingGated"), nominated, terminating, 7}) == 0);
+        CHECK(rig.at(seconds, {failed, nominated, terminating, 7}) == 0);
+}
+
+TEST_CASE("pending pods: a gate, an image and a crash count after the grace time, and are named") {
+    const std::vector<std::pair<nlohmann::json, std::string>> cases{
+        {waiting_pod("a", "SchedulingGated"), "SchedulingGated"},
+        {pod_with_container(waiting_container("ImagePullBackOff")), "ImagePullBackOff"},
+        {pod_with_container(waiting_container("CrashLoopBackOff"), "initContainerStatuses"),
+         "CrashLoopBackOff"},
+        {pod_with_container({{"restartCount", 2}, {"ready", false}}), "CrashLoopBackOff"},
+        {pod_with_container({{"restartCount", 2}, {"ready", true}}), ""},
+        {pod_with_container({{"restartCount", 1}, {"ready", false}}), ""},
+        {pod_with_container(waiting_container("ContainerCreating")), ""}};
+    for (const auto& [pod, reason] : cases) {
+        PendingRig rig;
+        CHECK(rig.at(0, {pod}) == 0);
+        CHECK(rig.at(60, {pod}) == (reason.empty() ? 0 : 1));
+        CHECK(rig.pods.obstacle().value_or(Obstacle{}).reason == reason);
+    }
+}
+
+TEST_CASE("pending pods: a LeaderWorkerSet counts the groups in which any pod waits") {
+    PendingRig rig;
+    rig.pool.scale.emplace();
+    rig.pool.pod_selector = "leaderworkerset.sigs.k8s.io/name=a,leaderworkerset.sigs.k8s.io/worker-index=0";
+    CHECK(pod_selector_of({}, rig.pool) == "leaderworkerset.sigs.k8s.io/name=a");
+    std::vector pods{waiting_pod("a"), waiting_pod("b"), waiting_pod("c")};
+    for (nlohmann::json& pod : pods)
+        pod["metadata"]["labels"]["leaderworkerset.sigs.k8s.io/group-index"] =
+            &pod == pods.data() ? "3" : "4";
+    rig.at(0, pods);
+    CHECK(rig.at(60, pods) == 2);
+}
+
+TEST_CASE("pending pods: pods that are not created count after the grace time, until they are") {
+    PendingRig rig;
+    rig.pool.present = rig.pool.serving = 2;
+    rig.pool.creation_failure = "exceeded quota";
+    const auto at = [&](double seconds) {
+        rig.pods.update(rig.pool, at_seconds(seconds), Seconds{60.0});
+        return rig.pods.unschedulable(rig.pool).count();
+    };
+    CHECK(at(0) == 0);
+    CHECK(at(60) == 3);
+    rig.pool.creation_failure.reset();
+    CHECK(at(61) == 0);
 }
 
 TEST_CASE("pending pods: the count is of missing replicas") {
@@ -52,6 +107,8 @@ TEST_CASE("pending pods: the count is of missing replicas") {
     CHECK(rig.at(61, three) == 1);
     rig.pool.serving = 6;
     CHECK(rig.at(62, three) == 0);
+    rig.pool.serving_known = false;
+    CHECK(rig.at(63, three) == 2);
 }
 
 }  // namespace
