@@ -314,7 +314,11 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     for (std::size_t i = 0; i < offers.size(); ++i) {
         if (!market.pools[i].is_short) placement.raise(i, std::min(probes[i], market.pools[i].desired));
     }
-    if (stranded) placement.reserve(probes);
+    if (stranded) {  // the probe does not get the room of the last replica that serves
+        const auto largest = static_cast<std::size_t>(std::ranges::max_element(kept) - kept.begin());
+        placement.raise(largest, std::min<std::int64_t>(1, kept[largest]));
+        placement.reserve(probes);
+    }
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
     for (std::size_t i = 0; i < offers.size(); ++i) {
