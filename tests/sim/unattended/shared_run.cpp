@@ -70,6 +70,16 @@ public:
             return d.kind == kind && d.active(now_s, within_s);
         });
     }
+    [[nodiscard]] bool has_unavailable() const {
+        const auto& report = service.diagnostics();
+        return report && std::ranges::any_of(roles(), [&](Role role) {
+                   const auto& why = report->why.role[role];
+                   return why && why->stages &&
+                          std::ranges::any_of(why->stages->pools, [](const PoolResult& pool) {
+                              return pool.unavailable > Replicas{0};
+                          });
+               });
+    }
     // The highest mean rate of the last `within_s`.
     [[nodiscard]] double rate(double now_s, double within_s = 0.0) const {
         return tenant.deployment.rate(now_s) *
@@ -164,7 +174,12 @@ public:
             if (member.tenant.deployment.acknowledges_when_ready)
                 donor_s = std::max(donor_s, member.allowed_s() / 2.0);
         }
-        if (available < 0.0 && outcome.violation.empty())
+        // An overdue replica counts as gone when it is cancelled. If it starts just then, it stays for one
+        // step.
+        const bool excused =
+            std::exchange(has_overdue_, std::ranges::any_of(members_, &Member::has_unavailable));
+        const bool lasts = std::exchange(was_above_, available < 0.0);
+        if (available < 0.0 && (lasts || !excused) && outcome.violation.empty())
             outcome.violation = sentence(-available, " GPUs above the budget in minute ", now_s / minute_s);
         for (std::size_t i = 0; i < members_.size(); ++i) {
             Member& member = members_[i];
@@ -208,6 +223,8 @@ public:
 private:
     std::int64_t budget_;
     StepClock clock_;
+    bool has_overdue_ = false;  // at the last step, like the next one
+    bool was_above_ = false;
     std::deque<Member> members_;
     std::vector<std::function<void()>> tasks_;
     std::optional<runtime::SharedBudget> shared_;
