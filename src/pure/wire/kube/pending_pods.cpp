@@ -19,6 +19,12 @@ constexpr std::array<std::string_view, 9> container_failures{
     "CrashLoopBackOff"};
 constexpr std::int64_t looping_restarts = 2;
 
+// Even without a grace time, an ordinary start passes a gate, and the status lags behind a new count.
+Seconds wait_for(std::string_view reason, Seconds grace) {
+    constexpr Seconds passing{3.0};
+    return reason == "Unschedulable" ? grace : std::max(grace, passing);
+}
+
 Obstacle obstacle_in(const json& status) {
     return {text_at(status, {"reason"}).value_or(""), text_at(status, {"message"}).value_or("")};
 }
@@ -85,7 +91,7 @@ void PendingPods::update(std::string_view pod_list, TimePoint now, Seconds grace
         first_seen_.emplace(*uid, since);
         if (auto group = text_at(pod, {"metadata", "labels", "leaderworkerset.sigs.k8s.io/group-index"}))
             groups_.insert(std::move(*group));
-        if (of_pod_ || now - since < grace) continue;
+        if (of_pod_ || now - since < wait_for(obstacle->reason, grace)) continue;
         obstacle->message =
             "pod " + text_at(pod, {"metadata", "name"}).value_or(*uid) + ": " + obstacle->message;
         of_pod_ = std::move(obstacle);
@@ -95,7 +101,7 @@ void PendingPods::update(std::string_view pod_list, TimePoint now, Seconds grace
 void PendingPods::update(const GraphPool& pool, TimePoint now, Seconds grace) {
     uncreated_since_ = pool.creation_failure ? std::optional{uncreated_since_.value_or(now)} : std::nullopt;
     of_creation_.reset();
-    if (uncreated_since_ && now - *uncreated_since_ >= grace)
+    if (uncreated_since_ && now - *uncreated_since_ >= wait_for("FailedCreate", grace))
         of_creation_ = {"FailedCreate", pool.creation_failure.value_or("")};
 }
 

@@ -70,6 +70,17 @@ TEST_CASE("pending pods: a gate, an image and a crash count after the grace time
     }
 }
 
+TEST_CASE("pending pods: without a grace time, a gate or a missing pod must still last for a moment") {
+    PendingRig rig;
+    rig.pool.creation_failure = "no pod is created";
+    const std::string gated = nlohmann::json{{"items", {waiting_pod("a", "SchedulingGated")}}}.dump();
+    for (const double seconds : {0.0, 2.0, 3.0}) {
+        rig.pods.update(gated, at_seconds(seconds), Seconds{0.0});
+        rig.pods.update(rig.pool, at_seconds(seconds), Seconds{0.0});
+        CHECK(rig.pods.unschedulable(rig.pool) == Replicas{seconds < 3.0 ? 0 : 5});
+    }
+}
+
 TEST_CASE("pending pods: a LeaderWorkerSet counts the groups in which any pod waits") {
     PendingRig rig;
     rig.pool.scale.emplace();
