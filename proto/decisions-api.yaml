@@ -824,6 +824,17 @@ components:
         reference_pool: {type: string, description: The stages up to `hold` count replicas of this pool.}
         without_pool: {type: integer, minimum: 0, description: Workers in no pool.}
         in_two_pools: {type: integer, minimum: 0, description: Workers in two pools.}
+        obstacles:
+          type: array
+          description: What the inventories of the role or its pools report.
+          items:
+            type: object
+            additionalProperties: false
+            properties:
+              pool: {type: string}
+              unschedulable: {type: integer, minimum: 0}
+              disrupted: {type: integer, minimum: 0}
+              cause: {type: string}
         safety:
           type: object
           description: Present while a safety limit changes the decision.
@@ -918,7 +929,11 @@ components:
         expected: {type: integer, minimum: 0, maximum: 1000000, nullable: true}
         rolling: {type: boolean, default: false}
         pool: {type: string, description: Required if the role has several pools.}
-        unschedulable: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: A pool's replicas that no node has room for.}
+        unschedulable: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: Expected replicas that cannot start.}
+        disrupted: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: Ready replicas that are about to be removed.}
+        min_replicas: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: The workload must not have fewer.}
+        min_available: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: The workload accepts no count between 0 and this one.}
+        obstacle: {type: string, maxLength: 1000, description: The cause that the explanation names.}
         terminating: {type: integer, minimum: 0, maximum: 1000000, nullable: true, description: Replicas beyond the expected ones that still hold their GPUs.}
         unready_removed_first:
           description: How many unready replicas a lower count removes before it removes a ready one. If null or left out, all of them.

@@ -110,10 +110,10 @@ class PoolDecisions(LiveCase):
 
     def test_an_inventory_of_a_pool_needs_pools(self) -> None:
         planner = self.planner("tcp://127.0.0.1:9")
-        for told in ({"pool": "spot"}, {"unschedulable": 1}):
+        for told, problem in (({"pool": "spot"}, "the configuration has no pools"), ({"obstacle": "x" * 1001}, "at most 1000 bytes")):
             status, answer = planner.call("PUT", "/v1/inventory", {"decode": told})
             self.assertEqual(status, 400)
-            self.assertIn("the configuration has no pools", answer["error"])
+            self.assertIn(problem, answer["error"])
 
     def test_the_global_planner_is_refused(self) -> None:
         self.config |= {"environment": "global-planner", "global_planner_namespace": "global"}

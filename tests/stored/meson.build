@@ -10,3 +10,5 @@ test('pipeline_13_test', find_program('python3'), args: [files('pipeline_13_test
   suite: 'integration', timeout: 120)
 test('pipeline_14_test', find_program('python3'), args: [files('pipeline_14_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('pipeline_15_test', find_program('python3'), args: [files('pipeline_15_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)

@@ -53,10 +53,14 @@ struct InventoryRead {  // what the fleet's operator says about a role
     std::optional<Gpus> gpus{};
     std::optional<std::int64_t> watts{};
     std::string pool{};        // that these counts are of; may be empty if the role has one pool or none
-    Replicas unschedulable{};  // of a pool's expected replicas, those that no node has room for
+    Replicas unschedulable{};  // of the expected replicas, those that cannot start
     // How many replicas that are not ready a lower count removes before it removes a ready one. Empty: all.
     std::optional<Replicas> unready_removed_first{};
-    Replicas terminating{};  // beyond the expected ones; they still hold their GPUs
+    Replicas terminating{};    // beyond the expected ones; they still hold their GPUs
+    Replicas disrupted{};      // of the ready ones, those that are about to be removed
+    std::string obstacle{};    // for people: the cause of these two, or why a count does not take effect
+    Replicas min_replicas{};   // the workload must not have fewer
+    Replicas min_available{};  // it accepts no count between 0 and this
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};

@@ -149,6 +149,14 @@ struct SafetyResult {
     Replicas proposed{};  // by the earlier stages; with pools, the sum of all
 };
 
+// What the inventory of a role or of a pool says is in the way of its replicas.
+struct ObstacleResult {
+    std::string pool{};
+    Replicas unschedulable{};
+    Replicas disrupted{};
+    std::string cause{};
+};
+
 struct Stages {
     DemandResult demand;
     CapacityResult capacity;
@@ -170,6 +178,7 @@ struct Stages {
     Replicas without_pool{};  // workers that belong to no pool of the configuration
     Replicas in_two_pools{};  // workers that two pools have claimed; each counts in the first
     std::optional<SafetyResult> safety{};
+    std::vector<ObstacleResult> obstacles{};
 };
 
 }  // namespace dynaplan

@@ -92,8 +92,13 @@ struct Restraint {
     std::optional<TimePoint> deadline;
     // Desired replicas that count against the budget, but not as capacity.
     Replicas lost{};          // were ready before
-    Replicas overdue{};       // did not start before their deadline
+    Replicas overdue{};       // did not start before their deadline, or cannot start
     Replicas unready_kept{};  // not ready, and a lower count removes a serving replica before them
+    Replicas blocked{};       // of the overdue ones, those that cannot start
+    // As in InventoryRead.
+    Replicas disrupted{};
+    Replicas min_replicas{};
+    Replicas min_available{};
 };
 
 // What the planner knows of one pool's replicas at a tick.
@@ -105,6 +110,9 @@ struct PoolFacts {
     Replicas workers{};       // that have reported
     Replicas unready_kept{};  // as in Restraint
     Replicas terminating{};
+    Replicas disrupted{};
+    Replicas min_replicas{};
+    Replicas min_available{};
     bool rolling = false;
     bool may_come = false;           // the overdue ones are merely late
     std::optional<Seconds> startup;  // measured

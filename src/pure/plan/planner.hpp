@@ -162,6 +162,7 @@ private:
     void assign_pools();
     [[nodiscard]] Gpus pool_gpus(std::size_t pool) const;
     [[nodiscard]] std::vector<PoolFacts> look_at_pools(TickInput&);
+    [[nodiscard]] std::vector<ObstacleResult> obstacles_of(Role) const;
 
     template <class Archive>
     void archive(Archive& a) {

@@ -60,6 +60,21 @@ std::vector<PoolFacts> Planner::look_at_pools(TickInput& input) {
     return facts;
 }
 
+std::vector<ObstacleResult> Planner::obstacles_of(Role role) const {
+    std::vector<ObstacleResult> found;
+    const auto add = [&found](const std::string& pool, const RoleFleet& replicas) {
+        const Inventory::Constraints& told = replicas.inventory().constraints;
+        if (told.unschedulable + told.disrupted > Replicas{0} || !told.obstacle.empty())
+            found.push_back({pool, told.unschedulable, told.disrupted, told.obstacle});
+    };
+    const std::vector<PoolConfig>& pools = config().pools;
+    if (pools.empty()) add("", fleet(role));
+    for (std::size_t i = 0; i < pools.size(); ++i) {
+        if (pools[i].role == role) add(pools[i].name, guard_.pools().fleet(i));
+    }
+    return found;
+}
+
 Gpus Planner::pool_gpus(std::size_t pool) const {
     constexpr Gpus most{1'000'000};  // keeps products far from overflow
     const Gpus of_role = policy_->capabilities()[config().pools[pool].role].num_gpu.value_or(Gpus{1});

@@ -102,8 +102,10 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
 
     TickResult result = policy_->on_tick(tick, input, plans);
     for (const Role role : all_roles) {
-        if (auto& why = result.why.role[role])
+        if (auto& why = result.why.role[role]) {
             why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
+            if (why->stages) why->stages->obstacles = obstacles_of(role);
+        }
         if (in_two_pools_[role] > Replicas{0})
             result.why.role[role]->stages->in_two_pools = in_two_pools_[role];
         if (const auto& at = result.hot_engine[role])

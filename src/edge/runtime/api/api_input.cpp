@@ -1,11 +1,13 @@
 #include "runtime/api/api_input.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "core/algorithm_choice.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::runtime {
@@ -36,6 +38,13 @@ bool parse_wait(std::string_view text, Seconds& out) {
 
 constexpr auto inventory_shape = R"(expected {"decode": {"ready": 3, "expected": 4, "rolling": false}})";
 
+using PlainCount = std::pair<std::string_view, Replicas InventoryRead::*>;  // 0 if it is absent
+constexpr std::array<PlainCount, 5> plain_counts{{{"unschedulable", &InventoryRead::unschedulable},
+                                                  {"terminating", &InventoryRead::terminating},
+                                                  {"disrupted", &InventoryRead::disrupted},
+                                                  {"min_replicas", &InventoryRead::min_replicas},
+                                                  {"min_available", &InventoryRead::min_available}}};
+
 Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, const std::string& place) {
     if (!object.is_object()) return failure(place + ": " + inventory_shape);
     InventoryRead read;
@@ -49,9 +58,17 @@ Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, 
             read.pool = field.get<std::string>();
             continue;
         }
+        if (key == "obstacle" && field.is_string()) {
+            constexpr std::size_t longest = 1000;  // each inventory is journaled
+            read.obstacle = field.get<std::string>();
+            if (read.obstacle.size() > longest)
+                return failure(place + ".obstacle: expected at most 1000 bytes");
+            continue;
+        }
         const bool cost = key == "gpus_per_replica";
-        if (key != "ready" && key != "expected" && key != "unschedulable" && key != "unready_removed_first" &&
-            key != "terminating" && !cost)
+        const auto plain = std::ranges::find(plain_counts, key, &PlainCount::first);
+        if (key != "ready" && key != "expected" && key != "unready_removed_first" &&
+            plain == plain_counts.end() && !cost)
             return failure(place + ": unknown field or wrong type for " + shown(key) + ": " +
                            inventory_shape);
         if (field.is_null()) continue;
@@ -65,9 +82,8 @@ Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, 
         const auto count = field.get<std::int64_t>();
         if (key == "ready") read.ready = Replicas{count};
         if (key == "expected") read.expected = Replicas{count};
-        if (key == "unschedulable") read.unschedulable = Replicas{count};
         if (key == "unready_removed_first") read.unready_removed_first = Replicas{count};
-        if (key == "terminating") read.terminating = Replicas{count};
+        if (plain != plain_counts.end()) read.*plain->second = Replicas{count};
         if (key == "gpus_per_replica") read.gpus = Gpus{count};
     }
     return read;
@@ -76,9 +92,13 @@ Result<InventoryRead> inventory_counts(const nlohmann::json& object, Role role, 
 // Fills in a role's only pool. Returns the field that is wrong and why, or nothing.
 std::string resolve_pool(InventoryRead& read, const PlannerConfig& config) {
     if (config.pools.empty()) {
-        if (read.pool.empty() && read.unschedulable == Replicas{0}) return {};
-        return std::string{read.pool.empty() ? ".unschedulable" : ".pool"} +
-               ": the configuration has no pools; omit this field";
+        if (!read.pool.empty()) return ".pool: the configuration has no pools; omit this field";
+        if (uses_pipeline(config)) return {};
+        for (const auto& [name, count] : plain_counts) {
+            if (name != "terminating" && read.*count > Replicas{0})
+                return fmt::format(".{}: the classic policy does not use this field; omit it", name);
+        }
+        return read.obstacle.empty() ? "" : ".obstacle: the classic policy does not use this field; omit it";
     }
     std::vector<std::string_view> names;
     for (const PoolConfig& pool : config.pools) {

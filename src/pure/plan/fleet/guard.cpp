@@ -149,10 +149,14 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     r.ready_unknown = ready_unknown(inventory, now);
     // If no worker is heard, the fault is more likely on the way to the planner.
     if (inventory.ready || (counted(role, now) && s.ready > Replicas{0})) {
-        r.lost = s.fleet.lost();
-        r.overdue = s.fleet.overdue(now);
+        r.blocked = s.fleet.blocked();
+        r.overdue = std::max(s.fleet.overdue(now), r.blocked);
+        r.lost = std::max(Replicas{0}, s.fleet.lost() + s.fleet.overdue(now) - r.overdue);
         r.unready_kept = s.fleet.unready_kept();
+        r.disrupted = inventory.constraints.disrupted;
     }
+    r.min_replicas = inventory.constraints.min_replicas;
+    r.min_available = inventory.constraints.min_available;
     if (const auto since = s.fleet.rolling_since(); since && !r.closed && now < *since + s.fleet.deadline())
         r.shrink_blocked = Reason::scaling_in_progress;
     const bool missing = s.missing_since && now - *s.missing_since < engine_silent_;

@@ -61,9 +61,18 @@ Replicas PoolFleets::in_two_pools(Role role) const {
     })};
 }
 
+// Returns the pool's usual start-up time.
+Seconds PoolFleets::configure_fleet(Pool& pool) const {
+    const Seconds usual = pool.startup.value_or(assumed_startup_);
+    pool.fleet.configure(
+        {deadline_ > Seconds{0.0} ? deadline_ : overdue_startups * usual + overdue_slack, usual, false});
+    return usual;
+}
+
 std::optional<InventoryRead> PoolFleets::take(const InventoryRead& read, TimePoint now) {
     const PoolIndex index = find(read.role, read.pool);
     if (!index) return std::nullopt;
+    configure_fleet(pools_[*index]);
     pools_[*index].fleet.take(read, now);
     pools_[*index].unschedulable = read.unschedulable;
     if (std::ranges::count(config_, read.role, &PoolConfig::role) == 1) return read;
@@ -115,9 +124,7 @@ void PoolFleets::measure_start(Pool& pool, bool complete, TimePoint now) {
 PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, TimePoint now) {
     Pool& pool = pools_[index];
     RoleFleet& fleet = pool.fleet;
-    const Seconds usual = pool.startup.value_or(assumed_startup_);
-    fleet.configure(
-        {deadline_ > Seconds{0.0} ? deadline_ : overdue_startups * usual + overdue_slack, usual, false});
+    const Seconds usual = configure_fleet(pool);
     fleet.drop_stale_inventory(running);
     complete = complete || fleet.inventory().ready;
     fleet.reconcile(fleet.inventory().ready.value_or(running), complete, now);
@@ -143,6 +150,9 @@ PoolFacts PoolFleets::look(std::size_t index, Replicas running, bool complete, T
                      fleet.starting_since() > now - std::max(longest_node_wait, stock_wait_startups * usual);
     facts.unready_kept = std::min(fleet.unready_kept(), missing);
     facts.terminating = std::min(most, fleet.inventory().terminating);
+    facts.disrupted = std::min({fleet.inventory().constraints.disrupted, facts.ready, facts.desired});
+    facts.min_replicas = fleet.inventory().constraints.min_replicas;
+    facts.min_available = fleet.inventory().constraints.min_available;
     facts.rolling = fleet.inventory().rolling;
     facts.startup = pool.startup;
     facts.gpus = gpus(index);

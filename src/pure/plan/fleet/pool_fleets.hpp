@@ -92,6 +92,7 @@ private:
         }
     };
     [[nodiscard]] PoolIndex find(Role, const std::string& name) const;
+    Seconds configure_fleet(Pool&) const;
     static void measure_start(Pool&, bool complete, TimePoint now);
 
     std::vector<PoolConfig> config_;

@@ -47,6 +47,11 @@ void RoleFleet::take(const InventoryRead& read, TimePoint now) {
         if ((inventory_.rolling || read.rolling) && !rolling_is_any_change_) rolled_at_ = now;
     }
     inventory_ = {read.ready, read.expected, read.rolling, now, read.unready_removed_first, read.terminating};
+    if (!settings_.classic) {
+        const auto bounded = [](Replicas count) { return std::clamp(count, none, Replicas{1'000'000}); };
+        inventory_.constraints = {bounded(read.unschedulable), bounded(read.disrupted), read.obstacle,
+                                  bounded(read.min_replicas), bounded(read.min_available)};
+    }
     const bool withdrawn = !read.ready && !read.expected && !read.gpus && !read.watts;
     if (read.gpus || withdrawn) gpus_ = read.gpus;
     if (read.watts || withdrawn) watts_ = read.watts;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -24,12 +25,27 @@ struct Inventory {
     TimePoint at{};
     std::optional<Replicas> unready_removed_first{};
     Replicas terminating{};
+    // Only the default policy keeps these.
+    struct Constraints {
+        Replicas unschedulable{};
+        Replicas disrupted{};
+        std::string obstacle{};
+        Replicas min_replicas{};
+        Replicas min_available{};
+        bool operator==(const Constraints&) const = default;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(unschedulable, disrupted, obstacle, min_replicas, min_available);
+        }
+    } constraints{};
     template <class Archive>
     void archive(Archive& a) {
         a(ready, expected, rolling, at);
-        const bool terminates = Archive::reading || terminating > Replicas{0};
+        const bool constrained = Archive::reading || constraints != Constraints{};
+        const bool terminates = constrained || terminating > Replicas{0};
         if (terminates || unready_removed_first) a.added(unready_removed_first);
         if (terminates) a.added(terminating);
+        if (constrained) a.added(constraints);
     }
 };
 
@@ -84,6 +100,10 @@ public:
     // Without those that a rolling update is replacing, which count as starting.
     [[nodiscard]] Replicas lost() const {
         return std::max(Replicas{0}, std::min(lost_, missing()) - replaced_);
+    }
+    // The missing replicas that cannot start. They may also be starting, overdue or lost.
+    [[nodiscard]] Replicas blocked() const {
+        return std::min(inventory_.constraints.unschedulable, missing());
     }
     // The replicas that are not ready, and that a lower count removes only after a serving one.
     [[nodiscard]] Replicas unready_kept() const;

@@ -167,15 +167,19 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.stuck = std::min(listed, Replicas{std::llround(static_cast<double>(tick.fleet.stuck) / s.ranks)});
     tick.ready = listed - tick.stuck;
     tick.expected = counts.expected[role];
+    const Restraint& restraint = in.restraint[role];
+    tick.disrupted = std::min(restraint.disrupted, tick.ready);
+    // A replacement for a replica that cannot start would meet the same obstacle.
+    const Replicas missing = restraint.lost + restraint.overdue - restraint.blocked;
     tick.unavailable =
-        std::min({in.restraint[role].lost + in.restraint[role].overdue + tick.stuck,
-                  std::max(tick.ready, Replicas{max_replaced}), tick.expected.value_or(listed)});
+        std::min({missing + tick.stuck + tick.disrupted, std::max(tick.ready, Replicas{max_replaced}),
+                  tick.expected.value_or(listed)});
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.gain = s.capacity.budget().gain(role, config_);
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.lead = in.startup_expected;
-    tick.restraint = in.restraint[role];
+    tick.restraint = restraint;
     if (!config_.pools.empty()) {
         RoleTick mixed = tick;
         market = s.mix.observe(mixed, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
@@ -198,7 +202,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.unserved = growth_.seen(Symptom::queue) || growth_.seen(Symptom::rejections);
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
-    if (tick.ready == Replicas{0} && tick.unavailable == Replicas{0}) empty_at_ = in.now;
+    if (tick.ready == Replicas{0} && tick.unavailable + tick.restraint.blocked == Replicas{0})
+        empty_at_ = in.now;
     tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);
     tick.wakes_by_other_means =
         config_.policy.scale_to_zero == ScaleToZero::always || evidence_.can_wake().value_or(false);

@@ -38,7 +38,8 @@ std::vector<Workload> workloads_of(const Market& market, const Counts& target, c
     for (std::size_t i = 0; i < target.size(); ++i) {
         const PoolView& pool = market.pools[i];
         const Offer& offer = market.offers[i];
-        workloads.push_back({in.pools[pool.index].desired, Replicas{pool.ready}, Replicas{pool.unready_kept},
+        workloads.push_back({in.pools[pool.index].desired, Replicas{pool.ready + pool.disrupted},
+                             Replicas{pool.unready_kept},
                              Replicas{config.pools[pool.index].max_replicas.value_or(INT64_MAX)},
                              !pool.is_short, offer.level * offer.pace, offer.takes, Replicas{target[i]}});
     }
@@ -90,7 +91,7 @@ PerRole<PooledResult> Pipeline::name_only_pools(PerRole<RoleStages>& stages, Per
                     {count},
                     {PoolReason::cheapest},
                     static_cast<double>(count),
-                    pool.is_short && count > pool.ready};
+                    pool.is_short && count > pool.ready + pool.disrupted};
         if (count == 0) proposal.reasons = {PoolReason::not_needed};
         if (plan.target < plan.wish) proposal.reasons = {PoolReason::budget};
         if (proposal.lacks_stock) proposal.reasons = {PoolReason::unavailable};

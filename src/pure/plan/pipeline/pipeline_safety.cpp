@@ -50,7 +50,8 @@ void Pipeline::bound_growth(RoleStages& stages) {
     if (!bound) return;
     const Replicas exempt =
         std::max({config_.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
-                  tick.restraint.growth_at_least.value_or(Replicas{0}), tick.ready, tick.desired()});
+                  tick.restraint.growth_at_least.value_or(Replicas{0}), tick.restraint.min_replicas,
+                  tick.restraint.min_available, tick.ready, tick.desired()});
     const Replicas most = std::max(
         exempt, std::max(*bound, stages.recommended.scheduled.replicas.value_or(*bound)) + tick.unavailable);
     if (stages.limited.result.replicas <= most) return;

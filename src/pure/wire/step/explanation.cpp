@@ -401,6 +401,7 @@ std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint
             findings.push_back("Engine " + engine->worker_id + " (rank " + std::to_string(engine->dp_rank) +
                                ") " + finding);
     };
+    for (const ObstacleResult& obstacle : s.obstacles) findings.push_back(obstacle_finding(obstacle));
     if (s.safety) findings.push_back(safety_finding(*s.safety, s.limit.replicas));
     add(s.hot_engine, "is overloaded while most others are not.");
     add(s.slow_engine, "is much slower than the others.");
@@ -434,8 +435,11 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
               pluralized(target->count(), "replica") + ".";
     }
     const bool scaling = !out.empty();
+    // An obstacle tells more than that a change is in progress.
+    const bool obstructed = y->stages && !y->stages->obstacles.empty();
+    if (obstructed) out += (scaling ? " " : "") + obstacle_finding(y->stages->obstacles.front());
     for (const Hold& hold : report.holds) {
-        if (blocks(hold, role, *y))
+        if (blocks(hold, role, *y) && !(obstructed && hold.reason == Reason::scaling_in_progress))
             out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
     }
     out += out.empty() ? unchanged_sentence(role, *y, count, context) : end_of_wait(*y, {}, context.now);

@@ -30,6 +30,13 @@ void json_fields(auto& field, Is<BaselineResult> auto& b) {
     field("retry_at", b.retry_at);
 }
 
+void json_fields(auto& field, Is<ObstacleResult> auto& o) {
+    field("pool", o.pool, FieldRule::if_set);
+    field("unschedulable", o.unschedulable, FieldRule::if_set);
+    field("disrupted", o.disrupted, FieldRule::if_set);
+    field("cause", o.cause, FieldRule::if_set);
+}
+
 void json_fields(auto& field, Is<PoolResult> auto& p) {
     field("name", p.name, FieldRule::required);
     field("replicas", p.replicas);
@@ -108,6 +115,7 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("without_pool", s.without_pool, FieldRule::if_set);
     field("in_two_pools", s.in_two_pools, FieldRule::if_set);
     field("safety", s.safety, FieldRule::if_set);
+    field("obstacles", s.obstacles, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const RoleWhy& y) {

@@ -142,6 +142,10 @@ void json_fields(auto& field, Is<InventoryRead> auto& e) {
     field("unschedulable", e.unschedulable, FieldRule::if_set);
     field("unready_removed_first", e.unready_removed_first, FieldRule::if_set);
     field("terminating", e.terminating, FieldRule::if_set);
+    field("disrupted", e.disrupted, FieldRule::if_set);
+    field("obstacle", e.obstacle, FieldRule::if_set);
+    field("min_replicas", e.min_replicas, FieldRule::if_set);
+    field("min_available", e.min_available, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<LengthBuckets> auto& b) {

@@ -1,6 +1,7 @@
 #include "wire/step/pool_text.hpp"
 
 #include "core/plural.hpp"
+#include "wire/base/json_nearest.hpp"
 #include "wire/step/figures.hpp"
 
 namespace dynaplan::wire {
@@ -83,6 +84,19 @@ std::vector<std::string> pool_findings(const Stages& s) {
         findings.push_back("Workers that two pools claim: " + std::to_string(s.in_two_pools.count()) +
                            ". Each counts in the first; give the pools separate targets.");
     return findings;
+}
+
+std::string obstacle_finding(const ObstacleResult& obstacle) {
+    constexpr std::size_t longest_cause = 800;  // an Event's message has at most 1 KiB
+    std::string out;
+    if (obstacle.unschedulable > Replicas{0})
+        out = pluralized(obstacle.unschedulable.count(), "replica") + " cannot start";
+    if (obstacle.disrupted > Replicas{0})
+        out += (out.empty() ? "" : ", and ") + pluralized(obstacle.disrupted.count(), "replica") +
+               " will be removed";
+    if (out.empty()) out = "Scaling does not take effect";
+    if (!obstacle.cause.empty()) out += " (" + printable_ascii(obstacle.cause.substr(0, longest_cause)) + ")";
+    return (obstacle.pool.empty() ? "" : "Pool " + obstacle.pool + ": ") + out + ".";
 }
 
 }  // namespace dynaplan::wire

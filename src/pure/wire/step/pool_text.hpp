@@ -17,5 +17,7 @@ namespace dynaplan::wire {
 [[nodiscard]] std::string pool_detail(const Stages&);
 // Workers that belong to no pool, or to two.
 [[nodiscard]] std::vector<std::string> pool_findings(const Stages&);
+// One sentence with the counts and the cause.
+[[nodiscard]] std::string obstacle_finding(const ObstacleResult&);
 
 }  // namespace dynaplan::wire

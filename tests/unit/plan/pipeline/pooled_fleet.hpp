@@ -24,6 +24,9 @@ struct TestPool {
     std::int64_t slots = 0;
     bool tells_unschedulable = false;
     int down = 0;  // replicas with the lowest indexes, in a workload that removes the highest index first
+    int disrupted = 0;  // of the oldest replicas
+    int min_replicas = 0;
+    int min_available = 0;
 
     int desired = 0;
     std::vector<std::string> ready{};
@@ -98,6 +101,14 @@ public:
         return static_cast<double>(met * step_s) / seconds;
     }
 
+    void remove_disrupted(TestPool& pool) {
+        for (; pool.disrupted > 0 && !pool.ready.empty(); --pool.disrupted) {
+            feed(EngineLeft{Role::decode, {pool.ready.front(), 0}});
+            pool.ready.erase(pool.ready.begin());
+        }
+        pool.disrupted = 0;
+    }
+
     [[nodiscard]] const Stages& stages() const { return last.why.role.decode.value().stages.value(); }
     [[nodiscard]] const PoolResult& result(std::size_t pool) const { return stages().pools.at(pool); }
     [[nodiscard]] std::int64_t ready(std::size_t pool) const { return std::ssize(pools[pool].ready); }
@@ -169,7 +180,12 @@ private:
                            watts,
                            pool.config.name,
                            unschedulable,
-                           removed_first});
+                           removed_first,
+                           {},
+                           Replicas{std::min<std::int64_t>(pool.disrupted, std::ssize(pool.ready))},
+                           "",
+                           Replicas{pool.min_replicas},
+                           Replicas{pool.min_available}});
     }
 
     // The router keeps the requests in flight equal, or takes turns. Requests that do not fit are dropped.

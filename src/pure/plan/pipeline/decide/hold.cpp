@@ -43,11 +43,12 @@ Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTi
     // count comes on top of them. Stuck replicas are named first, but a scheduler may not heed that.
     const Replicas desired = tick.desired();
     const Replicas kept = restraint.unready_kept;
-    const bool keeps_all = in.replicas > tick.ready || in.replicas >= tick.counted_replicas;
+    const bool keeps_all = in.replicas > tick.ready - tick.disrupted || in.replicas >= tick.counted_replicas;
     if (keeps_all) {
         in.replicas = in.replicas + tick.unavailable;
     } else if (in.replicas > Replicas{0} || tick.stuck > Replicas{0}) {
-        in.replicas = std::min(desired, in.replicas + std::min(tick.stuck, tick.unavailable) + kept);
+        in.replicas =
+            std::min(desired, in.replicas + std::min(tick.stuck + tick.disrupted, tick.unavailable) + kept);
     }
     if (restraint.overdue > Replicas{0} && ready_suffice && config.load_scaling_down_sensitivity > 0)
         in = {std::min(in.replicas, tick.ready + std::max(restraint.lost, kept) + tick.stuck),

@@ -6,13 +6,17 @@ namespace {
 
 constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
 
-// A minimum of 0 means 1 while requests arrive, and while nothing could wake the role.
+// A minimum of 0 means 1 while requests arrive, and while nothing could wake the role. Disrupted replicas
+// come on top.
 Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
     const RoleTick& tick = *in.tick;
     const bool may_sleep = config.policy.scale_to_zero != ScaleToZero::never && in.can_wake.value_or(true) &&
                            (in.idle || tick.desired() == Replicas{0});
-    return std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
-                     Replicas{may_sleep ? 0 : 1}});
+    const Replicas least =
+        std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
+                  tick.restraint.min_replicas, Replicas{may_sleep ? 0 : 1}});
+    const bool runs = std::max(least, in.held.result.replicas) > Replicas{0};
+    return runs ? std::max(least + tick.disrupted, tick.restraint.min_available) : least;
 }
 
 }  // namespace

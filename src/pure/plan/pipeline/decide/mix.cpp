@@ -55,7 +55,8 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
         if (speed.reporting > 0)
             speed.ranks = ratio(static_cast<double>(speed.reporting),
                                 static_cast<double>(in.pools[i].workers.count()), 1.0);
-        records_[i].observe(in.pools[i], Replicas{speed.stuck}, speed.known(), elapsed_, in.now);
+        records_[i].observe(in.pools[i], Replicas{speed.stuck} + in.pools[i].disrupted, speed.known(),
+                            elapsed_, in.now);
     }
     Market market = market_of(in, speeds, gpus, config);
     const PoolIndex reference = speeds.reference();
@@ -117,6 +118,9 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
             pool.stuck = std::min(std::min(facts.ready, facts.desired).count(),
                                   static_cast<std::int64_t>(
                                       std::llround(ratio(static_cast<double>(speed.stuck), speed.ranks))));
+        pool.disrupted =
+            std::min(facts.disrupted.count(), std::min(facts.ready, facts.desired).count() - pool.stuck);
+        pool.stuck += pool.disrupted;
         pool.ready = facts.ready.count() - pool.stuck;
         pool.desired = facts.desired.count() - pool.stuck;
         pool.unready_kept = facts.unready_kept.count();
@@ -125,14 +129,16 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
             0, config_[i].max_replicas.value_or(static_cast<std::int64_t>(most_replicas)) - pool.stuck);
         // A rolling update draws power that the counts do not show.
         if (power && (!facts.watts || facts.rolling)) pool.most = std::min(pool.most, pool.desired);
-        pool.has_minimum = config_[i].min_replicas > 0;
+        pool.min_available = facts.min_available.count();
+        pool.minimum = std::max(config_[i].min_replicas, facts.min_replicas.count());
+        if (pool.minimum > 0) pool.minimum = std::max(pool.minimum + pool.disrupted, pool.min_available);
         pool.is_short = records_[i].is_short();
         pool.may_come = facts.may_come;
         pool.known = speed.known() || records_[i].unmeasurable() || config.advisory;
         pool.too_slow = speed.too_slow && any_usable;
         pool.startup_s = facts.startup.value_or(config.startup_time).count();
 
-        offer.least = std::min(pool.most, std::max<std::int64_t>(0, config_[i].min_replicas - pool.stuck));
+        offer.least = std::min(pool.most, std::max<std::int64_t>(0, pool.minimum - pool.stuck));
         offer.most = pool.too_slow ? offer.least : pool.most;
         if (pool.is_short) offer.most = std::min(offer.most, pool.serving());
         offer.least = std::min(offer.least, offer.most);
@@ -212,12 +218,13 @@ void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInpu
             records_[market.pools[i].index].ordered = market.pools[i].desired + market.pools[i].stuck;
         }
     }
-    const Counts serving = counts_of(market, [](const PoolView& pool) { return pool.serving(); });
+    const Counts serving =
+        counts_of(market, [](const PoolView& pool) { return pool.serving() + pool.disrupted; });
     tick.ready = std::min(*granted_, counted(market.offers, serving, replica_rounding));
     tick.counted_replicas = *granted_;
-    tick.unavailable = Replicas{0};
+    tick.unavailable = tick.disrupted = Replicas{0};
     Restraint& r = tick.restraint;
-    r.lost = r.overdue = r.unready_kept = Replicas{0};
+    r.lost = r.overdue = r.blocked = r.unready_kept = r.min_replicas = r.min_available = Replicas{0};
     for (std::optional<Replicas>* floor : {&r.growth_at_least, &r.minimum_at_least}) {
         if (*floor) *floor = granted_;
     }
@@ -225,7 +232,7 @@ void MixStage::count_as_reference(RoleTick& tick, Market& market, const TickInpu
     // A scheduler that acknowledges only what is ready would never let a fallback through.
     market.supersedes =
         r.closed == Reason::decision_pending && std::ranges::any_of(in.pools, [](const PoolFacts& facts) {
-            return facts.lost + facts.overdue > Replicas{0};
+            return facts.lost + facts.overdue + facts.disrupted > Replicas{0};
         });
     if (r.frozen && !market.supersedes) return;
     r.frozen = false;

@@ -13,16 +13,19 @@
 
 namespace dynaplan::plan::pipeline {
 
-// One of the role's pools at a tick. Counts leave out stuck replicas.
+// One of the role's pools at a tick. Counts leave out stuck replicas, of which the disrupted ones still
+// serve.
 struct PoolView {
     std::size_t index = 0;  // in the configuration
     std::int64_t ready = 0;
     std::int64_t desired = 0;
     std::int64_t stuck = 0;
+    std::int64_t disrupted = 0;
     std::int64_t terminating = 0;
     std::int64_t unready_kept = 0;  // a lower count removes a serving replica before these
     std::int64_t most = 0;          // if it had stock
-    bool has_minimum = false;
+    std::int64_t minimum = 0;       // with the stuck ones
+    std::int64_t min_available = 0;
     bool is_short = false;
     bool may_come = false;  // its missing replicas are merely late
     bool known = false;     // its speed

@@ -20,21 +20,28 @@ constexpr double better_mixture_factor = 1.1;  // a smaller gain of capacity is 
 // Grants replicas in the order in which they are asked for, while they fit.
 class Placement {
 public:
-    Placement(const Market& market, const MixRoom& room)
-        : counts(market.pools.size()), market_{market}, room_{room} {
+    // Until the replicas that stay `suffice`, disrupted ones keep serving, if the budget still allows them.
+    Placement(const Market& market, const MixRoom& room, bool suffice)
+        : counts(market.pools.size()), market_{market}, room_{room}, stuck_kept_(counts.size()) {
         for (std::size_t i = 0; i < counts.size(); ++i) {
             const PoolView& pool = market.pools[i];
-            use(room_.limit, i, pool.has_minimum ? pool.stuck : 0);
+            const bool serves =
+                !suffice && pool.disrupted > 0 && fitting(market.offers[i], room_.limit) >= pool.stuck;
+            stuck_kept_[i] = serves ? pool.stuck : std::min(pool.minimum, pool.stuck);
+            use(room_.limit, i, stuck_kept_[i] > 0 ? pool.stuck : 0);
             use(room_.free, i, pool.holding() + pool.stuck);
         }
     }
     void raise(std::size_t i, std::int64_t to) {
         if (to <= counts[i]) return;
         const Offer& offer = market_.offers[i];
-        const std::int64_t held = std::max(counts[i], market_.pools[i].holding());
-        grant(i,
-              std::min({to, std::max(counts[i], counts[i] + fitting(offer, room_.limit) - stuck_with(i, to)),
-                        held + fitting(offer, room_.free)}));
+        const PoolView& pool = market_.pools[i];
+        const std::int64_t held = std::max(counts[i], pool.holding());
+        const std::int64_t fewest = pool.min_available - pool.stuck;
+        to = std::min({std::max(to, fewest),
+                       std::max(counts[i], counts[i] + fitting(offer, room_.limit) - stuck_with(i, to)),
+                       held + fitting(offer, room_.free)});
+        if (to >= fewest) grant(i, to);
     }
     void raise(const Counts& to) {
         for (std::size_t i = 0; i < counts.size(); ++i) raise(i, to[i]);
@@ -60,12 +67,17 @@ public:
         counts[i] = to;
     }
 
+    // A scheduler may remove any replica, so each count comes on top of the stuck ones.
+    [[nodiscard]] std::int64_t with_stuck(std::size_t i) const {
+        return counts[i] > 0 ? counts[i] + market_.pools[i].stuck : stuck_kept_[i];
+    }
+
     Counts counts;
 
 private:
-    // A pool's stuck replicas stay, and take room, as long as it has any others or a minimum.
+    // A pool's stuck replicas stay, and take room, as long as it keeps any replica.
     [[nodiscard]] std::int64_t stuck_with(std::size_t i, std::int64_t count) const {
-        return counts[i] == 0 && count > 0 && !market_.pools[i].has_minimum ? market_.pools[i].stuck : 0;
+        return counts[i] == 0 && count > 0 && stuck_kept_[i] == 0 ? market_.pools[i].stuck : 0;
     }
     void use(Amounts& room, std::size_t i, std::int64_t count) const {
         for (std::size_t r = 0; r < resource_count; ++r)
@@ -73,6 +85,7 @@ private:
     }
     const Market& market_;
     MixRoom room_;
+    Counts stuck_kept_;  // by a pool without other replicas
     Amounts reserved_{};
 };
 
@@ -302,11 +315,12 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
                               ? probes_of(market, p.plan, stranded)
                               : Counts(offers.size());
 
-    Placement placement{market, room};
+    const double needed = std::max(wanted.unrounded, demand.forecast);
+    Placement placement{market, room, capacity_of(offers, kept) >= needed - replica_rounding};
     Counts& target = placement.counts;
     for (std::size_t i = 0; i < offers.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        const std::int64_t least = std::min(pool.most, config_[pool.index].min_replicas - pool.stuck);
+        const std::int64_t least = std::min(pool.most, pool.minimum - pool.stuck);
         placement.grant(i, std::clamp<std::int64_t>(least, 0, pool.desired));
         asks[i] = std::max(asks[i], least);
     }
@@ -380,13 +394,9 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         };
         p.reasons.push_back(reason());
     }
-    // A scheduler may remove any replica, so each count comes on top of the stuck ones.
-    for (std::size_t i = 0; i < offers.size(); ++i) {
-        const PoolView& pool = market.pools[i];
-        const PoolConfig& own = config_[pool.index];
-        target[i] = std::min(own.max_replicas.value_or(INT64_MAX),
-                             target[i] > 0 ? target[i] + pool.stuck : std::min(own.min_replicas, pool.stuck));
-    }
+    for (std::size_t i = 0; i < offers.size(); ++i)
+        target[i] = std::min(config_[market.pools[i].index].max_replicas.value_or(INT64_MAX),
+                             placement.with_stuck(i));
     p.target = std::move(target);
     return p;
 }

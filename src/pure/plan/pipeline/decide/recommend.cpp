@@ -105,9 +105,9 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
         raise(growth.at_least, Reason::scale_down_refused_consolidation);
     }
     const bool unheard = tick.restraint.ready_unknown && config.minimum(tick.role) > Replicas{0};
-    if (tick.counted_replicas == Replicas{0} && demand.traffic.arrivals && !unheard)
+    if (tick.counted_replicas + tick.disrupted == Replicas{0} && demand.traffic.arrivals && !unheard)
         result = {std::max(result.replicas, Replicas{1}), Reason::scale_from_zero};
-    r.ready_suffice = r.needed && !tick.fleet.breach && result.replicas <= tick.ready;
+    r.ready_suffice = r.needed && !tick.fleet.breach && result.replicas <= tick.ready - tick.disrupted;
     return r;
 }
 

@@ -25,8 +25,9 @@ struct RoleTick {
     Replicas ready{};
     std::optional<Replicas> expected;
     Replicas counted_replicas{};  // ready and starting
-    Replicas unavailable{};       // lost, overdue or stuck, and to be replaced if needed
+    Replicas unavailable{};       // lost, overdue, stuck or disrupted, and to be replaced if needed
     Replicas stuck{};
+    Replicas disrupted{};        // of the ready ones, which serve until they are removed
     double ranks = 1.0;          // engines per replica
     double engine_weight = 1.0;  // of a mean reporting engine, in engines of the reference pool
     double warm_engines = 0.0;   // that a quick pool can add to a burst

@@ -135,7 +135,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
         *breach = {BreachKind::itl, breach->value / tokens_per_pass, breach->limit / tokens_per_pass};
     why.ready = tick.ready;
     why.expected = tick.expected;
-    why.minimum = config.minimum(role);
+    why.minimum = std::max(config.minimum(role), tick.restraint.min_replicas);
     why.engines = tick.fleet.engines;
     why.engines_left_out = tick.fleet.silent + tick.fleet.stuck;
     why.engines_untrusted = meter.model().engines_untrusted();

@@ -30,8 +30,8 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
         PoolResult& r = stages.pools.emplace_back();
         r.name = config.pools[pool.index].name;
         r.replicas = Replicas{proposal.target[i]};
-        r.ready = Replicas{pool.ready};
-        r.unavailable = facts.lost + facts.overdue + Replicas{pool.stuck};
+        r.ready = Replicas{pool.ready + pool.disrupted};
+        r.unavailable = facts.lost + facts.overdue + Replicas{pool.stuck - pool.disrupted};
         r.reason = proposal.reasons[i];
         r.price = config.pools[pool.index].price;
         if (speed.request_load > 0.0 && !pool.too_slow)

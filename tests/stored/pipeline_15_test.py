@@ -1,0 +1,30 @@
+#!/usr/bin/env python3
+"""Opens a copy of the journal in v10-pipeline-15. Usage: pipeline_15_test.py DYNAPLAN [TEST...]"""
+
+import hashlib
+
+import stored_test  # takes DYNAPLAN from the arguments, and sets the path for the other imports
+import case_runner
+from continued import Continued
+from stored_test import DYNAPLAN, HERE
+
+SHA256 = "882f7786af3e5b1a9e2a899b9d4cc18f03c4b2d2fca39ef618c50ec934f3a62a"
+OBSTACLE = {"unschedulable": 2, "disrupted": 1, "cause": "Unschedulable: no GPUs"}
+
+
+class Revision15(stored_test.WithCopy):
+    def test_the_files_are_unchanged(self):
+        files = sorted((HERE / "v10-pipeline-15").rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), SHA256)
+
+    def test_replay_reads_every_record(self):
+        self.assertEqual(self.replay(*self.unpack("v10-pipeline-15"))["refused"], 0)
+
+    def test_the_checkpoint_keeps_the_obstacles_of_the_inventory(self):
+        fleet = Continued(DYNAPLAN, self.unpack("v10-pipeline-15")[-1], {"decode": [1, 2, 3]})
+        fleet.report = lambda *_: None  # It would send a new inventory.
+        self.assertEqual(fleet.run(10, rps=1)["decode"]["obstacles"], [OBSTACLE])
+
+
+if __name__ == "__main__":
+    case_runner.run()

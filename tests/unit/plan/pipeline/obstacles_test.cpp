@@ -1,0 +1,120 @@
+// Replicas that cannot start or are about to be removed, and counts that a workload does not accept.
+#include <doctest/doctest.h>
+
+#include "plan/planner_state.hpp"
+#include "pooled_fleet.hpp"
+
+namespace dynaplan::plan::testing {
+namespace {
+
+// The first pool carries a load of 4 with 5 replicas. An empty name stands for a role without pools.
+PooledFleet settled_on(const std::vector<std::string>& names, const std::vector<NamedValue>& settings = {}) {
+    std::vector<TestPool> pools;
+    pools.reserve(names.size());
+    for (const std::string& name : names) {
+        pools.push_back({{name, Role::decode, pools.empty() ? 2.0 : 7.0}, 1.0, pools.empty() ? 5 : 0});
+        pools.back().tells_unschedulable = true;
+    }
+    PooledFleet fleet{pools, settings};
+    fleet.run(1200);
+    REQUIRE(fleet.ready(0) == 5);
+    fleet.decisions.clear();
+    fleet.most_gpus = 0;
+    return fleet;
+}
+
+std::vector<std::vector<std::string>> layouts() { return {{""}, {"spot"}, {"spot", "backup"}}; }
+
+TEST_CASE("obstacles: disrupted replicas are replaced before they go, and once") {
+    for (const auto& names : layouts()) {
+        for (const int disrupted : {1, 3, 5}) {
+            CAPTURE(names.size() + names[0].size());
+            CAPTURE(disrupted);
+            PooledFleet fleet = settled_on(names);
+            fleet.restarts = true;
+            fleet.pools[0].disrupted = disrupted;
+            CHECK(fleet.run(120) == 1.0);
+            CHECK(fleet.stages().obstacles.at(0).disrupted == Replicas{disrupted});
+            fleet.remove_disrupted(fleet.pools[0]);
+            CHECK(fleet.run(1200) == 1.0);
+            CHECK(fleet.most_gpus <= 5 + disrupted * std::ssize(names) + 1);
+            CHECK(fleet.gpus() == 5);
+            CHECK(fleet.stages().obstacles.empty());
+        }
+    }
+}
+
+TEST_CASE("obstacles: a notice that lasts keeps the fleet steady, and its end gives the replacements back") {
+    for (const auto& names : layouts()) {
+        PooledFleet fleet = settled_on(names);
+        fleet.pools[0].disrupted = 2;
+        fleet.run(1200);
+        fleet.decisions.clear();
+        CHECK(fleet.run(3600) == 1.0);
+        CHECK(fleet.decisions.empty());
+        CHECK(fleet.gpus() == 7);
+        fleet.pools[0].disrupted = 0;
+        CHECK(fleet.run(1200) == 1.0);
+        CHECK(fleet.gpus() == 5);
+    }
+}
+
+TEST_CASE("obstacles: under a full budget, disrupted replicas serve until they are removed") {
+    for (const auto& names : layouts()) {
+        PooledFleet fleet = settled_on(names, {{"max_gpu_budget", std::int64_t{7}}});
+        fleet.pools[0].disrupted = 5;
+        CHECK(fleet.run(1800) == 1.0);
+        CHECK(fleet.most_gpus == 7);
+    }
+}
+
+TEST_CASE("obstacles: a minimum does not count disrupted replicas") {
+    for (const auto& names : layouts()) {
+        PooledFleet fleet = settled_on(names, {{"min_endpoint", std::int64_t{5}}});
+        fleet.load = 1.0;
+        fleet.run(600);
+        fleet.pools[0].disrupted = 1;
+        fleet.run(600);
+        CHECK(fleet.gpus() == 6);
+    }
+}
+
+TEST_CASE("obstacles: replicas that cannot start stay ordered while needed, and are not ordered twice") {
+    for (const char* name : {"", "spot"}) {
+        PooledFleet fleet = settled_on({name});
+        fleet.pools[0].stock = 4;
+        fleet.load = 3.8;
+        fleet.run(7200);
+        CHECK(fleet.most_gpus <= 6);
+        CHECK(fleet.pools[0].desired >= 5);
+        CHECK(fleet.last.why.role.decode.value().unavailable == Replicas{fleet.pools[0].desired - 4});
+        fleet.load = 2.0;
+        fleet.run(600);
+        CHECK(fleet.pools[0].desired <= 4);
+    }
+}
+
+TEST_CASE("obstacles: no count is between 0 and min_available, or below min_replicas") {
+    for (const auto& names : layouts()) {
+        for (const int least : {0, 3}) {
+            CAPTURE(names.size() + names[0].size());
+            CAPTURE(least);
+            PooledFleet fleet = settled_on(names, {{"min_endpoint", std::int64_t{0}}});
+            for (TestPool& pool : fleet.pools) {
+                pool.min_replicas = least;
+                pool.min_available = 3;
+            }
+            for (const double load : {0.5, 0.0, 0.5}) {
+                fleet.load = load;
+                fleet.run(2400);
+                CHECK(fleet.gpus() == (least > 0 ? least * std::ssize(names) : load > 0.0 ? 3 : 0));
+            }
+            CHECK(fleet.decisions.size() <= 8);
+            for (const ScaleTo& decision : fleet.decisions)
+                CHECK((decision.decode == Replicas{0} || decision.decode >= Replicas{3}));
+        }
+    }
+}
+
+}  // namespace
+}  // namespace dynaplan::plan::testing
