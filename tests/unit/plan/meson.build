@@ -10,7 +10,7 @@ plan_test = executable('plan_test', plan_test_units, dependencies: [plan_dep, te
 test('plan', plan_test, suite: 'unit')
 test('plan state', executable('planner_state_test', 'planner_state_test.cpp', include_directories: include_directories('../..'),
   dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
-test('plan pools', executable('pools_test', 'pipeline/obstacles_test.cpp', 'pipeline/pools_test.cpp', 'pipeline/safety_test.cpp',
+test('plan pools', executable('pools_test', 'pipeline/breach_test.cpp', 'pipeline/obstacles_test.cpp', 'pipeline/pools_test.cpp', 'pipeline/safety_test.cpp',
   dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
 pool_changes_test = executable('pool_changes_test', 'pipeline/pool_changes_test.cpp', dependencies: [plan_dep, test_dep])
 test('plan pool changes', pool_changes_test, suite: 'unit', timeout: 300)

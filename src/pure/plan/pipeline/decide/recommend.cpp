@@ -35,12 +35,11 @@ bool RecommendStage::observe(const Demand& demand, const RoleTick& tick) {
         breach_since_.reset();
         return false;
     }
-    if (!breach_since_) {
-        breach_since_ = tick.now;
-        sudden_ = tick.fleet.severe;
-    }
-    return sudden_ || !demand.measured || (tick.fleet.severe && !tick.blocks_next_order()) ||
-           tick.now - *breach_since_ >= Seconds{mild_breach_s};
+    const bool begins = !breach_since_;
+    if (begins) breach_since_ = tick.now;
+    // A breach that has counted does so until it ends, or a milder moment would cancel its own order.
+    sudden_ = (sudden_ && !begins) || (tick.fleet.severe && (begins || !tick.blocks_next_order()));
+    return sudden_ || !demand.measured || tick.now - *breach_since_ >= Seconds{mild_breach_s};
 }
 
 Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacity, const Growth& growth,

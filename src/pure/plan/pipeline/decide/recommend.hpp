@@ -34,7 +34,7 @@ public:
 
 private:
     std::optional<TimePoint> breach_since_;
-    bool sudden_ = false;  // the breach was severe from its first tick
+    bool sudden_ = false;  // the breach has counted as severe
 };
 
 }  // namespace dynaplan::plan::pipeline
