@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include <spdlog/spdlog.h>
+
 #include "app/adapters/scrape_parts.hpp"
 #include "app/config/target_file.hpp"
 #include "wire/discovery/worker_list.hpp"
@@ -71,6 +73,8 @@ private:
     Result<void> take(const std::string& text) {
         const auto listed = wire::parse_worker_list(text, model_, max_scrape_targets);
         if (!listed) return tl::unexpected{listed.error()};
+        if (!listed->empty()) name_checked_ = true;
+        if (!name_checked_ && !model_.empty()) report_other_models(text);
         const auto now = std::chrono::steady_clock::now();
         std::map<std::string, Worker> workers;
         for (const wire::RouterWorker& worker : *listed) {
@@ -90,6 +94,17 @@ private:
         return {};
     }
 
+    // The list still counts, because a model at zero on a shared router must be able to start.
+    void report_other_models(const std::string& text) {
+        const std::string others = wire::listed_models(text);
+        if (others.empty()) return;
+        name_checked_ = true;
+        spdlog::error(
+            "scrape: {}: no worker serves the model '{}', only {}; unless it has no replicas, set model_name "
+            "to a listed name",
+            url_, model_, others);
+    }
+
     void publish() {
         std::vector<port::ScrapeTarget> targets;
         targets.reserve(workers_.size());
@@ -99,6 +114,7 @@ private:
 
     std::string url_;
     std::string model_;
+    bool name_checked_ = false;
     traffic::ScrapeLoopOptions options_;
     std::function<bool(const std::string&)> has_drained_;
     port::OnScrapeTargets on_targets_;

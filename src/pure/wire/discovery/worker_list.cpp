@@ -69,4 +69,17 @@ Result<std::vector<RouterWorker>> parse_worker_list(std::string_view text, std::
     return workers;
 }
 
+std::string listed_models(std::string_view text) {
+    constexpr std::size_t most = 8;
+    const nlohmann::json root = json_of(text);
+    std::set<std::string> models;
+    std::string names;
+    for (const nlohmann::json& item : items_at(root, {"workers"})) {
+        const std::string model = listed_model(item);
+        if (!model.empty() && models.size() < most && models.insert(model).second)
+            names += (names.empty() ? "" : ", ") + in_quotes(model);
+    }
+    return names;
+}
+
 }  // namespace dynaplan::wire

@@ -28,4 +28,7 @@ bool is_worker_list(std::string_view text);
 Result<std::vector<RouterWorker>> parse_worker_list(std::string_view text, std::string_view model,
                                                     std::size_t max_workers);
 
+// The first few models of the list's workers, quoted and joined. Empty if it names none.
+std::string listed_models(std::string_view text);
+
 }  // namespace dynaplan::wire

@@ -9,6 +9,14 @@ Result<std::vector<RouterWorker>> workers_of(const std::string& entries, const s
     return parse_worker_list(R"({"workers": [)" + entries + R"(], "total": 1})", model, 3);
 }
 
+TEST_CASE("worker list: the models are named once each") {
+    CHECK(
+        listed_models(
+            R"({"workers": [{"model_id": "b"}, {"model_id": "unknown"}, {"model_id": "a"}, {"model_id": "b"}]})") ==
+        "'b', 'a'");
+    CHECK(listed_models("{}").empty());
+}
+
 TEST_CASE("worker list: each server is listed once, with its role and state") {
     CHECK(workers_of("").value().empty());
     CHECK(
