@@ -11,6 +11,7 @@
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/worker_cards.hpp"
 #include "wire/kube/deletion_cost.hpp"
+#include "wire/kube/disruptions.hpp"
 #include "wire/kube/endpoint_slice.hpp"
 #include "wire/kube/graph_cost.hpp"
 #include "wire/kube/graph_names.hpp"
@@ -151,15 +152,19 @@ std::string try_workload(std::string_view name, std::string_view value) {
             return "a patch of something other than a pod";
     }
     PendingPods pending;
-    pending.update(value, TimePoint{}, Seconds{0.0});
+    const std::vector<Pod> pods = parse_pods(value);
+    pending.update(pods, TimePoint{}, Seconds{0.0});
     if (pending.unschedulable(GraphPool{}) > Replicas{1})
         return "more unschedulable replicas than are wanted";
     GraphPool indexed;
     indexed.component_kind = "StatefulSet";
     indexed.replicas = 3;
     indexed.serving = 1;
-    if (RemovalOrder{value}.unready_removed_first(indexed) > Replicas{2})
+    if (RemovalOrder{pods}.unready_removed_first(indexed) > Replicas{2})
         return "a serving replica counts as unready";
+    if (find_disruptions(indexed, false, pods, {{std::string{name}, node_notice(value)}}).replicas >
+        Replicas{1})
+        return "more disrupted replicas than serve";
     const auto workload = parse_workload(address, value, value);
     if (!workload) return "";
     const PoolCost cost = CostTracker{CostRules{}}.update({}, workload->pool);

@@ -113,6 +113,17 @@ class Monitoring(LiveCase):
                                     "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
         self.promtool("test", "rules", str(path))
 
+    def test_the_third_reversal_of_a_count_fires(self) -> None:
+        counts = {"fought": "0x49 1 2 3x8", "twice": "0x49 1 2x9", "past": "0 1 2 3x57"}
+        series = [{"series": f'dynaplan_kubernetes_reversals_total{{instance="{name}"}}', "values": values}
+                  for name, values in counts.items()]
+        firing = {"expr": 'count by (instance) (ALERTS{alertstate="firing",alertname="DynaplanCountReverted"})', "eval_time": "58m",
+                  "exp_samples": [{"labels": '{instance="fought"}', "value": 1}]}
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
+                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", str(path))
+
     def test_a_pool_that_stays_unavailable_fires_on_the_leader(self) -> None:
         since = {"lasting": "_x9 600x50", "brief": "_x39 2400x20", "returned": "0x50 stale", "standby": "0x60"}
         series = []

@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: "The pool {{ $labels.pool }} has been unavailable for {{ $value | humanizeDuration }}."
           description: "Other pools stand in if they can, usually at a higher price. Check this pool's stock, quota and pods."
+      - alert: DynaplanCountReverted
+        expr: "increase(dynaplan_kubernetes_reversals_total[30m]) > 2.5"
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "Another writer keeps undoing the replica count."
+          description: "Stop your GitOps tool, operator or autoscaler from setting `replicas`."
       - alert: DynaplanReportsLost
         expr: "rate(dynaplan_fpm_gap_total[5m]) > 1"
         for: 5m

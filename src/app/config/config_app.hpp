@@ -241,6 +241,8 @@ struct KubernetesConfig {
     PerRole<std::optional<std::string>> workloads;  // KIND/NAME, scaled instead of a graph
     bool pod_deletion_cost = false;
     Seconds unschedulable_grace{300.0};  // most nodes that an autoscaler orders join within this time
+    bool watch_nodes = false;
+    bool grove_scale_to_zero = false;
 };
 
 struct HttpConfig {

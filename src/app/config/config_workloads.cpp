@@ -6,6 +6,7 @@
 #include <string>
 
 #include "app/config/config_words.hpp"
+#include "core/algorithm_choice.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
 
@@ -117,6 +118,10 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
         problems.push_back(
             {"kubernetes.shrink_when_not_ready",
              "must not be false with pools, which cancel replicas that do not come; remove it"});
+    if (kubernetes.watch_nodes &&
+        (config.deployment.environment != DeployedBy::kubernetes || !uses_pipeline(config.planner)))
+        problems.push_back(
+            {"kubernetes.watch_nodes", "requires environment: kubernetes and the default policy; remove it"});
     if (!scales_workloads(config)) {
         if (kubernetes.pod_deletion_cost)
             problems.push_back(
@@ -127,6 +132,7 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
     for (const Role role : all_roles) check_role_workload(config, role, problems);
     const std::string graph_only = "applies only to a DynamoGraphDeployment; remove it to scale a workload";
     if (kubernetes.graph) problems.push_back({"kubernetes.graph", graph_only});
+    if (kubernetes.grove_scale_to_zero) problems.push_back({"kubernetes.grove_scale_to_zero", graph_only});
     if (kubernetes.api_version != GraphVersion::automatic)
         problems.push_back({"kubernetes.api_version", graph_only});
     if (kubernetes.discovery_mode != WorkerUnit::pod &&

@@ -218,9 +218,10 @@ void add_roles(Exposition& out, const runtime::Service& service) {
     for (const Role role : all_roles) {
         if (!has_role(planner.config().mode, role)) continue;
         const plan::RoleFleet& fleet = planner.fleet(role);
-        for (const auto& [state, n] : {std::pair{"starting", fleet.starting(service.now())},
-                                       {"overdue", fleet.overdue(service.now())},
-                                       {"lost", fleet.lost()}})
+        const Replicas missing = fleet.starting(service.now()) + fleet.overdue(service.now());
+        const Replicas overdue = std::max(fleet.overdue(service.now()), fleet.blocked() - fleet.lost());
+        for (const auto& [state, n] :
+             {std::pair{"starting", missing - overdue}, {"overdue", overdue}, {"lost", fleet.lost()}})
             out.sample(number(n.count()), {{"role", to_string(role)}, {"state", state}});
     }
     out.gauge("dynaplan_engines", "Engines that send FPMs, by role.");
@@ -291,6 +292,9 @@ void add_kubernetes(Exposition& out, const LiveKubernetes* kubernetes) {
         out.sample(number(counts.refused), {{"result", "refused"}});
         out.sample(number(counts.unanswered), {{"result", "unanswered"}});
     }
+    out.counter("dynaplan_kubernetes_reversals_total",
+                "Replica counts that another writer undid within 5 minutes.");
+    if (kubernetes != nullptr) out.sample(number(kubernetes->fleet().reversals()));
     out.gauge("dynaplan_kubernetes_available", "1 while the graph can be read.");
     if (kubernetes != nullptr) out.sample(kubernetes->fleet().trouble().empty() ? 1 : 0);
 }

@@ -34,6 +34,18 @@ void add_fallbacks(Role role, const std::vector<PoolResult>& pools, KeyedEvents&
     }
 }
 
+// A cause begins with its kind, and another kind is a new episode.
+void add_obstacles(Role role, const std::vector<ObstacleResult>& obstacles, KeyedEvents& found) {
+    for (const ObstacleResult& obstacle : obstacles) {
+        const std::string_view reason = obstacle.unschedulable > Replicas{0} ? "ReplicasCannotStart"
+                                        : obstacle.disrupted > Replicas{0}   ? "ReplicasDisrupted"
+                                                                             : "ScaleNotApplied";
+        found.emplace_back(fmt::format("{} {} {} {}", reason, to_string(role), obstacle.pool,
+                                       obstacle.cause.substr(0, obstacle.cause.find(':'))),
+                           FleetEvent{reason, true, role, {obstacle.pool}, wire::obstacle_finding(obstacle)});
+    }
+}
+
 void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found) {
     const auto add = [&](std::string_view cause, const std::string& text) {
         FleetEvent event{"ScalingDoesNotHelp", true, role, {}, fmt::format("{}: {}", to_string(role), text)};
@@ -73,6 +85,7 @@ std::vector<FleetEvent> FleetWarnings::update(const Why& why, TimePoint now) {
     KeyedEvents found;
     for (const Role role : all_roles) {
         const std::optional<RoleWhy>& own = why.role[role];
+        if (own && own->stages) add_obstacles(role, own->stages->obstacles, found);
         if (own && own->stages) add_fallbacks(role, own->stages->pools, found);
         if (own) add_limits(role, *own, now, found);
     }

@@ -1,5 +1,5 @@
 // What a planner tells the owners of its workloads: why a count changed, that one pool stands in for another,
-// and that scaling does not help. No I/O or clock.
+// what is in the way of replicas, and that scaling does not help. No I/O or clock.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@
 namespace dynaplan::runtime {
 
 struct FleetEvent {
-    std::string_view reason;  // Scaled, PoolFallback or ScalingDoesNotHelp
+    std::string_view reason;  // of the Kubernetes Event, such as Scaled
     bool warning = false;
     Role role{};
     std::vector<std::string> pools;  // those that it concerns; empty without pools

@@ -48,10 +48,11 @@ class ChartDeployments(PodCase):
     def test_the_role_has_only_the_rights_of_the_entries(self) -> None:
         advisor = {"name": "trial", "advisory": True, "mode": "prefill", "kubernetes.prefill_workload": "sts/trial"}
         self.install([model("chat"), pooled("code_v2", "deploy/spot", "deploy/reserved"), advisor])
-        shared = {"list endpointslices", "watch endpointslices", "create leases", "list horizontalpodautoscalers", "create events"}
+        shared = {"list endpointslices", "watch endpointslices", "create leases", "list horizontalpodautoscalers", "create events",
+                  "list pods"}
         scaling = ("get deployments", "get deployments/scale", "patch deployments/scale")
         leases = ("chat-dynaplan", f"code-v2-dynaplan.{self.namespace}", "trial-dynaplan-prefill")
-        self.assertEqual(self.rights(), shared | {"list pods", "get statefulsets trial", "get statefulsets/scale trial"}
+        self.assertEqual(self.rights(), shared | {"get statefulsets trial", "get statefulsets/scale trial"}
                          | {f"{right} {name}" for right in scaling for name in ("chat", "spot", "reserved")}
                          | {f"{verb} leases {name}" for verb in ("get", "update") for name in leases})
         self.install([model("chat")])

@@ -136,6 +136,14 @@ class Chart(PodCase):
         self.assertEqual(self.api.get("roles", "dynaplan")["rules"],
                          [rule for rule in shipped_rbac()["Role"]["rules"] if rule["resources"] != ["events"]])
 
+    def test_only_watch_nodes_gets_a_cluster_role(self):
+        account = f"--as=system:serviceaccount:{self.namespace}:dynaplan"
+        for watches in (True, False):
+            self.install(config={"kubernetes": {"watch_nodes": watches}})
+            until(lambda: (self.run_tool("kubectl", "auth", "can-i", "watch", "nodes", account, check=False).returncode == 0) == watches,
+                  f"the right to watch nodes is {watches}")
+        self.assertIsNone(self.api.get("clusterroles", f"dynaplan.{self.namespace}"))
+
     def test_openshift_assigns_the_ids(self):
         def context(*flags, **values):
             manifest = self.helm("template", CHART, "--show-only=templates/deployment.yaml", *flags, **values).stdout
@@ -155,7 +163,7 @@ class Chart(PodCase):
                 rules = self.api.get("roles", "dynaplan")["rules"]
                 self.assertIn({"apiGroups": [group], "resources": [resource], "resourceNames": ["p"], "verbs": ["get"]}, rules)
                 self.assertIn(["p-dynaplan-prefill"], [rule.get("resourceNames") for rule in rules])
-                self.assertNotIn(["pods"], [rule["resources"] for rule in rules])
+                self.assertIn({"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}, rules)
 
     def test_pools_get_only_the_rights_that_they_need(self):
         def grants(**values):

@@ -32,12 +32,12 @@ class Obstacles(NodeCase):
     def test_a_full_quota_of_a_deployment(self) -> None:
         self.create_pool("spot", 1, room=4)
         self.limit_pods_of_spot()
-        self.assert_falls_back(r"FailedCreate\): .*exceeded quota: gpus")
+        self.assert_falls_back(r"FailedCreate: .*exceeded quota: gpus")
 
     def test_a_full_quota_of_a_statefulset(self) -> None:
         self.create_workload("StatefulSet", "spot")
         self.limit_pods_of_spot()
-        planner = self.assert_falls_back(r"FailedCreate\): .*quota", "statefulset")
+        planner = self.assert_falls_back(r"FailedCreate: .*quota", "statefulset")
         self.assertEqual(planner.err.text.count("statefulset/spot starts one pod at a time"), 1)
 
     def test_a_scheduling_gate(self) -> None:
@@ -51,7 +51,7 @@ class Obstacles(NodeCase):
         admitted = until(lambda: self.api.items("pods"), "the first pod exists")[0]["metadata"]["name"]
         self.api.patch("pods", admitted, {"spec": {"schedulingGates": None}})
         self.wait_ready(spot=1)
-        self.assert_falls_back(r"SchedulingGated\): pod spot-")
+        self.assert_falls_back(r"SchedulingGated: pod spot-")
 
     def test_a_container_that_crashes(self) -> None:
         self.create_pool("spot", 1, room=4)
@@ -64,4 +64,4 @@ class Obstacles(NodeCase):
             self.api.patch("pods", f"{name}/status", {"status": {"phase": "Running", "containerStatuses": [container]}})
 
         self.kubelet.start = crash
-        self.assert_falls_back(r"CrashLoopBackOff\): pod spot-")
+        self.assert_falls_back(r"CrashLoopBackOff: pod spot-")

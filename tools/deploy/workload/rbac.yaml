@@ -35,7 +35,7 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list]
-  # Only for kubernetes.pod_deletion_cost.
+  # Finds pods that cannot start or are being evicted. Only kubernetes.pod_deletion_cost needs `patch`.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, patch]

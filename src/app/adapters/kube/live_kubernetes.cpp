@@ -2,16 +2,20 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 #include <utility>
 
 #include <spdlog/spdlog.h>
 
+#include "app/adapters/jitter.hpp"
 #include "app/adapters/kube/kube_access.hpp"
 #include "app/adapters/kube/kube_pools.hpp"
 #include "app/config/config_workloads.hpp"
 #include "connector/gated_store.hpp"
 #include "connector/kube/kube_events.hpp"
+#include "connector/kube/node_watch.hpp"
+#include "core/algorithm_choice.hpp"
 #include "runtime/fleet_driver.hpp"
 #include "runtime/fleet_events.hpp"
 #include "wire/kube/graph_names.hpp"
@@ -24,7 +28,8 @@ using connector::KubeFleet;
 
 connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era,
                                           const wire::GraphAddress& graph,
-                                          connector::WorkloadOptions workloads) {
+                                          connector::WorkloadOptions workloads,
+                                          const std::shared_ptr<connector::NodeWatch>& nodes) {
     connector::KubeFleetOptions options;
     options.graph = graph;
     options.workloads = std::move(workloads);
@@ -35,9 +40,11 @@ connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era
         options.named_pools.push_back(
             {pool.role, pool.name, pool_key(config.pools[i]), cost_rules(config, pool)});
     }
-    options.unschedulable_grace = config.kubernetes.unschedulable_grace;
+    options.pods = {uses_pipeline(config.planner), config.kubernetes.unschedulable_grace};
+    if (nodes) options.pods.nodes = {nodes, &nodes->notices()};
+    options.grove_scale_to_zero = config.kubernetes.grove_scale_to_zero;
     const bool standard = config.planner.preset == Preset::dynaplan;
-    options.grow_when_not_ready = standard;
+    options.grow_when_not_ready = options.keeps_min_available = standard;
     options.shrink_when_not_ready = config.kubernetes.shrink_when_not_ready.value_or(standard);
     options.poll_every = std::chrono::ceil<std::chrono::milliseconds>(config.kubernetes.poll_interval);
     return options;
@@ -47,17 +54,33 @@ void log_line(bool warning, const std::string& line) {
     spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "kubernetes: {}", line);
 }
 
+// The deployments of a process share one watch for each cluster and identity.
+Result<std::shared_ptr<connector::NodeWatch>> node_watch(boost::asio::io_context& io,
+                                                         const KubernetesConfig& config,
+                                                         const net::KubeAccess& access) {
+    if (!config.watch_nodes) return nullptr;
+    thread_local std::map<std::optional<std::string>, std::weak_ptr<connector::NodeWatch>> watches;
+    if (auto running = watches[config.kubeconfig].lock()) return running;
+    auto client = net::KubeClient::create(io, access, kube_client_options(config));
+    if (!client) return failure("kubernetes: " + client.error().message);
+    auto watch = std::make_shared<connector::NodeWatch>(
+        io, std::move(*client), random_part, [](const std::string& warning) { log_line(true, warning); });
+    watches[config.kubeconfig] = watch;
+    return watch;
+}
+
 class Live final : public LiveKubernetes {
 public:
     Live(boost::asio::io_context& io, const AppConfig& config, const DeploymentFacts& facts,
-         net::KubeClient client, const wire::GraphAddress& graph, decision::DecisionStore& store)
+         net::KubeClient client, const wire::GraphAddress& graph, decision::DecisionStore& store,
+         const std::shared_ptr<connector::NodeWatch>& nodes)
         : base_name_space_{facts.runtime_name_space},
           own_pod_{config.deployment.pod_name.value_or("")},
           warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
           place_{graph.name_space + '/' + graph.name},
           client_{std::move(client)},
           event_writer_{client_, own_pod_, [](const std::string& warning) { log_line(true, warning); }},
-          fleet_{io, client_, fleet_options(config, facts.era, graph, workload_options(config)),
+          fleet_{io, client_, fleet_options(config, facts.era, graph, workload_options(config), nodes),
                  callbacks(config)},
           store_{store, [this](const decision::Transaction& t) {
                      return driver_ ? driver_->admit(t) : decision::CommitResult::not_ready;
@@ -103,11 +126,6 @@ private:
         callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
         callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));
-        };
-        callbacks.on_obstacle = [this](const connector::NamedPool& pool, const std::string& message) {
-            log_line(true, message);
-            if (service_ != nullptr && service_->leading() && !service_->planner().config().advisory)
-                record({"ReplicasCannotStart", true, pool.role, {pool.name}, message});
         };
         if (scales_workloads(config)) return callbacks;
         callbacks.on_graph = [this](const wire::WorkerGraph& graph) {
@@ -168,8 +186,10 @@ Result<std::unique_ptr<LiveKubernetes>> LiveKubernetes::open(boost::asio::io_con
     options.may_write = [&store] { return store.may_act(); };
     auto client = net::KubeClient::create(io, *access, std::move(options));
     if (!client) return failure("kubernetes: " + client.error().message);
+    const auto nodes = node_watch(io, config.kubernetes, *access);
+    if (!nodes) return tl::unexpected{nodes.error()};
     return std::unique_ptr<LiveKubernetes>{std::make_unique<Live>(
-        io, config, facts, std::move(*client), graph_address(config, *access), store.store())};
+        io, config, facts, std::move(*client), graph_address(config, *access), store.store(), *nodes)};
 }
 
 }  // namespace dynaplan::app

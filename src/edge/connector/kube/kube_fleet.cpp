@@ -1,11 +1,13 @@
 #include "connector/kube/kube_fleet.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_nearest.hpp"
+#include "wire/step/pool_text.hpp"
 
 namespace dynaplan::connector {
 
@@ -40,7 +42,8 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       callbacks_{std::move(callbacks)},
       source_{make_pool_source(client, options_.graph, options_.workloads)},
       timer_{io},
-      pods_{client, options_.graph.name_space, options_.unschedulable_grace, callbacks_.on_remark},
+      pods_{client, options_.graph.name_space, options_.pods, callbacks_.on_remark},
+      autoscalers_{client, options_.workloads.on_warning},
       trouble_{client.server() + " has not responded yet"} {
     for (const NamedPool& pool : options_.named_pools) parts_.push_back({pool});
     for (const Role role : all_roles) {
@@ -102,16 +105,26 @@ void KubeFleet::take(wire::WorkerGraph graph, Clock::time_point read_started) {
             pool.replicas = asked->second.replicas.count();
         }
     }
-    check_pods();
+    check_parts();
     tell();
     if (callbacks_.on_graph) callbacks_.on_graph(*last_);
 }
 
-void KubeFleet::check_pods() {
+const wire::GraphPool* KubeFleet::pool_of(const Part& part) const {
+    return part.name.empty() ? wire::find_pool(*last_, part.role, options_.pools.fallback_name[part.role])
+                             : wire::find_by_key(*last_, part.key);
+}
+
+void KubeFleet::check_parts() {
+    std::vector<wire::WorkloadAddress> targets;
     for (Part& part : parts_) {
-        const wire::GraphPool* pool = part.name.empty() ? nullptr : wire::find_by_key(*last_, part.key);
-        if (pool != nullptr) pods_.check(*last_, *pool, [this, &part] { tell_of(part); });
+        const wire::GraphPool* pool = pool_of(part);
+        if (pool == nullptr) continue;
+        if (histories_[pool->name].observe(Replicas{pool->replicas}, uptime())) ++reversals_;
+        pods_.check(*last_, *pool, [this, &part] { tell_of(part); });
+        targets.push_back(source_->scale_target(pool->name));
     }
+    if (options_.workloads.checks_autoscalers()) autoscalers_.check(std::move(targets));
 }
 
 void KubeFleet::tell() {
@@ -146,27 +159,43 @@ void KubeFleet::tell_of(Part& part) {
         read.rolling = named || options_.grow_when_not_ready
                            ? wire::is_rolling(*last_, *pool)
                            : wire::counts_of(*last_, part.role, fallback).rolling;
-        read.unschedulable = pods_.unschedulable(*pool);
-        read.unready_removed_first = pods_.unready_removed_first(*pool);
         read.terminating = Replicas{pool->terminating};
-        tell_obstacle(part, *pool);
+        add_constraints(part, *pool, read);
     }
     read.gpus = part.cost.gpus;
     read.watts = part.cost.watts;
     callbacks_.on_inventory(read);
 }
 
-void KubeFleet::tell_obstacle(Part& part, const wire::GraphPool& pool) {
-    constexpr std::size_t longest_message = 600;  // the scheduler's has a part for each kind of node
-    const wire::Obstacle now = pods_.obstacle(pool).value_or(wire::Obstacle{});
-    if (std::exchange(part.obstacle, now.reason) == now.reason || now.reason.empty() ||
-        !callbacks_.on_obstacle)
-        return;
-    const std::int64_t count = pods_.unschedulable(pool).count();
-    callbacks_.on_obstacle(part, "Pool " + part.name + ": " + std::to_string(count) +
-                                     (count == 1 ? " replica" : " replicas") + " cannot start (" +
-                                     now.reason +
-                                     "): " + wire::printable_ascii(now.message.substr(0, longest_message)));
+// The least count, and the least positive one.
+std::pair<Replicas, Replicas> KubeFleet::minimums_of(const wire::GraphPool& pool) const {
+    if (!options_.keeps_min_available) return {};
+    const bool stays = wire::runs_on_grove(pool) && !options_.grove_scale_to_zero;
+    return {Replicas{stays ? std::max<std::int64_t>(1, pool.min_available) : 0},
+            Replicas{pool.min_available}};
+}
+
+void KubeFleet::add_constraints(Part& part, const wire::GraphPool& pool, InventoryRead& read) {
+    constexpr std::size_t longest_cause = 400;  // the scheduler's has a part for each kind of node
+    PodChecks::Findings found = pods_.findings(pool);
+    const wire::ScaleHistory& history = histories_[pool.name];
+    if (const auto obstacle = history.obstacle()) found.causes.push_back(*obstacle);
+    read.unschedulable = found.unschedulable;
+    if (!part.name.empty())
+        read.unschedulable =
+            read.unschedulable + history.blocked(Replicas{pool.replicas}, uptime(), options_.pods.grace);
+    read.disrupted = found.disrupted;
+    read.unready_removed_first = found.unready_removed_first;
+    std::tie(read.min_replicas, read.min_available) = minimums_of(pool);
+    std::string reasons;
+    for (const wire::Obstacle& cause : found.causes) {
+        reasons += cause.reason;
+        read.obstacle += (read.obstacle.empty() ? "" : "; ") +
+                         wire::printable_ascii(cause.text().substr(0, longest_cause));
+    }
+    if (std::exchange(part.logged, reasons) != reasons && !reasons.empty() && callbacks_.on_remark)
+        callbacks_.on_remark(pool.name + ": " +
+                             wire::obstacle_finding({"", read.unschedulable, read.disrupted, read.obstacle}));
 }
 
 bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {
@@ -207,11 +236,17 @@ std::vector<wire::GraphTarget> KubeFleet::targets_in(const wire::WorkerGraph& gr
         DYNAPLAN_ASSERT(target.pool.empty() || named != nullptr);
         const wire::GraphPool* pool = named != nullptr ? wire::find_by_key(graph, named->key) : nullptr;
         if (named == nullptr || pool != nullptr) {
-            targets.push_back(
-                {target.role, *target.replicas, options_.pools.fallback_name[target.role], pool});
+            const std::string& fallback = options_.pools.fallback_name[target.role];
+            Replicas count = *target.replicas;
+            // A budget or a maximum may ask for a count that the graph would not accept.
+            if (const wire::GraphPool* own =
+                    pool != nullptr ? pool : wire::find_pool(graph, target.role, fallback)) {
+                const auto [least, least_positive] = minimums_of(*own);
+                count = std::max(count, count > Replicas{0} ? least_positive : least);
+            }
+            targets.push_back({target.role, count, fallback, pool});
         } else if (std::exchange(named->expected, *target.replicas) != *target.replicas) {
-            work_->report +=
-                (work_->report.empty() ? "" : ", ") + ("nothing in the missing pool '" + named->name + "'");
+            report("nothing in the missing pool '" + named->name + "'");
         }
     }
     return targets;
@@ -286,8 +321,17 @@ void KubeFleet::answered(unsigned status, const std::string& message) {
     using State = wire::GraphScaling::State;
     wire::GraphScaling& scaling = *work_->scaling;
     const std::size_t before = scaling.applied();
-    scaling.answered(status);
-    if (scaling.applied() > before) note(scaling.changes()[before]);
+    const wire::PoolChange change = scaling.changes()[before];
+    const bool refused = wire::is_admission_failure(message);
+    if (refused) histories_[change.pool].refused(change.to, message, uptime());
+    // The scale-ups of other pools go on. After a refused scale-down, they might exceed the budget.
+    if (refused && (options_.named_pools.empty() || change.to < change.from)) return fail(message);
+    scaling.answered(refused ? net::http_status::ok : status);
+    if (refused) {
+        report("nothing in " + change.pool + ", whose scale-up was refused");
+    } else if (scaling.applied() > before) {
+        note(change);
+    }
     switch (scaling.state()) {
         case State::writing: return send();
         case State::done: return finish(FleetOutcome::Kind::applied, work_->report);
@@ -304,14 +348,18 @@ void KubeFleet::fail(const std::string& why) {
     finish(FleetOutcome::Kind::failed, why + part);
 }
 
+void KubeFleet::report(const std::string& text) {
+    work_->report += (work_->report.empty() ? "" : ", ") + text;
+}
+
 void KubeFleet::note(const wire::PoolChange& change) {
     requested_[change.pool] = {change.to, Clock::now()};
     for (wire::GraphPool& pool : last_->pools) {
         if (pool.name == change.pool) pool.replicas = change.to.count();
     }
-    std::string& report = work_->report;
-    report += (report.empty() ? "" : ", ") + change.pool + " from " + std::to_string(change.from.count()) +
-              " to " + std::to_string(change.to.count()) + " replicas";
+    histories_[change.pool].written(change.from, change.to, uptime());
+    report(change.pool + " from " + std::to_string(change.from.count()) + " to " +
+           std::to_string(change.to.count()) + " replicas");
     if (!callbacks_.on_scaled) return;
     const auto named = std::ranges::find_if(options_.named_pools, [&](const NamedPool& one) {
         const wire::GraphPool* pool = wire::find_by_key(*last_, one.key);

@@ -6,7 +6,8 @@
 // of a scaling adapter on by and by; after `lag_max` the graph's own word holds again. A change of replicas
 // that somebody else made is told as the wanted count, like our own.
 //
-// With named pools, each is told and scaled on its own, whether or not any of them is ready.
+// With named pools, each is told and scaled on its own, whether or not any of them is ready. A scale-up that
+// admission control refuses is then told as replicas that cannot start, so that another pool can stand in.
 //
 // Where the API server is away or refuses, the last known counts stay, and trouble() says why. One decision
 // is carried out at a time. The loop's thread; client and sink must outlive it.
@@ -19,11 +20,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "connector/kube/autoscaler_check.hpp"
 #include "connector/kube/kube_graph.hpp"
 #include "connector/kube/pod_checks.hpp"
 #include "core/event.hpp"
@@ -33,6 +36,7 @@
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_scaling.hpp"
 #include "wire/kube/graph_state.hpp"
+#include "wire/kube/scale_history.hpp"
 
 namespace dynaplan::connector {
 
@@ -55,7 +59,9 @@ struct KubeFleetOptions {
     std::chrono::milliseconds lag_max{60'000};
     WorkloadOptions workloads{};
     std::vector<NamedPool> named_pools{};  // they replace `pools` and `costs`
-    Seconds unschedulable_grace{0.0};
+    PodCheckOptions pods{};
+    bool keeps_min_available = false;  // of a graph's components
+    bool grove_scale_to_zero = false;
 };
 
 class KubeFleet final : public port::Fleet {
@@ -67,8 +73,6 @@ public:
         std::function<void(const std::string&)> on_remark;  // one line for the log
         // After each write that changed a count. `pool` is empty without named pools.
         std::function<void(const std::string& pool, const wire::PoolChange&)> on_scaled{};
-        // When replicas of a named pool turn out to be unable to start, or the reason for that changes.
-        std::function<void(const NamedPool&, const std::string& message)> on_obstacle{};
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);
@@ -94,6 +98,8 @@ public:
     [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& outcomes() const {
         return outcomes_;
     }
+    // The writes that somebody else has undone soon after.
+    [[nodiscard]] std::uint64_t reversals() const { return reversals_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -107,7 +113,7 @@ private:
         wire::PoolCost cost{};
         Replicas expected{0};  // while its workload or component is gone, the count that was last ordered
         bool gone = false;
-        std::string obstacle{};  // the last reason that was told
+        std::string logged{};  // the reasons of the obstacles that were last logged
     };
     struct Work {
         port::FleetOrder order;
@@ -120,10 +126,12 @@ private:
     void look();
     void look_after(std::chrono::milliseconds delay);
     void take(wire::WorkerGraph graph, Clock::time_point read_started);
-    void check_pods();
+    [[nodiscard]] const wire::GraphPool* pool_of(const Part&) const;
+    void check_parts();
     void tell();
     void tell_of(Part&);
-    void tell_obstacle(Part&, const wire::GraphPool&);
+    void add_constraints(Part&, const wire::GraphPool&, InventoryRead&);
+    [[nodiscard]] std::pair<Replicas, Replicas> minimums_of(const wire::GraphPool&) const;
     [[nodiscard]] std::vector<wire::GraphTarget> targets_in(const wire::WorkerGraph&);
     [[nodiscard]] Part* part_of(const port::FleetTarget&);
     void plan();
@@ -132,6 +140,7 @@ private:
     void write();
     void answered(unsigned status, const std::string& message);
     void note(const wire::PoolChange&);
+    void report(const std::string&);
     void fail(const std::string& why);
     void finish(port::FleetOutcome::Kind, std::string text);
     [[nodiscard]] std::string subject() const {
@@ -149,6 +158,9 @@ private:
     std::map<std::string, Requested, std::less<>> requested_;  // by pool
     std::vector<Part> parts_;
     PodChecks pods_;
+    AutoscalerCheck autoscalers_;
+    std::map<std::string, wire::ScaleHistory, std::less<>> histories_;  // by pool
+    std::uint64_t reversals_ = 0;
     std::shared_ptr<Work> work_;
     std::string trouble_;
     std::map<std::string, std::uint64_t, std::less<>> outcomes_;

@@ -43,6 +43,13 @@ void KubeGraph::read(Read done) {
     });
 }
 
+wire::WorkloadAddress KubeGraph::scale_target(const std::string& pool) const {
+    return {{"nvidia.com/" + address_->version, "dynamographdeploymentscalingadapters",
+             "DynamoGraphDeploymentScalingAdapter"},
+            address_->name_space,
+            wire::object_of_pool(address_->name, pool)};
+}
+
 // A guessed version is kept only once it has worked: a server that is starting refuses requests for a moment.
 void KubeGraph::read_version(const std::string& version, const Read& done) {
     const wire::KubeCall call = wire::read_graph({version, address_->name_space, address_->name});

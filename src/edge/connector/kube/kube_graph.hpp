@@ -24,6 +24,7 @@ public:
     // Its version is empty until the graph was read.
     [[nodiscard]] const wire::GraphAddress& address() const override { return *address_; }
     [[nodiscard]] ObjectReference object_of(Role, const std::string&) const override { return object_; }
+    [[nodiscard]] wire::WorkloadAddress scale_target(const std::string& pool) const override;
 
 private:
     void read_version(const std::string& version, const Read& done);

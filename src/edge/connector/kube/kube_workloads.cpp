@@ -12,8 +12,6 @@ namespace dynaplan::connector {
 
 namespace {
 
-constexpr std::uint64_t reads_per_autoscaler_check = 12;
-
 wire::KubeCall read_request(std::string path, std::string verb = "get",
                             std::string resource = "(API discovery)") {
     return {"GET", std::move(path), "", "", std::move(verb), std::move(resource)};
@@ -50,7 +48,6 @@ void KubeWorkloads::read_next(const ProgressPtr& progress) {
     if (progress->next == targets_.size()) {
         graph.name = address_.name;
         graph.ready_condition = wire::unstable_pools(graph).empty();
-        check_autoscalers();
         return progress->done(std::move(graph));
     }
     if (next_target(progress).address.resource.scalable) return read_workload(progress);
@@ -150,23 +147,9 @@ void KubeWorkloads::fail(const ProgressPtr& progress, net::KubeFailure why) {
     progress->done(tl::unexpected{std::move(why)});
 }
 
-void KubeWorkloads::check_autoscalers() {
-    if (!options_.checks_autoscalers() || reads_++ % reads_per_autoscaler_check != 0) return;
-    const std::string resource = "horizontalpodautoscalers";
-    const std::string path =
-        "/apis/autoscaling/v1/namespaces/" + wire::path_segment(address_.name_space) + '/' + resource;
-    send(read_request(path, "list", resource), [this](const Response& list) {
-        if (!list) return;  // the permission is optional
-        for (Target& target : targets_) {
-            const auto known = std::exchange(target.autoscalers, wire::autoscalers_of(target.address, *list));
-            for (const std::string& name : target.autoscalers) {
-                if (std::count(known.begin(), known.end(), name) > 0) continue;
-                options_.on_warning("the HorizontalPodAutoscaler '" + name + "' also scales " +
-                                    target.address.display_name() +
-                                    "; delete it or its ScaledObject, or set advisory: true");
-            }
-        }
-    });
+wire::WorkloadAddress KubeWorkloads::scale_target(const std::string& pool) const {
+    return std::ranges::find(targets_, pool, [](const Target& one) { return one.address.display_name(); })
+        ->address;
 }
 
 // A Deployment's pods begin with its name. One name can begin with another, so the longest decides.

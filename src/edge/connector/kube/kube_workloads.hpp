@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,6 +19,7 @@ public:
     void read(Read done) override;
     [[nodiscard]] const wire::GraphAddress& address() const override { return address_; }
     [[nodiscard]] ObjectReference object_of(Role, const std::string& pool) const override;
+    [[nodiscard]] wire::WorkloadAddress scale_target(const std::string& pool) const override;
     // Sets pod deletion costs. They are only a preference, so a failure is a warning.
     void prepare_scaling(const std::string& pool, const std::vector<std::string>& remove,
                          const std::function<void()>& done) override;
@@ -32,7 +32,6 @@ private:
         std::string type;
         wire::WorkloadAddress address;  // its resource is not scalable until it is resolved
         std::string pod_selector{};
-        std::vector<std::string> autoscalers{};
         bool seen = false;
         ObjectReference object{};
     };
@@ -54,7 +53,6 @@ private:
     void add_pool(const ProgressPtr&, const std::string& object, const std::string& scale);
     void fail(const ProgressPtr&, net::KubeFailure);
     void skip_or_fail(const ProgressPtr&, const net::KubeFailure&);
-    void check_autoscalers();
     [[nodiscard]] bool runs_in_other_pool(const Target&, const std::string& pod) const;
     void patch_pods(std::vector<wire::KubeCall>, const std::function<void()>& done);
 
@@ -62,7 +60,6 @@ private:
     wire::GraphAddress address_;
     WorkloadOptions options_;
     std::vector<Target> targets_;
-    std::uint64_t reads_ = 0;
     std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 

@@ -11,6 +11,7 @@
 #include "connector/kube/object_reference.hpp"
 #include "net/kube/kube_client.hpp"
 #include "wire/kube/graph_pools.hpp"
+#include "wire/kube/workload.hpp"
 
 namespace dynaplan::connector {
 
@@ -27,6 +28,8 @@ public:
     [[nodiscard]] virtual const wire::GraphAddress& address() const = 0;
     // The object behind a role or its named pool, as last read. It has no name if there is none.
     [[nodiscard]] virtual ObjectReference object_of(Role, const std::string& pool) const = 0;
+    // The object whose `scale` subresource sets the count of a pool that was read.
+    [[nodiscard]] virtual wire::WorkloadAddress scale_target(const std::string& pool) const = 0;
     // Called after a read and before a pool's replica count is written, with its role's workers to remove.
     virtual void prepare_scaling(const std::string& /*pool*/, const std::vector<std::string>&,
                                  const std::function<void()>& done) {

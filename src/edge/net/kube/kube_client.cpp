@@ -55,7 +55,7 @@ std::string refusal_text(const wire::KubeCall& call, unsigned status, std::strin
     std::string text = place_of(call) + ": " + std::to_string(status) + ": " + words;
     if (status == http_status::unauthorized) {
         text += ": the API server rejected the token or certificate";
-    } else if (status == http_status::forbidden && words.find("admission webhook") == std::string::npos) {
+    } else if (status == http_status::forbidden && !wire::is_admission_failure(words)) {
         text += ": the role of the service account must allow the verb '" + call.verb +
                 "' on the resource '" + call.resource + "' of the API group '" + group_of(call.path) + "'";
     }

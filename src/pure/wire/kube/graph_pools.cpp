@@ -64,6 +64,7 @@ const json& main_container(const json& pod) {
 // What both shapes say in the same words.
 void read_counts(const json& spec, GraphPool& pool) {
     pool.replicas = count_at(spec, {"replicas"}).value_or(pool.replicas);
+    pool.min_available = count_at(spec, {"minAvailable"}).value_or(0);
     if (at_path(spec, {"multinode"}) == nullptr) return;
     pool.nodes =
         std::max<std::int64_t>(1, count_at(spec, {"multinode", "nodeCount"}).value_or(nodes_standard));
@@ -139,6 +140,11 @@ void read_operator_words(const json& value, WorkerGraph& graph) {
 bool is_worker_class(const GraphPool& pool) {
     const std::string& word = pool.kind.empty() ? pool.name : pool.kind;
     return word == "worker" || word == "prefill" || word == "decode";
+}
+
+bool runs_on_grove(const GraphPool& pool) {
+    return !pool.scale &&
+           (pool.component_kind == "PodClique" || pool.component_kind == "PodCliqueScalingGroup");
 }
 
 Result<WorkerGraph> parse_worker_graph(std::string_view text) {

@@ -64,6 +64,8 @@ struct GraphPool {
     std::int64_t unready = 0;
     std::int64_t terminating = 0;                   // beyond `replicas` and `serving`
     std::optional<std::string> creation_failure{};  // why the controller does not create a pod
+    std::int64_t min_available = 0;                 // the graph accepts no count between 0 and this
+    bool leader_first = false;                      // a group's workers are created once its leader is ready
 };
 
 struct WorkerGraph {
@@ -94,6 +96,9 @@ const GraphPool* find_by_key(const WorkerGraph& graph, std::string_view key);
 
 // Whether the pool runs engines, as opposed to a frontend or a planner.
 bool is_worker_class(const GraphPool&);
+
+// Grove deletes all components of a graph when one has had too few replicas for some hours, even 0.
+bool runs_on_grove(const GraphPool&);
 
 // Where the workers of the current generation register, given the deployment's namespace. Nothing while that
 // cannot be told, a generation being known and no worker having a status: keep the last value.

@@ -67,6 +67,13 @@ KubeCall scale_graph(const GraphAddress& graph, std::string_view pool, std::opti
     return call;
 }
 
+bool is_admission_failure(std::string_view message) {
+    const auto has = [message](std::string_view words) {
+        return message.find(words) != std::string_view::npos;
+    };
+    return has("admission webhook") || has("failed calling webhook") || has("ValidatingAdmissionPolicy");
+}
+
 std::string label_of(std::string_view object_json, const char* key) {
     return text_at(json_of(object_json), {"metadata", "labels", key}).value_or("");
 }

@@ -40,6 +40,8 @@ KubeCall scale_graph(const GraphAddress&, std::string_view pool, std::optional<s
 std::string object_of_pool(std::string_view graph, std::string_view pool);
 // One segment of a path; names of objects need no escape.
 std::string path_segment(std::string_view name);
+// Whether the API server's message says that an admission webhook or policy refused a write, or is down.
+bool is_admission_failure(std::string_view message);
 // Empty if the object has no such label.
 std::string label_of(std::string_view object_json, const char* key);
 

@@ -9,27 +9,27 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
-#include <string_view>
 
 #include "core/units.hpp"
 #include "wire/kube/graph_pools.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::wire {
 
 // The label selector of all pods of the pool. Empty if its workload publishes none.
 std::string pod_selector_of(const WorkerGraph&, const GraphPool&);
 
-struct Obstacle {
-    std::string reason;  // as Kubernetes names it, such as Unschedulable or ImagePullBackOff
-    std::string message;
-};
+// A LeaderWorkerSet shows no sign of workers that a quota or a webhook refuses. This gives the other pods of
+// their group that obstacle.
+void mark_incomplete_groups(const GraphPool&, std::span<Pod>);
 
 // Follows one pool over successive reads of its workload and lists of its pods.
 class PendingPods {
 public:
     // Once one pod has met an obstacle for `grace`, newer pods that meet one count too.
-    void update(std::string_view pod_list, TimePoint now, Seconds grace);
+    void update(std::span<const Pod>, TimePoint now, Seconds grace);
     // The same for the pods that the workload fails to create.
     void update(const GraphPool&, TimePoint now, Seconds grace);
     void forget_pods();
@@ -40,7 +40,7 @@ public:
 
 private:
     std::map<std::string, TimePoint> first_seen_;  // by uid: a StatefulSet reuses names
-    std::set<std::string> groups_;                 // of those pods, in a LeaderWorkerSet
+    std::set<std::string> groups_;                 // of those pods, where labels tell
     std::optional<Obstacle> of_pod_;
     std::optional<TimePoint> uncreated_since_;
     std::optional<Obstacle> of_creation_;

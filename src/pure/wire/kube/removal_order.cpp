@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/text.hpp"
-#include "wire/base/json_at_path.hpp"
 #include "wire/kube/graph_state.hpp"
 
 namespace dynaplan::wire {
@@ -16,24 +14,6 @@ bool removes_unready_first(const GraphPool& pool) {
     if (kind.empty()) return pool.nodes == 1;
     return kind == "Deployment" || kind == "ReplicaSet" || kind == "ReplicationController" ||
            kind == "PodClique";
-}
-
-// The pods of a LeaderWorkerSet also belong to StatefulSets, so the index of the group comes first.
-std::optional<std::int64_t> replica_index_of(const nlohmann::json& pod) {
-    for (const char* label :
-         {"leaderworkerset.sigs.k8s.io/group-index", "grove.io/podcliquescalinggroup-replica-index",
-          "statefulset.kubernetes.io/pod-name"}) {
-        if (const auto text = text_at(pod, {"metadata", "labels", label}))
-            return parse_exact<std::uint32_t>(std::string_view{*text}.substr(text->rfind('-') + 1));
-    }
-    return std::nullopt;
-}
-
-bool pod_serves(const nlohmann::json& pod) {
-    if (text_at(pod, {"metadata", "deletionTimestamp"})) return false;
-    return std::ranges::any_of(items_at(pod, {"status", "conditions"}), [](const nlohmann::json& condition) {
-        return text_at(condition, {"type"}) == "Ready" && text_at(condition, {"status"}) == "True";
-    });
 }
 
 }  // namespace
@@ -50,11 +30,10 @@ bool has_ready_count(const WorkerGraph& graph, const GraphPool& pool) {
     return pool.serving_known && (removes_unready_first(pool) || !shrinks || !partly_ready);
 }
 
-RemovalOrder::RemovalOrder(std::string_view pod_list) {
-    const nlohmann::json list = json_of(pod_list);
+RemovalOrder::RemovalOrder(std::span<const Pod> pods) {
     std::set<std::int64_t> unready;
-    for (const nlohmann::json& pod : items_at(list, {"items"})) {
-        if (const auto index = replica_index_of(pod)) (pod_serves(pod) ? ready_ : unready).insert(*index);
+    for (const Pod& pod : pods) {
+        if (pod.index) (pod.ready && !pod.terminating ? ready_ : unready).insert(*pod.index);
     }
     for (const std::int64_t index : unready) ready_.erase(index);
 }

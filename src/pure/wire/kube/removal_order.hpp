@@ -7,10 +7,11 @@
 #include <cstdint>
 #include <optional>
 #include <set>
-#include <string_view>
+#include <span>
 
 #include "core/units.hpp"
 #include "wire/kube/graph_pools.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::wire {
 
@@ -25,7 +26,7 @@ namespace dynaplan::wire {
 class RemovalOrder {
 public:
     RemovalOrder() = default;
-    explicit RemovalOrder(std::string_view pod_list);
+    explicit RemovalOrder(std::span<const Pod>);
 
     // For InventoryRead: the highest indexes that are known to be unready or to have no pod.
     [[nodiscard]] std::optional<Replicas> unready_removed_first(const GraphPool&) const;

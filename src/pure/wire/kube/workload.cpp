@@ -59,6 +59,7 @@ void read_workload_templates(const json& object, GraphPool& pool) {
     const json* pod = at_path(object, {"spec", "template"});
     if (const json* group = at_path(object, {"spec", "leaderWorkerTemplate"})) {
         pool.nodes = std::max<std::int64_t>(1, count_at(*group, {"size"}).value_or(1));
+        pool.leader_first = text_at(object, {"spec", "startupPolicy"}) == "LeaderReady";
         pod = at_path(*group, {"workerTemplate"});
         if (const json* leader = at_path(*group, {"leaderTemplate"}); leader != nullptr && pod != nullptr) {
             pool.follower_gpus = template_gpus(*pod).value_or("0");

@@ -33,6 +33,7 @@ TEST_CASE("pod checks: a change of the removal order alone is told") {
     KubeFleetOptions options;
     options.graph = {"v1beta1", "ns", "g"};
     options.named_pools = {{Role::decode, "spot", "Dec"}};
+    options.pods.enabled = true;
     std::vector<std::int64_t> told;
     KubeFleet::Callbacks callbacks;
     callbacks.on_inventory = [&told](const InventoryRead& read) {

@@ -23,7 +23,7 @@ nlohmann::json waiting_container(const char* reason) {
 struct PendingRig {
     PendingRig() { pool.replicas = 5; }
     std::int64_t at(double seconds, const std::vector<nlohmann::json>& items) {
-        pods.update(nlohmann::json{{"items", items}}.dump(), at_seconds(seconds), Seconds{60.0});
+        pods.update(parse_pods(nlohmann::json{{"items", items}}.dump()), at_seconds(seconds), Seconds{60.0});
         return pods.unschedulable(pool).count();
     }
     PendingPods pods;
@@ -75,7 +75,7 @@ TEST_CASE("pending pods: without a grace time, a gate or a missing pod must stil
     rig.pool.creation_failure = "no pod is created";
     const std::string gated = nlohmann::json{{"items", {waiting_pod("a", "SchedulingGated")}}}.dump();
     for (const double seconds : {0.0, 2.0, 3.0}) {
-        rig.pods.update(gated, at_seconds(seconds), Seconds{0.0});
+        rig.pods.update(parse_pods(gated), at_seconds(seconds), Seconds{0.0});
         rig.pods.update(rig.pool, at_seconds(seconds), Seconds{0.0});
         CHECK(rig.pods.unschedulable(rig.pool) == Replicas{seconds < 3.0 ? 0 : 5});
     }
@@ -92,6 +92,24 @@ TEST_CASE("pending pods: a LeaderWorkerSet counts the groups in which any pod wa
             &pod == pods.data() ? "3" : "4";
     rig.at(0, pods);
     CHECK(rig.at(60, pods) == 2);
+}
+
+TEST_CASE("pending pods: a group that lacks a worker has an obstacle, unless it waits for its leader") {
+    GraphPool pool;
+    const auto marked = [&pool](std::size_t count, bool ready) {
+        Pod member;
+        member.group = "set/1";
+        member.group_size = 3;
+        member.ready = ready;
+        std::vector pods(count, member);
+        mark_incomplete_groups(pool, pods);
+        return pods.front().obstacle.value_or(Obstacle{}).text();
+    };
+    CHECK(marked(2, false).starts_with("FailedCreate: its group has 2 of 3 pods"));
+    CHECK(marked(3, false).empty());
+    pool.leader_first = true;
+    CHECK(marked(1, false).empty());
+    CHECK(!marked(1, true).empty());
 }
 
 TEST_CASE("pending pods: pods that are not created count after the grace time, until they are") {

@@ -28,7 +28,7 @@ std::int64_t removed_first(const std::string& kind, std::int64_t serving,
     pool.replicas = 4;
     pool.serving = serving;
     pool.nodes = nodes;
-    const RemovalOrder order{nlohmann::json{{"items", pods}}.dump()};
+    const RemovalOrder order{parse_pods(nlohmann::json{{"items", pods}}.dump())};
     return order.unready_removed_first(pool).value_or(Replicas{-1}).count();
 }
 

@@ -57,6 +57,7 @@ serviceAccount:
   name: ""
   annotations: {}
 # A Role in each namespace that has a graph or workload of this release.
+# With config.kubernetes.watch_nodes, also a ClusterRole that reads nodes.
 rbac:
   create: true
   # Lets the planner record its decisions as Events, which `kubectl describe` shows.

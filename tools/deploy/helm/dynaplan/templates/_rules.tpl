@@ -43,11 +43,9 @@
   resources: [dynamoworkermetadatas]
   verbs: [list, watch]
 {{- $watches := eq (get .settings "kubernetes.discovery_mode" | toString) "container" }}
-{{- if or $watches .settings.pools }}
 - apiGroups: [""]
   resources: [pods]
   verbs: [list{{ if $watches }}, watch{{ end }}]
-{{- end }}
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
@@ -58,6 +56,9 @@
   resources: [leases]
   verbs: [get, create, update]
 {{- end }}
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list]
 {{- end }}
 
 {{- define "dynaplan.workloadRules" }}
@@ -89,9 +90,7 @@
   verbs: [list]
 {{- end }}
 {{- $annotates := and (not $advisory) (include "dynaplan.isTrue" (get .settings "kubernetes.pod_deletion_cost")) }}
-{{- if or $annotates .settings.pools }}
 - apiGroups: [""]
   resources: [pods]
   verbs: [list{{ if $annotates }}, patch{{ end }}]
-{{- end }}
 {{- end }}

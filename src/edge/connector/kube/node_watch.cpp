@@ -1,0 +1,70 @@
+#include "connector/kube/node_watch.hpp"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+namespace dynaplan::connector {
+
+namespace {
+
+constexpr const char* deleted_notice = "is deleted";
+
+// A list of all nodes is expensive, so it is not repeated quickly.
+net::KubeWatchOptions node_watch_options() {
+    constexpr std::chrono::seconds longest_wait{30};
+    net::KubeWatchOptions options{"/api/v1/nodes", "nodes"};
+    options.backoff.max = options.poll_every = longest_wait;
+    return options;
+}
+
+}  // namespace
+
+NodeWatch::NodeWatch(boost::asio::io_context& io, net::KubeClient client, std::function<double()> random,
+                     Warn warn)
+    : client_{std::move(client)},
+      warn_{std::move(warn)},
+      watch_{io, client_, node_watch_options(), std::move(random), callbacks()} {
+    watch_.start();
+}
+
+net::KubeWatch::Callbacks NodeWatch::callbacks() {
+    net::KubeWatch::Callbacks callbacks;
+    callbacks.on_listing = [this](const std::vector<net::KubeObject>& nodes) {
+        notices_.clear();
+        for (const net::KubeObject& node : nodes) take(node);
+    };
+    callbacks.on_put = [this](const net::KubeObject& node) {
+        warned_ = false;
+        take(node);
+    };
+    callbacks.on_delete = [this](const std::string& name) {
+        // The pods of a deleted node stay ready for up to a minute, so its name is kept for a while.
+        constexpr std::size_t deleted_max = 1000;
+        notices_[name] = deleted_notice;
+        deleted_.push_back(name);
+        if (deleted_.size() <= deleted_max) return;
+        if (const auto oldest = notices_.find(deleted_.front());
+            oldest != notices_.end() && oldest->second == deleted_notice)
+            notices_.erase(oldest);
+        deleted_.pop_front();
+    };
+    callbacks.on_stale = [this](const std::string& why) {
+        if (std::exchange(warned_, true)) return;
+        const bool forbidden = why.find(": 403: ") != std::string::npos;
+        warn_("kubernetes.watch_nodes: nodes cannot be read, so only pods give notice of their removal: " +
+              why + (forbidden ? "; a ClusterRole must allow list and watch on nodes" : ""));
+    };
+    return callbacks;
+}
+
+void NodeWatch::take(const net::KubeObject& node) {
+    std::string notice = wire::node_notice(node.json);
+    if (notice.empty()) {
+        notices_.erase(node.name);
+    } else {
+        notices_[node.name] = std::move(notice);
+    }
+}
+
+}  // namespace dynaplan::connector

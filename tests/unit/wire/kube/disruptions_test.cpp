@@ -1,0 +1,120 @@
+#include "wire/kube/disruptions.hpp"
+
+#include <doctest/doctest.h>
+#include <nlohmann/json.hpp>
+
+#include "wire/kube/scale_history.hpp"
+
+namespace dynaplan::wire {
+namespace {
+
+// 3 ready replicas, each on its own node.
+struct DisruptionRig {
+    DisruptionRig() {
+        pool.replicas = pool.serving = 3;
+        for (const std::string name : {"a", "b", "c"}) {
+            pods.push_back({{"metadata", {{"uid", name}, {"name", name}}},
+                            {"spec", {{"nodeName", "node-" + name}}},
+                            {"status", {{"conditions", {{{"type", "Ready"}, {"status", "True"}}}}}}});
+        }
+    }
+    [[nodiscard]] std::string found() const {
+        const Disruptions all =
+            find_disruptions(pool, rolling, parse_pods(nlohmann::json{{"items", pods}}.dump()), nodes);
+        return all.cause ? std::to_string(all.replicas.count()) + ' ' + all.cause->text() : "";
+    }
+    GraphPool pool;
+    std::vector<nlohmann::json> pods;
+    NodeNotices nodes;
+    bool rolling = false;
+};
+
+TEST_CASE("disruptions: a node gives notice by a cordon, a deletion or a taint for removal") {
+    const auto tainted = [](const std::string& key) {
+        return node_notice(R"({"spec":{"taints":[{"key":")" + key + R"("}]}})");
+    };
+    for (const std::string key :
+         {"karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler",
+          "cloud.google.com/impending-node-termination", "aws-node-termination-handler/spot-itn"})
+        CHECK(tainted(key) == "has the taint " + key);
+    for (const char* key :
+         {"nvidia.com/gpu", "DeletionCandidateOfClusterAutoscaler", "kubernetes.azure.com/scalesetpriority"})
+        CHECK(tainted(key).empty());
+    CHECK(node_notice(R"({"spec":{"unschedulable":true}})") == "is cordoned");
+    CHECK(node_notice(R"({"metadata":{"deletionTimestamp":"2026-01-01T00:00:00Z"}})") == "is being deleted");
+    CHECK(node_notice("[").empty());
+}
+
+TEST_CASE("disruptions: a node's notice and a pod's condition count, also during a rolling update") {
+    DisruptionRig rig;
+    rig.rolling = true;
+    CHECK(rig.found().empty());
+    rig.pods[1]["status"]["conditions"].push_back(
+        {{"type", "DisruptionTarget"}, {"status", "False"}, {"reason", "TerminationByKubelet"}});
+    CHECK(rig.found().empty());
+    rig.pods[1]["status"]["conditions"][1]["status"] = "True";
+    CHECK(rig.found() == "1 DisruptionTarget: pod b: TerminationByKubelet");
+    rig.nodes = {{"node-a", "is cordoned"}, {"other", "is cordoned"}};
+    CHECK(rig.found() == "2 NodeRemoval: pod a: node node-a is cordoned");
+}
+
+TEST_CASE("disruptions: a terminating pod counts only while its workload counts on it") {
+    DisruptionRig rig;
+    rig.pods[2]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+    CHECK(rig.found() == "1 Terminating: pod c");
+    SUBCASE("a Deployment's status leaves it out") { rig.pool.serving = 2; }
+    SUBCASE("a lower count removes it") { rig.pool.replicas = 2; }
+    SUBCASE("a rolling update replaces it") { rig.rolling = true; }
+    SUBCASE("the engines are counted") { rig.pool.serving_known = false; }
+    CHECK(rig.found().empty());
+}
+
+TEST_CASE("disruptions: a group counts once, whichever of its pods has the notice") {
+    DisruptionRig rig;
+    rig.pool.replicas = rig.pool.serving = 2;
+    for (nlohmann::json& pod : rig.pods)
+        pod["metadata"]["labels"]["leaderworkerset.sigs.k8s.io/group-index"] =
+            &pod == rig.pods.data() ? "0" : "1";
+    rig.nodes = {{"node-c", "is deleted"}};
+    CHECK(rig.found() == "1 NodeRemoval: pod c: node node-c is deleted");
+    rig.nodes["node-b"] = "is deleted";
+    CHECK(rig.found().starts_with("1 "));
+}
+
+TEST_CASE("scale history: the third reversal in a row is an obstacle, until a write lasts") {
+    ScaleHistory history;
+    for (const double at : {0.0, 100.0, 200.0}) {
+        CHECK(!history.obstacle());
+        history.written(Replicas{1}, Replicas{3}, at_seconds(at));
+        CHECK(!history.observe(Replicas{4}, at_seconds(at + 5)));
+        CHECK(history.observe(Replicas{1}, at_seconds(at + 10)));
+        CHECK(!history.observe(Replicas{1}, at_seconds(at + 15)));
+    }
+    CHECK(history.obstacle().value().text().starts_with(
+        "CountReverted: another writer has undone the count 3 times, last from 3 to 1"));
+    SUBCASE("a write lasts") {
+        history.written(Replicas{1}, Replicas{3}, at_seconds(300));
+        history.observe(Replicas{3}, at_seconds(600));
+    }
+    SUBCASE("none follows") { history.observe(Replicas{1}, at_seconds(2100)); }
+    CHECK(!history.obstacle());
+}
+
+TEST_CASE("scale history: refused replicas are blocked after the grace time, while they are asked for") {
+    ScaleHistory history;
+    const auto blocked = [&history](double at) {
+        history.observe(Replicas{1}, at_seconds(at));
+        return history.blocked(Replicas{1}, at_seconds(at), Seconds{60.0}).count();
+    };
+    history.refused(Replicas{4}, "denied", at_seconds(0));
+    history.refused(Replicas{3}, "denied", at_seconds(30));
+    CHECK(history.obstacle().value().text() == "AdmissionRefused: denied");
+    CHECK(blocked(59) == 0);
+    CHECK(blocked(60) == 2);
+    SUBCASE("no more writes") { CHECK(blocked(150) == 0); }
+    SUBCASE("a scale-up passes") { history.written(Replicas{1}, Replicas{2}, at_seconds(70)); }
+    CHECK(!history.obstacle());
+}
+
+}  // namespace
+}  // namespace dynaplan::wire
