@@ -1,11 +1,11 @@
-"""Runs the guide for llm-d and KServe, on stand-ins for their workloads."""
+"""Runs the guide for llm-d and KServe, on stand-ins for their Deployments and on a real DisaggregatedSet."""
 
 import functools
 import http.server
 import re
 import threading
 
-from harness.definitions import schemaless
+from harness.case import eras
 from harness.support import ROOT, until
 from harness.workloads import QUICK, WorkloadCase, pod_template
 
@@ -46,21 +46,16 @@ class LlmdGuide(WorkloadCase):
         checksum = self.api.get("deployments", "dynaplan")["spec"]["template"]["metadata"]["annotations"]
         return until(lambda: (pod := self.planner_pods()[0])["metadata"]["annotations"] == checksum and pod, "the pod is replaced")
 
+    @eras("controllers")
     def test_both_role_scalers_of_a_disaggregated_set_are_scaled(self):
-        scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}
-        self.cluster.define([schemaless("DisaggregatedSetRoleScaler", ["v1"], {"scale": scale}, GROUP)])
-        self.cluster.wait_for(f"/apis/{GROUP}/v1")
-        self.api.groups[SCALERS] = f"{GROUP}/v1"
-        for role in ROLES:
-            self.api.create({"kind": "DisaggregatedSetRoleScaler", "metadata": {"name": f"pd-disagg-vllm-{role}"},
-                             "spec": {"replicas": 1}, "status": {"replicas": 1}})
-            for index, name in enumerate((role, f"{role}-follower")):
-                labels = {f"{GROUP}/name": "pd-disagg-vllm", f"{GROUP}/role": role, "leaderworkerset.sigs.k8s.io/worker-index": str(index)}
-                self.api.create({"kind": "Pod", "metadata": {"name": name, "labels": labels | {"app": "model"}},
-                                 "spec": pod_template()["spec"]})
+        self.api.groups |= dict.fromkeys(("disaggregatedsets", SCALERS), f"{GROUP}/v1")
+        spec = {"leaderWorkerTemplate": {"size": 2, "workerTemplate": pod_template("model")}}
+        self.api.create({"kind": "DisaggregatedSet", "metadata": {"name": "pd-disagg-vllm"}, "spec": {
+            "slices": 1, "roles": [{"name": role, "scaling": {"mode": "External"}, "spec": spec} for role in ROLES]}})
+        until(lambda: len(self.api.items(SCALERS)) == 2, "the scalers exist")
         self.shell(DISAGGREGATED + ENABLE)
         planner = self.run_pod(self.enabled_pod(), QUICK | {"min_endpoint": 2, "max_gpu_budget": 10})
-        self.wait_workers(planner, ROLES)
-        self.assertEqual([engine["worker_id"] for engine in planner.state()["engines"]],
-                         [engine["role"] for engine in planner.state()["engines"]])
         until(lambda: [self.desired(SCALERS, f"pd-disagg-vllm-{role}") for role in ROLES] == [2, 2], "both roles have their minimum")
+        until(lambda: [planner.state()["inventory"][role]["ready"] for role in ROLES] == [2, 2], "two groups of each role report")
+        for engine in planner.state()["engines"]:
+            self.assertRegex(engine["worker_id"], rf"{engine['role']}-\d$")

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Runs the tests in this folder that need a Kubernetes cluster, with one control plane per Dynamo era and one without Dynamo."""
+"""Runs the tests in this folder that need a Kubernetes cluster, with one control plane per Dynamo era and two without Dynamo."""
 
 import argparse
+import concurrent.futures
 import importlib
 import os
 import pathlib
@@ -19,9 +20,10 @@ sys.path.append(str(foreign.HERE.parents[1] / "program"))
 
 from harness.case import ClusterCase  # noqa: E402
 from harness.control_plane import ControlPlane  # noqa: E402
+from harness.controllers import start_controllers  # noqa: E402
 from harness.support import ROOT  # noqa: E402
 
-ERAS = ("august", "april", "plain")
+ERAS = ("august", "april", "plain", "controllers")
 
 
 class Result(unittest.TestResult):
@@ -50,9 +52,9 @@ def find_programs() -> None:
             foreign.absent(name)
 
 
-def discover():
+def discover(pattern: str):
     """Yields the class and method name of each test."""
-    for path in sorted(foreign.HERE.glob("*_test.py")):
+    for path in sorted(foreign.HERE.glob(pattern)):
         for case in vars(importlib.import_module(path.stem)).values():
             if isinstance(case, type) and issubclass(case, ClusterCase) and case.__module__ == path.stem:
                 yield from ((case, name) for name in unittest.defaultTestLoader.getTestCaseNames(case))
@@ -60,7 +62,7 @@ def discover():
 
 def select(era: str, options) -> list[ClusterCase]:
     tests = []
-    for case, name in discover():
+    for case, name in discover("*_bench.py" if options.bench else "*_test.py"):
         test, method = case(name), getattr(case, name)
         is_slow = hasattr(method, "slow") or hasattr(case, "slow")
         wanted = any(part in test.id() for part in options.names) if options.names else is_slow == options.long
@@ -83,6 +85,8 @@ def main() -> int:
     parser.add_argument("names", nargs="*", help="run only tests whose module.Class.method contains one of these, including slow ones")
     parser.add_argument("--era", choices=ERAS, help="run only this era")
     parser.add_argument("--long", action="store_true", help="run the slow tests instead of the others")
+    parser.add_argument("--bench", action="store_true", help="run the benchmarks instead of the tests")
+    parser.add_argument("--jobs", type=int, default=12, help="how many closed loops run at once")
     options = parser.parse_intermixed_args()
     find_programs()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -93,9 +97,14 @@ def main() -> int:
             with ControlPlane(era) as cluster:
                 ClusterCase.cluster = cluster
                 cluster.start()
+                if era == "controllers":
+                    start_controllers(cluster)
                 for test in tests:
                     cluster.callback(test.doCleanups)  # An interrupted test does not clean up by itself.
-                    outcomes.append(run_test(test))
+                threads = concurrent.futures.ThreadPoolExecutor(options.jobs)
+                cluster.callback(threads.shutdown, wait=False, cancel_futures=True)
+                outcomes += threads.map(run_test, [test for test in tests if test.concurrent])
+                outcomes += [run_test(test) for test in tests if not test.concurrent]
     print(", ".join(f"{outcomes.count(outcome)} {outcome}" for outcome in ("passed", "failed", "skipped")))
     return 1 if "failed" in outcomes or not outcomes else 0
 

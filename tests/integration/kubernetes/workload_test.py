@@ -49,19 +49,6 @@ class Workloads(WorkloadCase):
         self.assertNotIn("set capabilities.decode.max_num_seqs", planner.err.text)
         self.serve({"advisory": True, "capabilities.decode.max_num_seqs": 8}).err.until("max_num_seqs overrides it with 8")
 
-    def test_a_leader_worker_set_costs_the_gpus_of_a_group(self):
-        rules = self.define("LeaderWorkerSet", "leaderworkerset.x-k8s.io", ".spec.replicas", "lws")
-        group = {"size": 3, "leaderTemplate": pod_template(gpus=1), "workerTemplate": pod_template(gpus=2)}
-        self.api.create({"kind": "LeaderWorkerSet", "metadata": {"name": "vllm"}, "spec": {"replicas": 1, "leaderWorkerTemplate": group},
-                         "status": {"replicas": 1, "readyReplicas": 1, "updatedReplicas": 1}})
-        self.create_workload()  # Stands in for the leader pods.
-        settings = {"kubernetes.decode_workload": "lws/vllm", "min_endpoint": 2}
-        over_budget = self.serve(settings | {"max_gpu_budget": 9}, rules, wait=False)
-        self.assertEqual(over_budget.wait(), 2)
-        self.assertIn("max_gpu_budget", over_budget.err.text)
-        self.serve(settings | {"max_gpu_budget": 10}, rules)
-        until(lambda: self.desired("leaderworkersets") == 2, "the set scales up")
-
     def test_a_custom_resource_without_status_or_template(self):
         rules = self.define("ModelPool", "example.com", ".spec.size", "mp")
         self.api.create({"kind": "ModelPool", "metadata": {"name": "vllm"}, "spec": {"size": 1}})

@@ -17,9 +17,13 @@ GROUPS = {
     "roles": "rbac.authorization.k8s.io/v1", "rolebindings": "rbac.authorization.k8s.io/v1", "poddisruptionbudgets": "policy/v1",
     "customresourcedefinitions": "apiextensions.k8s.io/v1", "localsubjectaccessreviews": "authorization.k8s.io/v1",
     "servicemonitors": "monitoring.coreos.com/v1", "prometheusrules": "monitoring.coreos.com/v1", WORKERS: "nvidia.com/v1alpha1",
-    "statefulsets": "apps/v1", "horizontalpodautoscalers": "autoscaling/v2",
+    "statefulsets": "apps/v1", "horizontalpodautoscalers": "autoscaling/v2", "leaderworkersets": "leaderworkerset.x-k8s.io/v1",
+    **dict.fromkeys(("clusterroles", "clusterrolebindings"), "rbac.authorization.k8s.io/v1"),
+    **dict.fromkeys(("clusterqueues", "localqueues", "resourceflavors"), "kueue.x-k8s.io/v1beta2"),
+    **dict.fromkeys(("mutatingwebhookconfigurations", "validatingwebhookconfigurations"), "admissionregistration.k8s.io/v1"),
 }
-CLUSTER_SCOPED = {"namespaces", "nodes", "customresourcedefinitions"}
+CLUSTER_SCOPED = {"namespaces", "nodes", "customresourcedefinitions", "clusterroles", "clusterrolebindings", "clusterqueues",
+                  "resourceflavors", "mutatingwebhookconfigurations", "validatingwebhookconfigurations"}
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 
 
@@ -71,9 +75,9 @@ class Api:
         scope = "" if resource in CLUSTER_SCOPED else f"/namespaces/{self.namespace}"
         return f"{group}{scope}/{resource}/{name}".rstrip("/")
 
-    def create(self, obj: dict) -> dict:
+    def create(self, obj: dict, query: str = "") -> dict:
         resource = obj["kind"].lower() + "s"
-        return self.request("POST", self.path(resource), {"apiVersion": self.groups.get(resource, "v1")} | obj)
+        return self.request("POST", self.path(resource) + query, {"apiVersion": self.groups.get(resource, "v1")} | obj)
 
     def get(self, resource: str, name: str) -> dict | None:
         try:

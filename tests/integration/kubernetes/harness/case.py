@@ -16,6 +16,7 @@ from live_programs import Program
 from . import graphs
 from .api import ADAPTERS, CONNECTION_ERRORS, GRAPHS, ApiError
 from .control_plane import ControlPlane
+from .definitions import GRAPH_VERSION
 from .dynamo_operator import POOL_LABEL, Operator, label
 from .engines import Engines
 from .kubelet import Kubelet
@@ -60,6 +61,7 @@ class ClusterCase(unittest.TestCase):
 
     cluster: ControlPlane
     dynaplan: str
+    concurrent = False  # Its tests mostly wait, and leave the cluster as it is, so several run at once.
 
     def setUp(self) -> None:
         self.era = self.cluster.era
@@ -72,12 +74,15 @@ class ClusterCase(unittest.TestCase):
         self.api.create({"kind": "ServiceAccount", "metadata": {"name": "default"}})
         self.engines = self.closing(Engines(self.era))
         self._changed, self._stopping, self._controller_error = threading.Event(), threading.Event(), None
-        self.operator = None if self.era == "plain" else self.closing(Operator(self.api, self._changed))
-        self.kubelet = self.closing(Kubelet(self.api, self.engines, self._changed))
+        self.operator = self.closing(Operator(self.api, self._changed)) if self.era in GRAPH_VERSION else None
+        self.kubelet = self.closing(self.make_kubelet(self._changed))
         thread = threading.Thread(target=self._run_controllers, daemon=True)
         thread.start()
         for cleanup in (thread.join, self._changed.set, self._stopping.set):
             self.addCleanup(cleanup)
+
+    def make_kubelet(self, changed: threading.Event):
+        return Kubelet(self.api, self.engines, changed)
 
     def _run_controllers(self) -> None:
         while not self._stopping.wait(0.03):

@@ -86,9 +86,9 @@ class ControlPlane(contextlib.ExitStack):
                 return self.admin.request("GET", path)
         until(answers, f"the API server serves {path}", START_TIMEOUT_S)
 
-    def spawn(self, name: str, *arguments: str) -> None:
+    def spawn(self, name: str, *arguments: str, program: str = "") -> None:
         with open(self.folder / f"{name}.log", "a") as log:
-            self.processes[name] = subprocess.Popen([name, *arguments], cwd=self.folder, stdout=log, stderr=log,
+            self.processes[name] = subprocess.Popen([program or name, *arguments], cwd=self.folder, stdout=log, stderr=log,
                                                     env={"PATH": os.environ["PATH"], "GOGC": "300"})
 
     def kill(self, name: str) -> None:
