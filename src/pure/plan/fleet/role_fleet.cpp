@@ -46,6 +46,12 @@ void RoleFleet::take(const InventoryRead& read, TimePoint now) {
         follow_rolling_flag(read);
         if ((inventory_.rolling || read.rolling) && !rolling_is_any_change_) rolled_at_ = now;
     }
+    // Replicas that go after a notice are lost at once: no rolling update is replacing them.
+    if (read.ready && read.ready < ready_ && read.disrupted < inventory_.constraints.disrupted) {
+        const Replicas replaced = replaced_;
+        follow_ready(*read.ready, now);
+        replaced_ = std::min(replaced, replaced_);
+    }
     inventory_ = {read.ready, read.expected, read.rolling, now, read.unready_removed_first, read.terminating};
     if (!settings_.classic) {
         const auto bounded = [](Replicas count) { return std::clamp(count, none, Replicas{1'000'000}); };

@@ -44,6 +44,16 @@ TEST_CASE("obstacles: disrupted replicas are replaced before they go, and once")
     }
 }
 
+TEST_CASE("obstacles: a replacement keeps its head start when the disrupted replica goes first") {
+    PooledFleet fleet = settled_on({""});
+    fleet.pools[0].disrupted = 1;
+    fleet.run(30);
+    fleet.remove_disrupted(fleet.pools[0]);
+    fleet.run(25);
+    REQUIRE(!fleet.decisions.empty());
+    for (const ScaleTo& decision : fleet.decisions) CHECK(decision.decode >= Replicas{6});
+}
+
 TEST_CASE("obstacles: a notice that lasts keeps the fleet steady, and its end gives the replacements back") {
     for (const auto& names : layouts()) {
         PooledFleet fleet = settled_on(names);
