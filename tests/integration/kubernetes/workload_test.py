@@ -58,6 +58,23 @@ class Workloads(WorkloadCase):
         until(lambda: self.api.get("modelpools", "vllm")["spec"]["size"] == 2, "the pool scales up")
         wait_inventory(planner, ready=1, expected=2)
 
+    def test_a_custom_resource_is_followed_to_another_version(self):
+        rules = self.define("ModelSet", "example.com", ".spec.size", "ms")
+        self.api.create({"kind": "ModelSet", "metadata": {"name": "vllm"}, "spec": {"size": 1}})
+        self.create_workload()
+        planner = self.serve({"kubernetes.decode_workload": "modelsets.example.com/vllm", "decode_engine_num_gpu": 1}, rules)
+        wait_inventory(planner, expected=1)
+        (old,) = self.api.get("customresourcedefinitions", "modelsets.example.com")["spec"]["versions"]
+        versions = [old | {"served": False}]
+        self.api.patch("customresourcedefinitions", "modelsets.example.com", {"spec": {"versions": versions}})
+        planner.err.until("has no resource type 'modelsets.example.com'")
+        versions.append(old | {"name": "v2", "storage": False})
+        self.api.patch("customresourcedefinitions", "modelsets.example.com", {"spec": {"versions": versions}})
+        until(lambda: planner.state()["fleet"]["state"] == "ok", "the set is read again")
+        self.api.groups["modelsets"] = "example.com/v2"
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 2})[0], 200)
+        until(lambda: self.api.get("modelsets", "vllm")["spec"]["size"] == 2, "the set scales up")
+
     def test_each_role_has_its_own_workload(self):
         self.create_workload("StatefulSet", "prefill")
         self.create_workload(replicas=0)

@@ -65,7 +65,7 @@ void KubeWorkloads::discover(const ProgressPtr& progress, std::size_t path) {
         if (const auto& failed = progress->discovery_failure)
             return fail(progress,
                         {failed->status, unknown + " (discovery is incomplete: " + failed->message + ')'});
-        return fail(progress, {net::http_status::not_found, unknown});
+        return skip_or_fail(progress, {net::http_status::not_found, unknown});
     }
     send(read_request(progress->discovery_paths[path]), [this, progress, path](const Response& list) {
         if (!list && list.error().status == 0) return fail(progress, list.error());
@@ -85,10 +85,10 @@ void KubeWorkloads::discover(const ProgressPtr& progress, std::size_t path) {
 void KubeWorkloads::read_workload(const ProgressPtr& progress) {
     const wire::WorkloadAddress& at = next_target(progress).address;
     send(read_request(at.path(), "get", at.resource.plural), [this, progress, at](const Response& object) {
-        if (!object) return skip_or_fail(progress, object.error());
+        if (!object) return read_failed(progress, object.error());
         send(read_request(at.path() + "/scale", "get", at.resource.plural + "/scale"),
              [this, progress, body = *object](const Response& scale) {
-                 if (!scale) return skip_or_fail(progress, scale.error());
+                 if (!scale) return read_failed(progress, scale.error());
                  add_pool(progress, body, *scale);
              });
     });
@@ -126,15 +126,21 @@ void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& obj
     read_next(progress);
 }
 
+void KubeWorkloads::read_failed(const ProgressPtr& progress, const net::KubeFailure& why) {
+    wire::WorkloadAddress& address = next_target(progress).address;
+    if (why.status != net::http_status::not_found) return fail(progress, why);
+    // Unless the answer names the object, its kind is gone or has another version, and is resolved again.
+    if (why.message.find(address.name + "\" not found") == std::string::npos)
+        address.resource.scalable = false;
+    skip_or_fail(progress,
+                 {why.status, address.display_name() + " not found in namespace '" + address_.name_space +
+                                  "'; check the name and kubernetes.namespace"});
+}
+
 // A pool whose workload is deleted while the planner runs is left out, so that the others can stand in.
 void KubeWorkloads::skip_or_fail(const ProgressPtr& progress, const net::KubeFailure& why) {
     const Target& target = next_target(progress);
-    if (why.status != net::http_status::not_found) return fail(progress, why);
-    if (target.pool.empty() || !target.seen) {
-        return fail(progress,
-                    {why.status, target.address.display_name() + " not found in namespace '" +
-                                     address_.name_space + "'; check the name and kubernetes.namespace"});
-    }
+    if (target.pool.empty() || !target.seen) return fail(progress, why);
     ++progress->next;
     read_next(progress);
 }

@@ -1,4 +1,4 @@
-// Presents one workload per role or pool as a graph. Resolves each kind once, through API discovery.
+// Presents one workload per role or pool as a graph. Resolves each kind through API discovery.
 #pragma once
 
 #include <cstddef>
@@ -52,6 +52,7 @@ private:
     void read_workload(const ProgressPtr&);
     void add_pool(const ProgressPtr&, const std::string& object, const std::string& scale);
     void fail(const ProgressPtr&, net::KubeFailure);
+    void read_failed(const ProgressPtr&, const net::KubeFailure&);
     void skip_or_fail(const ProgressPtr&, const net::KubeFailure&);
     [[nodiscard]] bool runs_in_other_pool(const Target&, const std::string& pod) const;
     void patch_pods(std::vector<wire::KubeCall>, const std::function<void()>& done);
