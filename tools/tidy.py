@@ -66,6 +66,7 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics", "stock")},
         "discovery": {"base", "plane"},
         "kube": {"base", "plane", "discovery"},
+        "replicas": {"base", "kube"},
         "step": {"base", "fpm"},
         "journal": {"step"},
         "known": {"base"},

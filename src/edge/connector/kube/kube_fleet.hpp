@@ -36,7 +36,7 @@
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_scaling.hpp"
 #include "wire/kube/graph_state.hpp"
-#include "wire/kube/scale_history.hpp"
+#include "wire/replicas/scale_history.hpp"
 
 namespace dynaplan::connector {
 

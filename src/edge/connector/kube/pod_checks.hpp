@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "net/kube/kube_client.hpp"
-#include "wire/kube/disruptions.hpp"
-#include "wire/kube/pending_pods.hpp"
-#include "wire/kube/removal_order.hpp"
+#include "wire/replicas/disruptions.hpp"
+#include "wire/replicas/pending_pods.hpp"
+#include "wire/replicas/removal_order.hpp"
 
 namespace dynaplan::connector {
 

@@ -143,7 +143,8 @@ private:
         const unsigned status = answer ? answer->status : 0;
         std::string text =
             answer ? refusal_text(call->call, status, answer->content()) : answer.error().message;
-        if (may_repeat(*call, answer)) {
+        // A webhook that is down may take its whole timeout at each attempt, while other writes wait.
+        if (!wire::is_admission_failure(text) && may_repeat(*call, answer)) {
             if (auto delay = call->backoff.next()) {
                 if (answer) delay = std::max(*delay, asked_to_wait(*answer));
                 ++counts.repeated;

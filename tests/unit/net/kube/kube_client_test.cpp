@@ -65,6 +65,14 @@ TEST_CASE("Kubernetes client: what may pass is tried again, within bounds; what 
     CHECK(host.requests.front().body == R"({"spec":{"replicas":3}})");
 }
 
+TEST_CASE("Kubernetes client: a webhook that is down is not tried again") {
+    asio::io_context loop;
+    KubeHost host{loop, [](const KubeHost::Request&) { return KubeHost::Answer{500, refusal("Internal error occurred: failed calling webhook")}; }};
+    KubeClient client = client_of(loop, {.server = host.url()});
+    CHECK(!answer_to(loop, client, scale));
+    CHECK(host.requests.size() == 1);
+}
+
 TEST_CASE("Kubernetes client: a 403 names the verb and the resource that the role lacks") {
     const std::string rbac = refusal_text(scale, 403, refusal("user cannot patch"));
     CHECK(rbac.find("user cannot patch") != std::string::npos);

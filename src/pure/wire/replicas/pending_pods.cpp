@@ -1,4 +1,4 @@
-#include "wire/kube/pending_pods.hpp"
+#include "wire/replicas/pending_pods.hpp"
 
 #include <algorithm>
 #include <string_view>

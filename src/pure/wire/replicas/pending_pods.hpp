@@ -14,7 +14,7 @@
 
 #include "core/units.hpp"
 #include "wire/kube/graph_pools.hpp"
-#include "wire/kube/pod_list.hpp"
+#include "wire/replicas/pod_list.hpp"
 
 namespace dynaplan::wire {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/units.hpp"
-#include "wire/kube/pod_list.hpp"
+#include "wire/replicas/pod_list.hpp"
 
 namespace dynaplan::wire {
 

@@ -1,4 +1,4 @@
-#include "wire/kube/pod_list.hpp"
+#include "wire/replicas/pod_list.hpp"
 
 #include <algorithm>
 #include <array>

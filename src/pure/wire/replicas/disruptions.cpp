@@ -1,4 +1,4 @@
-#include "wire/kube/disruptions.hpp"
+#include "wire/replicas/disruptions.hpp"
 
 #include <algorithm>
 #include <array>

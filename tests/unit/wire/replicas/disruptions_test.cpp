@@ -1,9 +1,9 @@
-#include "wire/kube/disruptions.hpp"
+#include "wire/replicas/disruptions.hpp"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
 
-#include "wire/kube/scale_history.hpp"
+#include "wire/replicas/scale_history.hpp"
 
 namespace dynaplan::wire {
 namespace {

@@ -1,4 +1,4 @@
-#include "wire/kube/scale_history.hpp"
+#include "wire/replicas/scale_history.hpp"
 
 #include <algorithm>
 #include <utility>

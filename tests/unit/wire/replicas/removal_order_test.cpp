@@ -1,4 +1,4 @@
-#include "wire/kube/removal_order.hpp"
+#include "wire/replicas/removal_order.hpp"
 
 #include <string>
 #include <vector>
