@@ -11,18 +11,18 @@
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/worker_cards.hpp"
 #include "wire/kube/deletion_cost.hpp"
-#include "wire/replicas/disruptions.hpp"
 #include "wire/kube/endpoint_slice.hpp"
 #include "wire/kube/graph_cost.hpp"
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_metadata.hpp"
-#include "wire/replicas/pending_pods.hpp"
-#include "wire/replicas/removal_order.hpp"
 #include "wire/kube/workload.hpp"
 #include "wire/plane/broker_url.hpp"
 #include "wire/plane/endpoint_name.hpp"
 #include "wire/plane/nats_subject.hpp"
+#include "wire/replicas/disruptions.hpp"
+#include "wire/replicas/pending_pods.hpp"
+#include "wire/replicas/removal_order.hpp"
 
 namespace dynaplan::fuzz {
 

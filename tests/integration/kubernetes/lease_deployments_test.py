@@ -61,7 +61,7 @@ class SharedBudget(WorkloadCase):
         self.rate = OVERLOAD * BUDGET
         self.wait_within_budget(lambda replicas: replicas["chat"] == BUDGET - 1, "chat has all that code leaves")
         first.stop(signal.SIGKILL)
-        self.idle_pods = set()
+        self.idle_pods = {pod for pod in list(self.vllm) if pod.startswith("chat-")}
         self.wait_within_budget(lambda _: led(second) == NAMES, "the second leads both")
         self.wait_within_budget(lambda replicas: min(replicas.values()) > 1, "code has got GPUs from chat")
         self.assertEqual(self.holders(), ["second", "second"])

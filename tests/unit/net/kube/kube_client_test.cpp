@@ -67,7 +67,10 @@ TEST_CASE("Kubernetes client: what may pass is tried again, within bounds; what 
 
 TEST_CASE("Kubernetes client: a webhook that is down is not tried again") {
     asio::io_context loop;
-    KubeHost host{loop, [](const KubeHost::Request&) { return KubeHost::Answer{500, refusal("Internal error occurred: failed calling webhook")}; }};
+    KubeHost host{
+        loop, [](const KubeHost::Request&) {
+            return KubeHost::Answer{500, refusal("Internal error occurred: failed calling webhook")};
+        }};
     KubeClient client = client_of(loop, {.server = host.url()});
     CHECK(!answer_to(loop, client, scale));
     CHECK(host.requests.size() == 1);
