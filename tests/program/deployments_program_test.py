@@ -90,6 +90,8 @@ class SeveralDeployments(LiveCase):
         for path, wanted in (("/v1/state", 404), ("/deployments/none/v1/state", 404), ("/deployments/chat/v1/state", 200),
                              ("/deployments/chat/metrics", 200), ("/deployments/code", 200), ("/deployments/code/", 200)):
             self.assertEqual(planner.call("GET", path)[0], wanted, path)
+        lost = subprocess.run([self.dynaplan, "control", "--url", planner.root], capture_output=True, text=True, timeout=BOUND_S)
+        self.assertRegex(lost.stderr, "pass --deployment NAME.* chat, code")
         shown = subprocess.run([self.dynaplan, "decisions", "show", "--url", planner.root, "--deployment", "chat"],
                                capture_output=True, text=True, timeout=BOUND_S)
         self.assertNotIn("unknown field", shown.stderr)

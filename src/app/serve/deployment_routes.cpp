@@ -88,6 +88,15 @@ LiveHttp::Handles DeploymentRoutes::handles() {
 }
 
 void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {
+    if (&root == &all_ && request.path.starts_with("/v1/") && request.path != "/v1/deployments" &&
+        request.path != "/v1/min-endpoints") {
+        std::string names;
+        for (const auto& d : deployments_) names += (names.empty() ? "" : ", ") + d->name();
+        return reply.answer(net::error_response(404,
+                                                "this process plans several deployments: pass --deployment "
+                                                "NAME, or put /deployments/NAME before the path. They are: " +
+                                                    names));
+    }
     if (!request.path.starts_with(below)) return root.route(std::move(request), std::move(reply));
     const std::string_view rest = std::string_view{request.path}.substr(below.size());
     const std::string name{rest.substr(0, rest.find('/'))};
