@@ -21,6 +21,7 @@
 #include "wire/plane/endpoint_name.hpp"
 #include "wire/plane/nats_subject.hpp"
 #include "wire/replicas/disruptions.hpp"
+#include "wire/replicas/pause.hpp"
 #include "wire/replicas/pending_pods.hpp"
 #include "wire/replicas/removal_order.hpp"
 
@@ -165,6 +166,11 @@ std::string try_workload(std::string_view name, std::string_view value) {
     if (find_disruptions(indexed, false, pods, {{std::string{name}, node_notice(value)}}).replicas >
         Replicas{1})
         return "more disrupted replicas than serve";
+    WorkerGraph annotated;
+    annotated.pools.emplace_back().pause = name;
+    if (const auto pause = find_pause(annotated, TimePoint{});
+        pause && pause->message.find('\n') != std::string::npos)
+        return "a pause whose message has several lines";
     const auto workload = parse_workload(address, value, value);
     if (!workload) return "";
     const PoolCost cost = CostTracker{CostRules{}}.update({}, workload->pool);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens a copy of the journal in v10-pipeline-15. Usage: pipeline_15_test.py DYNAPLAN [TEST...]"""
+"""Opens a copy of the journals in v10-pipeline-15 and v10-paused. Usage: pipeline_15_test.py DYNAPLAN [TEST...]"""
 
 import hashlib
 
@@ -9,6 +9,7 @@ from continued import Continued
 from stored_test import DYNAPLAN, HERE
 
 SHA256 = "882f7786af3e5b1a9e2a899b9d4cc18f03c4b2d2fca39ef618c50ec934f3a62a"
+PAUSED_SHA256 = "46c583188b3790922b9eda63089ebcd03fca8c3daba29f49c29d2392d75f867c"
 OBSTACLE = {"unschedulable": 2, "disrupted": 1, "cause": "Unschedulable: no GPUs"}
 
 
@@ -24,6 +25,19 @@ class Revision15(stored_test.WithCopy):
         fleet = Continued(DYNAPLAN, self.unpack("v10-pipeline-15")[-1], {"decode": [1, 2, 3]})
         fleet.report = lambda *_: None  # It would send a new inventory.
         self.assertEqual(fleet.run(10, rps=1)["decode"]["obstacles"], [OBSTACLE])
+
+
+class Paused(stored_test.WithCopy):
+    def test_the_files_are_unchanged(self):
+        files = sorted((HERE / "v10-paused").rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), PAUSED_SHA256)
+
+    def test_the_pause_lasts_until_the_next_inventory(self):
+        fleet = Continued(DYNAPLAN, self.unpack("v10-paused")[-1], {"decode": [1, 2, 3]})
+        fleet.report = lambda *_: None
+        self.assertEqual(fleet.run(10, rps=1)["decode"]["hold"]["reason"], "paused")
+        del fleet.report
+        self.assertNotEqual(fleet.run(10, rps=1)["decode"]["hold"]["reason"], "paused")
 
 
 if __name__ == "__main__":

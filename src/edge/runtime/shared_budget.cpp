@@ -375,7 +375,8 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
     }
     ask.earlier = std::max(ask.earlier, seat.replaced);
     const PlannerConfig& c = planner.config();
-    ask.fixed = c.advisory || c.paused.prefill || c.paused.decode || !service.leading();
+    ask.fixed =
+        c.advisory || planner.paused(Role::prefill) || planner.paused(Role::decode) || !service.leading();
     if (const auto& report = service.diagnostics()) {
         const Diagnostics& d = report->diagnostics;
         ask.reason =

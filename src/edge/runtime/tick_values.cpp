@@ -72,7 +72,10 @@ void TickValues::recommend(Role role, const DiagnosticsReport& report, const Pla
         (report.ready[role] > Replicas{0} && std::ranges::none_of(report.holds, [role](const Hold& hold) {
              return hold.role == role && hold.reason == Reason::engines_missing;
          }));
-    recommended[role] = advised[role] && !config.paused[role] ? advised[role] : count;
+    const bool paused = config.paused[role] || std::ranges::any_of(report.holds, [role](const Hold& hold) {
+                            return hold.role == role && hold.reason == Reason::paused;
+                        });
+    recommended[role] = advised[role] && !paused ? advised[role] : count;
     if (!counted) recommended[role].reset();
 }
 

@@ -61,6 +61,7 @@ struct InventoryRead {  // what the fleet's operator says about a role
     std::string obstacle{};    // for people: the cause of these two, or why a count does not take effect
     Replicas min_replicas{};   // the workload must not have fewer
     Replicas min_available{};  // it accepts no count between 0 and this
+    bool paused = false;       // an operator has paused every role, until an inventory says otherwise
 };
 struct TrafficObserved {  // the answer to traffic_wanted, or volunteered
     Seconds window{0.0};

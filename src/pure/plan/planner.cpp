@@ -161,6 +161,7 @@ void Planner::forget(Role role, EngineIndex engine) {
 
 void Planner::take(const InventoryRead& e) {
     if (!has_role(config().mode, e.role)) return;
+    guard_.pause_fleet(e.paused, now_);
     if (!guard_.pools().empty()) {
         if (const auto sum = guard_.pools().take(e, now_)) guard_.fleet(e.role).take(*sum, now_);
         return;

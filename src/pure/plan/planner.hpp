@@ -87,6 +87,8 @@ public:
     // word.
     [[nodiscard]] const Inventory& inventory(Role role) const { return fleet(role).inventory(); }
     [[nodiscard]] const RoleFleet& fleet(Role role) const { return guard_.fleet(role); }
+    // By the configuration or by the inventory.
+    [[nodiscard]] bool paused(Role role) const { return guard_.paused(role); }
     // The counts that the pools stay at without a decision, and those that were ready at the last tick.
     [[nodiscard]] PoolCounts observed_pools() const;
     [[nodiscard]] PoolCounts ready_pools() const;

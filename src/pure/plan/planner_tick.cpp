@@ -163,8 +163,8 @@ void Planner::propose(const TickResult& result, DiagnosticsReport& diagnostics) 
     if (config().advisory || !guard_.leading()) return;
     ScaleTo scale;
     // The last clamp leaves a paused role alone; the reference's clamps know no pause.
-    if (!config().paused.prefill) scale.prefill = result.scale_to->prefill;
-    if (!config().paused.decode) scale.decode = result.scale_to->decode;
+    if (!paused(Role::prefill)) scale.prefill = result.scale_to->prefill;
+    if (!paused(Role::decode)) scale.decode = result.scale_to->decode;
     if (!scale.prefill && !scale.decode) return;
     scale.reason = result.reason;
     scale.cancels = result.cancels;

@@ -19,6 +19,7 @@ REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
 CLIENT_SIDE, SERVER_SIDE = "kubectl apply", "Helm 4 and server-side apply"
 NEEDS_CONTAINER = "Check the planner"
 MODELS = "Scale several models"  # vllm_guide_test runs it.
+PAUSE = "Pause scaling"  # pause_test runs it.
 
 
 class Guide(PodCase):
@@ -27,7 +28,7 @@ class Guide(PodCase):
                       "sh", "-euc", "".join(SCRIPTS[title] for title in titles))
 
     def test_every_section_with_commands_is_covered(self):
-        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE, MODELS,
+        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE, MODELS, PAUSE,
                                         *GRAPH_VERSION.values()})
 
     def test_granting_leases_to_the_operators_account(self):

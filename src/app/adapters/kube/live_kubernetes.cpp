@@ -77,6 +77,7 @@ public:
         : base_name_space_{facts.runtime_name_space},
           own_pod_{config.deployment.pod_name.value_or("")},
           warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
+          scales_workloads_{scales_workloads(config)},
           place_{graph.name_space + '/' + graph.name},
           client_{std::move(client)},
           event_writer_{client_, own_pod_, [](const std::string& warning) { log_line(true, warning); }},
@@ -102,6 +103,7 @@ public:
     void look() override {
         if (!driver_) return;
         for (const runtime::FleetEvent& event : events_->look()) record(event);
+        tell_pause();
         driver_->reconcile();
     }
 
@@ -136,6 +138,24 @@ private:
         return callbacks;
     }
 
+    void tell_pause() {
+        const std::optional<wire::Pause>& pause = fleet_.pause();
+        if (service_ == nullptr || !service_->leading() || std::exchange(told_pause_, pause) == pause) return;
+        const std::string message = pause ? pause->message : "Scaling is no longer paused by an annotation.";
+        const bool warning = pause && pause->unreadable;
+        log_line(warning, place_ + ": " + message);
+        const PlannerConfig& config = service_->planner().config();
+        if (config.advisory) return;
+        for (const Role role : roles_in(config.mode)) {
+            std::vector<std::string> pools;
+            for (const PoolConfig& pool : config.pools) {
+                if (pool.role == role) pools.push_back(pool.name);
+            }
+            record({pause ? "Paused" : "Resumed", warning, role, pools, message});
+            if (!scales_workloads_) break;  // a graph is one object
+        }
+    }
+
     // Once on each object: the components of a graph share one.
     void record(const runtime::FleetEvent& event) {
         std::vector<connector::ObjectReference> done;
@@ -161,6 +181,7 @@ private:
     std::string base_name_space_;
     std::string own_pod_;
     bool warns_of_planners_;
+    bool scales_workloads_;
     std::string place_;
     net::KubeClient client_;
     connector::KubeEvents event_writer_;
@@ -171,6 +192,7 @@ private:
     const runtime::Service* service_ = nullptr;   // from start() to stop()
     OnNamespaces on_namespaces_;
     std::vector<std::string> other_planners_;
+    std::optional<wire::Pause> told_pause_;
 };
 
 }  // namespace

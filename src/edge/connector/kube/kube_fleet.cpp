@@ -105,6 +105,8 @@ void KubeFleet::take(wire::WorkerGraph graph, Clock::time_point read_started) {
             pool.replicas = asked->second.replicas.count();
         }
     }
+    pause_ =
+        wire::find_pause(*last_, TimePoint{} + Seconds{std::chrono::system_clock::now().time_since_epoch()});
     check_parts();
     tell();
     if (callbacks_.on_graph) callbacks_.on_graph(*last_);
@@ -149,6 +151,7 @@ void KubeFleet::tell_of(Part& part) {
     part.gone = pool == nullptr;
     InventoryRead read{part.role, Replicas{0}, part.expected, false};
     read.pool = part.name;
+    read.paused = pause_.has_value();
     read.unschedulable = part.expected;
     if (pool != nullptr) {
         part.cost = part.tracker.update(*last_, *pool);
@@ -281,6 +284,7 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
                           ? "nothing to scale: all workloads are gone"
                           : "nothing to scale: the graph has neither spec.services nor spec.components");
     }
+    if (pause_) return finish(Kind::not_ready, pause_->message);
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(subject(), graph));

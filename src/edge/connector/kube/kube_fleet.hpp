@@ -36,6 +36,7 @@
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_scaling.hpp"
 #include "wire/kube/graph_state.hpp"
+#include "wire/replicas/pause.hpp"
 #include "wire/replicas/scale_history.hpp"
 
 namespace dynaplan::connector {
@@ -98,6 +99,8 @@ public:
     [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& outcomes() const {
         return outcomes_;
     }
+    // As of the last read. Nothing is written meanwhile.
+    [[nodiscard]] const std::optional<wire::Pause>& pause() const { return pause_; }
     // The writes that somebody else has undone soon after.
     [[nodiscard]] std::uint64_t reversals() const { return reversals_; }
 
@@ -161,6 +164,7 @@ private:
     AutoscalerCheck autoscalers_;
     std::map<std::string, wire::ScaleHistory, std::less<>> histories_;  // by pool
     std::uint64_t reversals_ = 0;
+    std::optional<wire::Pause> pause_;
     std::shared_ptr<Work> work_;
     std::string trouble_;
     std::map<std::string, std::uint64_t, std::less<>> outcomes_;

@@ -28,12 +28,19 @@ Guard::Guard(const PlannerConfig& c)
 
 void Guard::reconfigure(const PlannerConfig& c, TimePoint now) {
     for (const Role role : all_roles) {
-        if (c.paused[role] && !paused_[role]) roles_[role].paused_at = now;
+        if (c.paused[role] && !paused(role)) roles_[role].paused_at = now;
         fleet(role).configure({c.policy.guard_deadline, c.startup_time, classic_});
     }
     pools_.configure(c);
     paused_ = c.paused;
     startup_time_ = c.startup_time;
+}
+
+void Guard::pause_fleet(bool paused, TimePoint now) {
+    for (const Role role : all_roles) {
+        if (paused && !this->paused(role)) roles_[role].paused_at = now;
+    }
+    fleet_paused_ = paused;
 }
 
 void Guard::note(Cause& cause, std::optional<Reason> reason, TimePoint now) {
@@ -87,7 +94,7 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     if (s.looked && ready != s.ready) s.changed_at = s.no_room_at = s.not_ample_at = now;
     s.looked = true;
     s.ready = ready;
-    if (s.fleet.long_lost(now) > Replicas{0} && counted(role, now) && !paused_[role])
+    if (s.fleet.long_lost(now) > Replicas{0} && counted(role, now) && !paused(role))
         s.fleet.write_off_unavailable(now);
     const bool missing = tolerant_ && workers.reported < ready;
     s.missing_since = missing ? std::optional{s.missing_since.value_or(now)} : std::nullopt;
@@ -123,7 +130,7 @@ bool Guard::counted(Role role, TimePoint now) const {
 Restraint Guard::restraint(Role role, TimePoint now) const {
     Restraint r;
     const RoleState& s = roles_[role];
-    if (!leading_ || paused_[role]) {
+    if (!leading_ || paused(role)) {
         r.closed = leading_ ? Reason::paused : Reason::standby;
         r.frozen = true;
         r.since = leading_ ? s.paused_at : leader_since_;

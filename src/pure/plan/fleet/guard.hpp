@@ -64,6 +64,9 @@ public:
     void bus(bool connected, TimePoint now);
     void leader(bool leading, TimePoint now);
     void discovery(bool complete, TimePoint now);
+    // What the last inventory says. It adds to the pause of the configuration.
+    void pause_fleet(bool paused, TimePoint now);
+    [[nodiscard]] bool paused(Role role) const { return paused_[role] || fleet_paused_; }
     // Discovery has told of all who run.
     [[nodiscard]] bool listed() const { return listed_ == true; }
     // It has not answered yet: nobody can be heard.
@@ -104,7 +107,8 @@ public:
     void archive(Archive& a) {
         a(roles_, open_, concluded_, settled_at_, connected_, leading_, refusal_, leader_since_, bus_since_,
           listed_, unlisted_since_);
-        if (Archive::reading || !pools_.empty()) a.added(pools_);
+        if (Archive::reading || !pools_.empty() || fleet_paused_) a.added(pools_);
+        if (Archive::reading || fleet_paused_) a.added(fleet_paused_);
     }
     void read_version_1(StateReader&);
     void read_inventory_version_1(StateReader&);
@@ -150,6 +154,7 @@ private:
     Seconds averages_window_;
     bool tolerant_;
     PerRole<bool> paused_;
+    bool fleet_paused_ = false;
     Seconds startup_time_{};
     PerRole<RoleState> roles_;  // with pools, their sums
     PoolFleets pools_;

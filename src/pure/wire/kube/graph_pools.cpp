@@ -171,6 +171,8 @@ Result<WorkerGraph> parse_worker_graph(std::string_view text) {
             graph.pools.push_back(service_pool(service_name, service, value));
         }
     }
+    for (GraphPool& pool : graph.pools)
+        pool.pause = text_at(value, {"metadata", "annotations", pause_annotation});
     return graph;
 }
 

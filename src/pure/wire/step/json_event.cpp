@@ -146,6 +146,7 @@ void json_fields(auto& field, Is<InventoryRead> auto& e) {
     field("obstacle", e.obstacle, FieldRule::if_set);
     field("min_replicas", e.min_replicas, FieldRule::if_set);
     field("min_available", e.min_available, FieldRule::if_set);
+    field("paused", e.paused, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<LengthBuckets> auto& b) {

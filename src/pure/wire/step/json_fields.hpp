@@ -224,7 +224,7 @@ private:
     simdjson::dom::object::iterator next_;
     std::string_view place_;
     std::string_view outer_;
-    std::array<std::string_view, 16> names_;  // of the fields so far, if strict; `inventory` has the most
+    std::array<std::string_view, 24> names_;  // of the fields so far, if strict; `inventory` has the most
     std::size_t named_ = 0;
     std::size_t found_ = 0;
     std::string error_;

@@ -49,7 +49,7 @@ inline bool same(const InventoryRead& a, const InventoryRead& b) {
     return a.role == b.role && a.ready == b.ready && a.expected == b.expected && a.rolling == b.rolling &&
            a.gpus == b.gpus && a.watts == b.watts && a.unready_removed_first == b.unready_removed_first &&
            a.terminating == b.terminating && a.disrupted == b.disrupted && a.obstacle == b.obstacle &&
-           a.min_replicas == b.min_replicas && a.min_available == b.min_available;
+           a.min_replicas == b.min_replicas && a.min_available == b.min_available && a.paused == b.paused;
 }
 inline bool same(const TrafficObserved& a, const TrafficObserved& b) {
     if (!same(a.window.count(), b.window.count()) || a.traffic.knowledge() != b.traffic.knowledge())

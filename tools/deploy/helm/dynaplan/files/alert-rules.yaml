@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: "The pool {{ $labels.pool }} has been unavailable for {{ $value | humanizeDuration }}."
           description: "Other pools stand in if they can, usually at a higher price. Check this pool's stock, quota and pods."
+      - alert: DynaplanPausedLong
+        expr: "dynaplan_hold{reason=\"paused\"} == 1"
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "Scaling of {{ with $labels.deployment }}{{ . }} {{ end }}{{ $labels.role }} has been paused for 4 hours."
+          description: "Remove the annotation dynaplan/pause, or unset pause_prefill or pause_decode."
       - alert: DynaplanCountReverted
         expr: "increase(dynaplan_kubernetes_reversals_total[30m]) > 2.5"
         for: 0m

@@ -1,0 +1,78 @@
+"""An annotation pauses scaling, whichever planner runs."""
+
+import datetime
+import signal
+
+from events_test import assert_describes
+from graph_case import GraphCase
+from guide_test import PAUSE, SCRIPTS
+from harness.api import GRAPHS
+from harness.case import GRAPH, eras
+from harness.nodes import NodeCase, pool
+from harness.support import until
+from harness.workloads import WorkloadCase
+
+ANNOTATE, SCALE, RESUME = SCRIPTS[PAUSE].splitlines()
+
+
+def wait_paused(planner, ticks: int = 4) -> None:
+    until(lambda: any(hold["reason"] == "paused" for hold in planner.state()["holds"]), "the planner is paused")
+    goal = planner.metric("dynaplan_load_ticks_total") + ticks
+    until(lambda: planner.metric("dynaplan_load_ticks_total") >= goal, "more ticks have run")
+
+
+@eras("august")
+class Workloads(WorkloadCase):
+    def test_a_count_set_by_hand_lasts_through_a_crash_and_a_failover(self):
+        self.create_workload()
+        settings = {"max_gpu_budget": 8, "kubernetes.lease_duration_s": 3}
+        leader = self.serve(settings)
+        until(lambda: leader.state()["leader"], "the first planner leads")
+        standby = self.serve(settings)
+        self.run_tool("sh", "-euc", f"{ANNOTATE}; {SCALE}")
+        assert_describes(self, "deployment", "vllm", "Normal", "Paused", "Scaling is paused by the annotation dynaplan/pause")
+        wait_paused(leader)
+        leader.stop(signal.SIGKILL)
+        until(lambda: standby.state()["leader"], "the standby leads")
+        wait_paused(standby, 12)
+        self.assertEqual((self.desired(), standby.decisions()), (4, []))
+        self.run_tool("sh", "-euc", RESUME)
+        until(lambda: self.desired() == 1, "the planner scales down")
+        assert_describes(self, "deployment", "vllm", "Normal", "Resumed", "Scaling is no longer paused")
+        self.assertEqual(standby.stop(), 0)
+        self.run_tool(self.dynaplan, "replay", *sorted((standby.folder / "journal").glob("*.journal")))
+
+    def test_a_pause_that_the_last_poll_has_missed_stops_the_write(self):
+        self.create_workload()
+        planner = self.serve({"kubernetes.poll_interval_s": 3600})
+        planner.wait_ready()
+        self.run_tool("sh", "-euc", ANNOTATE)
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 2})[0], 200)
+        planner.err.until("decision 0: not_ready: Scaling is paused")
+        self.assertEqual(self.desired(), 1)
+
+
+class Pools(NodeCase):
+    def test_the_annotation_of_one_pool_pauses_all(self):
+        self.create_pool("spot", 1, room=4)
+        self.create_pool("backup", 0, room=4)
+        self.api.patch("deployments", "backup", {"metadata": {"annotations": {"dynaplan/pause": "true"}}})
+        wait_paused(self.serve_pools([pool("spot", 1, min_replicas=2), pool("backup", 9)]))
+        self.assertEqual(self.desired(name="spot"), 1)
+
+
+class Graph(GraphCase):
+    def annotate(self, value: str) -> None:
+        self.api.patch(GRAPHS, GRAPH, {"metadata": {"annotations": {"dynaplan/pause": value}}})
+
+    def test_an_invalid_value_pauses_and_a_time_ends_the_pause(self):
+        self.create_graph()
+        self.annotate("ture")
+        planner = self.planner({"min_endpoint": 2})
+        assert_describes(self, GRAPHS, GRAPH, "Warning", "Paused", "Scaling is paused .* 'ture' is invalid; write true")
+        wait_paused(planner)
+        self.assertEqual(self.replicas("Decode"), 1)
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
+        self.annotate(end.isoformat())
+        self.wait_replicas("Decode", 2)
+        self.assertGreater(datetime.datetime.now(datetime.timezone.utc), end)
