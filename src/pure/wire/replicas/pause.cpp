@@ -11,13 +11,15 @@ std::optional<Pause> find_pause(const WorkerGraph& graph, TimePoint unix_time) {
         const std::string value = pool.pause.value_or("false");
         const std::optional<TimePoint> end = read_date_time(value);
         if (ascii_lower(value) == "false" || (end && *end <= unix_time)) continue;
-        const std::string text = "Scaling is paused by the annotation " + std::string{pause_annotation} +
-                                 " of " + (pool.scale ? pool.name : graph.name);
-        if (end) return Pause{text + ", until " + value + '.'};
-        if (ascii_lower(value) == "true") return Pause{text + '.'};
-        return Pause{text + ", whose value " + in_quotes(value) +
-                         " is invalid; write true, false, or an end such as 2030-01-31T18:00:00Z.",
-                     true};
+        Pause pause{"Scaling is paused by the annotation ", !end && ascii_lower(value) != "true"};
+        pause.message.append(pause_annotation).append(" of ").append(pool.scale ? pool.name : graph.name);
+        if (end) pause.message.append(", until ").append(value);
+        if (pause.unreadable) {
+            pause.message.append(", whose value ").append(in_quotes(value));
+            pause.message += " is invalid; write true, false, or an end such as 2030-01-31T18:00:00Z";
+        }
+        pause.message += '.';
+        return pause;
     }
     return std::nullopt;
 }
