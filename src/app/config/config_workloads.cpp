@@ -122,6 +122,10 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
         (config.deployment.environment != DeployedBy::kubernetes || !uses_pipeline(config.planner)))
         problems.push_back(
             {"kubernetes.watch_nodes", "requires environment: kubernetes and the default policy; remove it"});
+    if (kubernetes.grove_scale_to_zero && (config.deployment.environment != DeployedBy::kubernetes ||
+                                           config.planner.preset != Preset::dynaplan))
+        problems.push_back({"kubernetes.grove_scale_to_zero",
+                            "requires environment: kubernetes and preset: dynaplan; remove it"});
     if (!scales_workloads(config)) {
         if (kubernetes.pod_deletion_cost)
             problems.push_back(

@@ -39,6 +39,11 @@ class OtherWriters(GraphCase):
         self.planner(settings | {"kubernetes.grove_scale_to_zero": True, "kubernetes.leader_election": False})
         self.wait_replicas("Backup", 0)
 
+    def test_settings_that_would_have_no_effect_are_refused(self):
+        for name in ("kubernetes.grove_scale_to_zero", "kubernetes.watch_nodes"):
+            for other in ({"preset": "dynamo"}, {"environment": "virtual"}):
+                self.assertIn(f"{name}: requires environment: kubernetes", self.refusal({name: True} | other))
+
     def test_a_count_that_is_reset_again_and_again_is_reported(self):
         self.create_graph()
         planner = self.ready_planner({"min_endpoint": 1, "decode_min_endpoint": 2, "policy.guard_deadline_s": 1})
