@@ -316,11 +316,22 @@ struct PoolPlace {
     bool operator==(const PoolPlace&) const = default;
 };
 
+// Of one replica for an hour, where its pool has no price.
+struct PriceConfig {
+    std::optional<double> replica;
+    std::optional<double> prefill;  // overrides `replica` for that role
+
+    [[nodiscard]] std::optional<double> of(Role role) const {
+        return role == Role::prefill && prefill ? prefill : replica;
+    }
+};
+
 struct AppConfig {
     PlannerConfig planner;
     std::vector<PoolPlace> pools;  // one for each of planner.pools, in the same order
     std::vector<schedule::Entry> schedules;
     DeploymentConfig deployment;
+    PriceConfig price;
     MetricsConfig metrics;
     WarmupConfig warmup;
     TrafficConfig traffic;

@@ -17,6 +17,7 @@ using fields::Traits;
 using C = AppConfig;
 constexpr double year_s = 31'536'000.0;
 constexpr double port_max = 65535;
+constexpr double highest_price = 1e12;
 
 template <auto... path>
 AppField row(std::string_view section, std::string_view name, Traits traits, std::string_view help) {
@@ -46,6 +47,11 @@ std::vector<AppField> deployment_rows() {
         row<&C::deployment, &D::global_planner_namespace>("", "global_planner_namespace", {},
                                                           "Namespace of the global planner, for environment "
                                                           "global-planner."),
+        row<&C::price, &PriceConfig::replica>(
+            "", "price", {.minimum = 0, .maximum = highest_price},
+            "Price of one replica for an hour, unless its pool has one. A reload applies it."),
+        row<&C::price, &PriceConfig::prefill>("", "prefill_price", {.minimum = 0, .maximum = highest_price},
+                                              "Overrides price for prefill replicas."),
         row<&C::deployment, &D::log_dir>("", "log_dir", {}, "Accepted and ignored, as in Dynamo."),
         row<&C::deployment, &D::load_metric_samples>(
             "", "load_metric_samples", {.minimum = 0, .maximum = 1e9}, "Accepted and ignored, as in Dynamo."),
