@@ -32,6 +32,7 @@ PURE = {
     "trial": {"sim", "plan", "profile", "core"},
     "replay": {"plan", "budget", "decision", "wire", "core"},
     "report": {"plan", "model", "wire", "core"},
+    "usage": {"wire", "core"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {
@@ -50,16 +51,18 @@ MAY_USE["app"] = set(MAY_USE) | {"app"}
 
 # The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
 _ADAPTERS = {"adapters", "adapters/kube"}
-_BELOW_CLI = {"config", "input", "watch", "serve"} | _ADAPTERS
+_BELOW_CLI = {"config", "input", "usage", "watch", "serve"} | _ADAPTERS
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "app": {
         "config": set(),
         "input": {"config"},
         **{name: {"config"} | _ADAPTERS for name in _ADAPTERS},
-        "watch": {"config", "input"} | _ADAPTERS,
-        "serve": {"config", "input", "watch"} | _ADAPTERS,
+        "usage": {"config"},
+        "watch": {"config", "input", "usage"} | _ADAPTERS,
+        "serve": {"config", "input", "usage", "watch"} | _ADAPTERS,
         "cli": _BELOW_CLI,
         **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
+        "cli/operate": _BELOW_CLI | {"cli", "cli/decisions"},
     },
     "wire": {
         "base": set(),

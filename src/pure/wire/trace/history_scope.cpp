@@ -12,19 +12,6 @@ namespace dynaplan::wire {
 
 namespace {
 
-std::optional<double> period_duration(std::string_view text) {
-    constexpr std::string_view units = "smhdwy";
-    constexpr std::array seconds{1.0, 60.0, 3600.0, 86'400.0, 604'800.0, 31'536'000.0};
-    std::optional<double> total;
-    for (; !text.empty(); text.remove_prefix(1)) {
-        const auto number = parse_cell_number(take_run(text, "0123456789."), '.');
-        const std::size_t unit = text.empty() ? std::string_view::npos : units.find(text.front());
-        if (!number || unit == std::string_view::npos) return std::nullopt;
-        total = total.value_or(0.0) + *number * seconds[unit];
-    }
-    return total;
-}
-
 std::optional<double> period_time(std::string_view text) {
     const bool iso = text.size() > 4 && text[4] == '-';
     const auto time = iso ? parse_cell_date(text, false) : parse_cell_number(text, '.');
@@ -47,6 +34,19 @@ std::optional<std::string> take_matcher_value(std::string_view& text) {
 
 }  // namespace
 
+std::optional<double> parse_duration(std::string_view text) {
+    constexpr std::string_view units = "smhdwy";
+    constexpr std::array seconds{1.0, 60.0, 3600.0, 86'400.0, 604'800.0, 31'536'000.0};
+    std::optional<double> total;
+    for (; !text.empty(); text.remove_prefix(1)) {
+        const auto number = parse_cell_number(take_run(text, "0123456789."), '.');
+        const std::size_t unit = text.empty() ? std::string_view::npos : units.find(text.front());
+        if (!number || unit == std::string_view::npos) return std::nullopt;
+        total = total.value_or(0.0) + *number * seconds[unit];
+    }
+    return total;
+}
+
 Result<HistoryPeriod> parse_history_period(std::string_view text, std::int64_t now) {
     const std::size_t slash = text.find('/');
     const std::string_view left = text.substr(0, slash);
@@ -56,9 +56,9 @@ Result<HistoryPeriod> parse_history_period(std::string_view text, std::int64_t n
         const std::string_view right = text.substr(slash + 1);
         start = period_time(left);
         end = period_time(right);
-        if (const auto length = period_duration(right); length && start) end = *start + *length;
+        if (const auto length = parse_duration(right); length && start) end = *start + *length;
     }
-    if (const auto length = period_duration(left); length && end) start = *end - *length;
+    if (const auto length = parse_duration(left); length && end) start = *end - *length;
     if (!start || !end) {
         return failure(in_quotes(text) +
                        " is not a period; use a duration (7d), a duration and its end "

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,5 +23,8 @@ Result<HistoryPeriod> parse_history_period(std::string_view text, std::int64_t n
 
 // Returns PromQL matchers without braces. Braces and quotes are optional in `text`.
 Result<std::string> parse_label_selector(std::string_view text);
+
+// The seconds of a duration such as 90s, 1h30m or 7d.
+std::optional<double> parse_duration(std::string_view text);
 
 }  // namespace dynaplan::wire

@@ -1,0 +1,48 @@
+// The answer of GET /v1/usage. It takes one deployment at a time, so that long periods need little memory.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/result.hpp"
+#include "usage/summary.hpp"
+#include "wire/base/json_writer.hpp"
+
+namespace dynaplan::usage {
+
+struct Period {
+    std::int64_t first_hour = 0;
+    double end = 0.0;
+    bool hourly = false;  // the answer lists each hour
+};
+// `last` is a duration such as 7d. The period begins with the hour into which that time falls.
+[[nodiscard]] Result<Period> period_of(std::string_view last, double end);
+
+struct Excerpt {
+    Hours hours;
+    std::vector<std::string> warnings;
+};
+
+class UsageJson {
+public:
+    explicit UsageJson(const Period&);
+    UsageJson(const UsageJson&) = delete;
+    UsageJson& operator=(const UsageJson&) = delete;
+
+    void add(const std::string& deployment, const Excerpt&);
+    [[nodiscard]] std::string finish();
+
+private:
+    void write_gaps(const Hours&);
+    void write_hours(const Hours&);
+    [[nodiscard]] double length_s() const;
+
+    Period period_;
+    std::string text_;
+    wire::JsonWriter w_{text_};
+    Summary total_;
+    double deployments_ = 0.0;
+};
+
+}  // namespace dynaplan::usage

@@ -1,0 +1,89 @@
+#include "usage/usage.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynaplan::usage {
+
+namespace {
+
+void add_level(std::vector<NeedLevel>& levels, NeedLevel level) {
+    levels.insert(std::ranges::upper_bound(levels, level.replicas, {}, &NeedLevel::replicas), level);
+    if (levels.size() <= Hour::max_levels) return;
+    const auto distance = [&levels](std::size_t i) { return levels[i + 1].replicas - levels[i].replicas; };
+    std::size_t closest = 0;
+    for (std::size_t i = 1; i + 1 < levels.size(); ++i) {
+        if (distance(i) < distance(closest)) closest = i;
+    }
+    NeedLevel& lower = levels[closest];
+    const double seconds = lower.seconds + levels[closest + 1].seconds;
+    lower = {lower.replicas + distance(closest) * levels[closest + 1].seconds / seconds, seconds};
+    levels.erase(levels.begin() + static_cast<std::ptrdiff_t>(closest) + 1);
+}
+
+void add_to_role(RoleUsage& role, const RoleRates& rates, double seconds) {
+    role.replica_gpu_s += rates.replica_gpus * seconds;
+    role.replica_cost += rates.replica_price * seconds / hour_s;
+    if (!rates.need) return;
+    role.shortfall += std::max(0.0, *rates.need - rates.ready) * seconds;
+    add_level(role.need, {*rates.need, seconds});
+}
+
+void add_span(Hours& hours, double from, double to, const Rates& rates) {
+    constexpr double shortest_s = 1e-3;
+    for (std::int64_t index = hour_of(from); index <= hour_of(to); ++index) {
+        const double begin = static_cast<double>(index) * hour_s;
+        const auto known = hours.find(index);
+        const double end = std::min(to, begin + hour_s);
+        const double seconds =
+            end - std::max(from, known != hours.end() ? known->second.counted_until : begin);
+        if (seconds < shortest_s) continue;
+        Hour& hour = hours[index];
+        hour.index = index;
+        hour.counted_until = end;
+        hour.totals.add(rates, seconds);
+        for (const Role role : all_roles) add_to_role(hour.role[role], rates.role[role], seconds);
+    }
+}
+
+}  // namespace
+
+void Totals::add(const Rates& rates, double duration_s) {
+    seconds += duration_s;
+    gpu_s += rates.gpus * duration_s;
+    for (const Role role : all_roles)
+        need_gpu_s += rates.role[role].need.value_or(0.0) * rates.role[role].replica_gpus * duration_s;
+    if (rates.cost_per_hour) {
+        priced_s += duration_s;
+        cost += *rates.cost_per_hour * duration_s / hour_s;
+    }
+    requests += rates.requests * duration_s;
+    if (rates.attainment) {
+        judged_requests += rates.requests * duration_s;
+        requests_in_time += *rates.attainment * rates.requests * duration_s;
+    }
+    tokens += rates.tokens * duration_s;
+}
+
+void Totals::add(const Totals& other) {
+    for (const auto member : totals_members) this->*member += other.*member;
+}
+
+std::int64_t hour_of(double time) { return static_cast<std::int64_t>(std::floor(time / hour_s)); }
+
+void record(Hours& hours, const Sample& sample) {
+    if (sample.follows_restart) {
+        double last = 0.0;
+        for (const double time : {sample.from - longest_restart_s, sample.from}) {
+            if (const auto hour = hours.find(hour_of(time)); hour != hours.end())
+                last = std::max(last, hour->second.counted_until);
+        }
+        Rates held{sample.rates.gpus, sample.rates.cost_per_hour};
+        held.role = sample.rates.role;
+        held.role.prefill.need = held.role.decode.need = std::nullopt;
+        if (last >= sample.from - longest_restart_s) add_span(hours, last, sample.from, held);
+    }
+    add_span(hours, sample.from, sample.to, sample.rates);
+}
+
+}  // namespace dynaplan::usage

@@ -1,0 +1,1 @@
+test('usage', executable('usage_test', 'usage_test.cpp', dependencies: [usage_dep, json_dep, test_dep]), suite: 'unit')
