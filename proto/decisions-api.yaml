@@ -265,6 +265,66 @@ paths:
               schema: {$ref: '#/components/schemas/Deployments'}
         "404": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/status:
+    get:
+      summary: Show what the planner does for each deployment
+      description: At the root of a process with `deployments`, this and the next two paths cover all of them.
+      parameters:
+        - {name: history, in: query, description: Adds `gpu_history`., schema: {type: string}}
+      responses:
+        "200":
+          description: One row for each deployment.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Status'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/usage:
+    get:
+      summary: Sum up the ledgers for a period
+      description: See docs/guides/usage.md. A process answers at most 4 of these at a time, and lists at most 100,000 hours.
+      parameters:
+        - {name: last, in: query, description: A duration of up to 400 days., schema: {type: string, default: 7d}}
+        - {name: hourly, in: query, description: Adds `hourly`., schema: {type: string}}
+      responses:
+        "200":
+          description: The sums by deployment and in total.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Usage'}
+        "400": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/pause:
+    put:
+      summary: Pause scaling, or pin replica counts
+      description: |
+        On Kubernetes, this writes the annotation `dynaplan/pause`. Elsewhere only the leader takes it. See docs/guides/incidents.md.
+        422 means that a count does not fit, and nothing was changed. After a 503, `deployments` shows which ones are paused.
+      security: [{}, {token: []}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                replicas: {type: integer, minimum: 0, description: "Of decode, unless the mode is prefill."}
+                prefill_replicas: {type: integer, minimum: 0}
+                duration_s: {type: number}
+            example: {replicas: 2, duration_s: 7200}
+      responses:
+        "200": {$ref: '#/components/responses/Pauses'}
+        "400": {$ref: '#/components/responses/Refusal'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "422": {$ref: '#/components/responses/Refusal'}
+        "503": {$ref: '#/components/responses/Pauses'}
+        default: {$ref: '#/components/responses/Refusal'}
+    delete:
+      summary: Resume scaling
+      security: [{}, {token: []}]
+      responses:
+        "200": {$ref: '#/components/responses/Pauses'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        default: {$ref: '#/components/responses/Refusal'}
   /v1/schedules:
     get:
       summary: List the configured schedules and the one-off events
@@ -469,6 +529,24 @@ components:
       required: true
       schema: {type: integer, format: int64, minimum: 0}
   responses:
+    Pauses:
+      description: The pause of each deployment after the call.
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              error: {type: string}
+              deployments:
+                type: array
+                items:
+                  type: object
+                  required: [name, pause, pause_stored]
+                  properties:
+                    name: {type: string}
+                    pause: {$ref: '#/components/schemas/Pause'}
+                    pause_stored: {type: boolean, description: False until the decision store has the last change.}
+                    warning: {type: string}
     Decision:
       description: A decision.
       content:
@@ -553,6 +631,91 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/Error'}
   schemas:
+    Pause:
+      type: object
+      nullable: true
+      required: [message, valid]
+      properties:
+        message: {type: string}
+        valid: {type: boolean, description: False if its text is unreadable or its count does not fit. It still pauses.}
+        until: {type: string}
+        prefill: {type: integer, description: The pinned count.}
+        decode: {type: integer}
+    Status:
+      type: object
+      required: [now, deployments]
+      properties:
+        now: {type: number, description: Unix time.}
+        budget: {type: integer, nullable: true, description: The shared GPU budget; only at the root of several deployments.}
+        config_error: {type: string, description: Why the configuration file is not in force; likewise.}
+        deployments:
+          type: array
+          items:
+            type: object
+            required: [name, leader, advisory, paused, pause, roles, activity, warnings]
+            properties:
+              name: {type: string, description: "Without `deployments`, the model's name, or `default`."}
+              leader: {type: boolean}
+              advisory: {type: boolean}
+              paused: {type: boolean, description: Also by the settings pause_prefill and pause_decode.}
+              pause: {$ref: '#/components/schemas/Pause'}
+              pause_stored: {type: boolean}
+              roles:
+                type: object
+                additionalProperties:
+                  type: object
+                  properties:
+                    ready: {type: integer}
+                    desired: {type: integer}
+                    load: {type: number, nullable: true, description: In replicas.}
+              gpus: {type: number, nullable: true}
+              gpu_limit: {type: integer, nullable: true}
+              cost_per_hour: {type: number, nullable: true}
+              requests_per_second: {type: number, nullable: true}
+              attainment: {type: number, nullable: true, description: From 0 to 1.}
+              slo_attainment: {type: number, description: In percent.}
+              attainment_source: {type: string, enum: [measured, estimated, unknown]}
+              activity: {type: string}
+              warnings: {type: array, items: {type: string}}
+              gpu_history: {type: array, description: "The last changes as [Unix time, GPUs].", items: {type: array, items: {type: number}}}
+              gpu_history_cut: {type: boolean, description: Earlier changes may have been dropped.}
+    UsageRow:
+      type: object
+      description: Of a deployment, of all, or of an hour. null is unknown. A saving below 0 is a loss.
+      required: [hours, gpu_hours, cost, requests, attainment, tokens]
+      properties:
+        name: {type: string}
+        from: {type: string}
+        hours: {type: number, description: With data.}
+        hours_without_data: {type: number}
+        priced_hours: {type: number}
+        gpu_hours: {type: number, nullable: true}
+        need_gpu_hours: {type: number, nullable: true}
+        cost: {type: number, nullable: true}
+        cost_per_million_tokens: {type: number, nullable: true}
+        requests: {type: number, nullable: true}
+        requests_in_time: {type: number, nullable: true}
+        attainment: {type: number, nullable: true}
+        tokens: {type: number, nullable: true}
+        fixed_gpu_hours: {type: number, nullable: true}
+        saved_gpu_hours: {type: number, nullable: true}
+        saved_gpu_hours_ratio: {type: number, nullable: true}
+        fixed_cost: {type: number, nullable: true}
+        saved_cost: {type: number, nullable: true}
+        saved_cost_ratio: {type: number, nullable: true}
+        fixed_replicas: {type: object, additionalProperties: {type: integer}}
+        warnings: {type: array, items: {type: string}}
+        gaps: {type: array, description: Runs of whole hours without data., items: {type: object, properties: {from: {type: string}, to: {type: string}}}}
+        hourly: {type: array, description: A UsageRow for each hour., items: {type: object}}
+    Usage:
+      type: object
+      required: [from, to, baseline, deployments, total]
+      properties:
+        from: {type: string}
+        to: {type: string}
+        baseline: {type: string}
+        deployments: {type: array, items: {$ref: '#/components/schemas/UsageRow'}}
+        total: {$ref: '#/components/schemas/UsageRow'}
     Error:
       type: object
       additionalProperties: false
@@ -1034,6 +1197,7 @@ components:
               text: {type: string, description: Human-readable explanation.}
               conclusion: {$ref: '#/components/schemas/Conclusion'}
               findings: {$ref: '#/components/schemas/Findings'}
+              summary: {type: array, items: {type: string}, description: The demand and the outcome in a line each.}
               lines: {$ref: '#/components/schemas/StageLines'}
               trial_text: {$ref: '#/components/schemas/TrialText'}
               scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}
@@ -1093,6 +1257,7 @@ components:
               text: {type: string, description: "As in `/v1/explain`; empty before the first tick."}
               conclusion: {$ref: '#/components/schemas/Conclusion'}
               findings: {$ref: '#/components/schemas/Findings'}
+              summary: {type: array, items: {type: string}, description: The demand and the outcome in a line each.}
               lines: {$ref: '#/components/schemas/StageLines'}
               trial_text: {$ref: '#/components/schemas/TrialText'}
               scale_down_at: {$ref: '#/components/schemas/ScaleDownAt'}

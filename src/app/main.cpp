@@ -48,6 +48,8 @@ int main(int argc, char** argv) {
         "  dynaplan config check planner.yaml          validate a configuration\n"
         "  dynaplan serve --config planner.yaml        run the planner\n"
         "  dynaplan decisions watch --exec ./scale.sh  apply its decisions\n"
+        "  dynaplan status                             see all models\n"
+        "  dynaplan pause                              stop all scaling\n"
         "  dynaplan control --explain                  see why it is or is not scaling\n"
         "  dynaplan report journal                     view a run in a browser\n"
         "  dynaplan simulate requests.csv              compare policies on your traffic\n"
@@ -55,6 +57,9 @@ int main(int argc, char** argv) {
         "Run 'dynaplan help COMMAND' for details. Options without a command are passed to serve.");
     add_serve_command(app, exit_code);
     add_config_command(app, exit_code, preflight);
+    add_status_command(app, exit_code);
+    add_pause_commands(app, exit_code);
+    add_usage_command(app, exit_code);
     add_control_command(app, exit_code);
     add_decisions_command(app, exit_code);
     add_report_command(app, exit_code);

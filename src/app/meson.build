@@ -15,7 +15,7 @@ app_config_units = custom_target(command: unify, output: units.format('app_confi
 app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, schedule_dep, json_dep, yaml_dep])
 app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, schedule_dep])
 
-app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
+app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',
@@ -27,10 +27,12 @@ app_serve_src = files(
   'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
-  'watch/pool_metrics.cpp',
+  'watch/pool_metrics.cpp', 'watch/usage_metrics.cpp',
+  'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',
-  'serve/deployment_changes.cpp', 'serve/deployment_review.cpp',
+  'serve/deployment_changes.cpp', 'serve/deployment_review.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
+  'serve/served_deployment_pause.cpp', 'serve/status_json.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
   input: app_serve_src)
@@ -44,6 +46,8 @@ app_cli_src = files(
   'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',
   'cli/forecast/command_forecast.cpp', 'cli/trace_flags.cpp',
   'cli/live/command_publish.cpp', 'cli/live/command_record.cpp', 'cli/live/command_serve.cpp', 'cli/live/publish_outlet.cpp',
+  'cli/operate/command_pause.cpp', 'cli/operate/command_status.cpp', 'cli/operate/command_usage.cpp',
+  'cli/operate/planner_client.cpp', 'cli/operate/text_table.cpp',
   'cli/profile/command_profile.cpp', 'cli/profile/profile_answers.cpp',
   'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',
   'cli/replay/command_replay_json.cpp', 'cli/replay/command_replay_sizing.cpp', 'cli/replay/command_replay_steps.cpp',

@@ -7,3 +7,5 @@ test('outcomes in a browser', find_program('python3'), suite: 'integration', tim
   args: [files('outcomes_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
 test('pools in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
   args: [files('pools_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
+test('overview in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('overview_test.py'), dynaplan, meson.project_build_root() / 'pictures'])

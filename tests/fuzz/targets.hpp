@@ -62,6 +62,10 @@ std::string try_arguments(std::string_view bytes);
 std::string try_engine_page(std::string_view bytes);
 // A Kubernetes Lease with its decision annotation.
 std::string try_lease(std::string_view bytes);
+// A ledger's record, also with a right checksum: what was read survives writing, and can be summed.
+std::string try_ledger(std::string_view bytes);
+// The text of a pause: what was read survives writing.
+std::string try_pause(std::string_view text);
 // The output of a kubeconfig's credential plugin.
 std::string try_exec_credential(std::string_view bytes);
 // The value of HTTP_PROXY or NO_PROXY.
@@ -71,7 +75,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 26> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 28> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -91,6 +95,8 @@ inline constexpr std::array<Target, 26> targets{{{"fpm", try_fpm},
                                                  {"history", try_history},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
+                                                 {"ledger", try_ledger},
+                                                 {"pause", try_pause},
                                                  {"proxy", try_proxy},
                                                  {"worker_list", try_worker_list},
                                                  {"arguments", try_arguments},

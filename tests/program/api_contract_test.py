@@ -224,6 +224,18 @@ class Contract(LiveCase):
         self.assertEqual([one["name"] for one in answer["refused"]], ["invalid"])
         self.expect(200, planner, "PATCH", "/v1/min-endpoints", {"max_gpu_budget": -1})
         self.assertIsNone(self.expect(200, planner, "GET", "/v1/deployments")["budget"]["max_gpu_budget"])
+        self.assertIn("refused invalid", self.expect(200, planner, "GET", "/v1/status?history")["config_error"])
+
+    def test_0_pauses_and_usage(self) -> None:
+        planner = self.planner(NOWHERE)
+        until(lambda: self.ask(planner, "PUT", "/v1/pause", {"replicas": 2, "duration_s": 60})[0] == 200, "the planner leads")
+        self.assertEqual(self.expect(200, planner, "GET", "/v1/status")["deployments"][0]["pause"]["decode"], 2)
+        for status, body in ((400, {"replica": 1}), (400, {"replicas": -1}), (400, b"["), (422, {"replicas": 17})):
+            self.expect(status, planner, "PUT", "/v1/pause", body)
+        self.assertIsNone(self.expect(200, planner, "DELETE", "/v1/pause")["deployments"][0]["pause"])
+        self.expect(503, self.planner(NOWHERE, "--set", f"journal.dir={self.folder}/journal2"), "PUT", "/v1/pause", {})
+        self.assertEqual(len(self.expect(200, planner, "GET", "/v1/usage?last=2h&hourly")["deployments"][0]["hourly"]), 3)
+        self.expect(400, planner, "GET", "/v1/usage?last=401d")
 
     def test_0_a_stand_by(self) -> None:
         self.planner(NOWHERE)

@@ -54,11 +54,11 @@ class Case(unittest.TestCase):
         return done.stdout + done.stderr
 
     def explain(self, planner: Planner, pattern: str) -> str:
-        """The output of `control --explain`, once it matches."""
+        """The output of `control --explain --stages`, once it matches."""
         def matches():
             if planner.call("GET", "/v1/explain")[0] != 200:
                 return None
-            text = self.run_program("control", "--url", planner.url, "--explain")
+            text = self.run_program("control", "--url", planner.url, "--explain", "--stages")
             return re.search(pattern, text) and text
         return until(matches, pattern)
 
@@ -144,7 +144,7 @@ class Log(Case):
 class Hints(Case):
     def test_commands(self) -> None:
         for typed, meant in (("serve planner.yaml", "--config planner.yaml"), ("planner.yaml", "serve --config planner.yaml"),
-                             ("explain", "control --explain"), ("status", "control --explain"), ("decisions ack 0", "complete"),
+                             ("explain", "control --explain"), ("decisions ack 0", "complete"),
                              ("config validate x", "check")):
             with self.subTest(typed):
                 self.assertIn(f"did you mean '{meant}'?", self.run_program(*typed.split(), code=2))

@@ -138,7 +138,8 @@ class Scaling(ScrapeCase):
         engines = [self.engine(1, seed=seed) for seed in range(4)] + [self.engine(1, fault="hang")]
         planner = self.serve([engine.url for engine in engines], {"itl": 100, "ttft": 2000, "scale_down_window_s": 1, "startup_time_s": 1})
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= 10, "enough ticks for a scale-down")
-        self.assertRegex(self.run_program("control", "--url", planner.url, "--explain"), r"Recommend: [1-4] replica.*engines_missing")
+        self.assertRegex(self.run_program("control", "--url", planner.url, "--explain", "--stages"),
+                         r"Recommend: [1-4] replica.*engines_missing")
         self.assertEqual((planner.ready(), planner.decisions()), (5, []))
         engines[-1].fault = None
         self.assertLess(planner.decision(0)["decode"], 5)

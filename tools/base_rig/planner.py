@@ -34,7 +34,7 @@ class Dynaplan:
         return next(iter(series(self.metrics(), name).values()), float("nan"))
 
     def explain(self) -> str:
-        return self._processes.run([self._program, "control", "--explain"]).stdout
+        return self._processes.run([self._program, "control", "--explain", "--stages"]).stdout
 
     def stop(self) -> int:
         return stop(self.process)

@@ -15,6 +15,7 @@ namespace dynaplan::app {
 void add_control_command(CLI::App&, int& exit_code);
 void add_decisions_command(CLI::App&, int& exit_code);
 void add_forecast_command(CLI::App&, int& exit_code);
+void add_pause_commands(CLI::App&, int& exit_code);
 void add_profile_command(CLI::App&, int& exit_code);
 void add_publish_command(CLI::App&, int& exit_code);
 void add_record_command(CLI::App&, int& exit_code);
@@ -22,7 +23,9 @@ void add_replay_command(CLI::App&, int& exit_code);
 void add_report_command(CLI::App&, int& exit_code);
 void add_serve_command(CLI::App&, int& exit_code);
 void add_simulate_command(CLI::App&, int& exit_code);
+void add_status_command(CLI::App&, int& exit_code);
 void add_step_command(CLI::App&, int& exit_code);
+void add_usage_command(CLI::App&, int& exit_code);
 
 namespace exit_code {
 inline constexpr int done = 0;

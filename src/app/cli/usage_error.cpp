@@ -47,7 +47,6 @@ struct CommandSynonym {
 };
 constexpr std::array<CommandSynonym, 7> command_synonyms{{
     {"dynaplan", "explain", "control --explain"},
-    {"dynaplan", "status", "control --explain"},
     {"dynaplan", "validate", "config check"},
     {"config", "validate", "check"},
     {"decisions", "ack", "complete"},

@@ -111,12 +111,13 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
     for (const LoadedConfig& one : list) {
         const PlannerConfig& c = one.config.planner;
         const std::string& name = one.share->name;
+        const bool from_workloads = one.config.deployment.environment == DeployedBy::kubernetes;
         for (const Role role : all_roles) {
-            if (budget < 0 || !has_role(c.mode, role) || knows_gpus(c, role)) continue;
+            if (budget < 0 || !has_role(c.mode, role) || knows_gpus(c, role) || from_workloads) continue;
             problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
                                "_engine_num_gpu: is required when deployments share a budget");
         }
-        const std::int64_t least = minimum_gpus(c);
+        const std::int64_t least = minimum_gpus(one);
         all += least;
         arithmetic += (arithmetic.empty() ? "" : " + ") + std::to_string(least) + " (" + name + ")";
     }
@@ -149,13 +150,20 @@ std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& l
     return problems;
 }
 
-std::int64_t minimum_gpus(const PlannerConfig& c) {
+std::int64_t minimum_gpus(const LoadedConfig& loaded) {
+    const auto told = [&loaded](std::string_view name) {
+        const auto found = loaded.workload_gpus.find(name);
+        return found != loaded.workload_gpus.end() ? std::optional{found->second} : std::nullopt;
+    };
+    const PlannerConfig& c = loaded.config.planner;
+    std::vector<PoolConfig> pools = c.pools;
+    for (PoolConfig& pool : pools) pool.gpus = pool.gpus ? pool.gpus : told(pool.name);
     constexpr double most = 1e15;  // keeps sums far from overflow
     std::int64_t all = 0;
     for (const Role role : all_roles) {
         if (!has_role(c.mode, role)) continue;
-        all += std::llround(
-            std::min(most, minimum_gpus_of(c.pools, role, c.minimum(role), c.gpus(role).value_or(Gpus{1}))));
+        const Gpus each{told(to_string(role)).value_or(c.gpus(role).value_or(Gpus{1}).count())};
+        all += std::llround(std::min(most, minimum_gpus_of(pools, role, c.minimum(role), each)));
     }
     return all;
 }

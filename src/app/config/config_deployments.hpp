@@ -54,7 +54,7 @@ struct LoadedDeployments {
 [[nodiscard]] bool of_process(std::string_view path);
 
 // The GPUs that a deployment's minimums need.
-[[nodiscard]] std::int64_t minimum_gpus(const PlannerConfig&);
+[[nodiscard]] std::int64_t minimum_gpus(const LoadedConfig&);
 // Whether the configuration gives the GPUs of every replica of a role of the mode.
 [[nodiscard]] bool knows_gpus(const PlannerConfig&, Role);
 

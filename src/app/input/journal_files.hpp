@@ -17,11 +17,14 @@ struct JournalSegment {
     std::uint64_t number = 0;
 };
 
+// The deployments whose journals are in this directory; empty if it is a journal itself.
+std::vector<std::string> deployments_in(const std::string& path);
+
 // Returns the segments of a journal directory, or the path itself if it is not a directory.
 Result<std::vector<std::string>> expand_journal_directory(const std::string& path);
 
 // Of folders those in them, of globs what they match. An error: a file that is no journal, a folder without
-// one.
+// one, the journals of several deployments.
 Result<std::vector<JournalSegment>> find_journal(const std::vector<std::string>& given);
 
 }  // namespace dynaplan::app

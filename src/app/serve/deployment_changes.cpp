@@ -82,7 +82,8 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
         // The journals divide their space, so these two follow the number of deployments.
         const bool derived = !same_count && (path == "journal.kept_mb" || path == "journal.segment_mb");
         if (derived || field.get(was) == field.get(now)) continue;
-        (of_process(path) ? changed.of_process : changed.of_deployment).push_back(path);
+        auto& other = of_process(path) ? changed.of_process : changed.of_deployment;
+        (path == "price" || path == "prefill_price" ? changed.while_running : other).push_back(path);
     }
     for (const ListField& field : list_fields()) {
         if (field.is_pools ? was.pools == now.pools : list_text(field, was) == list_text(field, now))

@@ -84,7 +84,8 @@ void DeploymentReloader::reload() {
     if (again_ || stopping_) return;
     ++steps_;
     const bool all = std::exchange(all_, false);
-    ReviewRequest request{request_, listed_, all ? std::nullopt : file_budget_, failed_, false};
+    ReviewRequest request{request_, listed_, all ? std::nullopt : file_budget_,
+                          failed_,  false,   parts_.last_good};
     const runtime::GpuBudgets in_force = parts_.budget.budgets();
     for (LoadedConfig& one : request.running) {
         if (!one.share) continue;
@@ -114,6 +115,7 @@ void DeploymentReloader::report(const AcceptedDeployments& accepted) {
 }
 
 void DeploymentReloader::apply(DeploymentReview review, bool all) {
+    if (review.unreadable) review.accepted.refused = parts_.refused;
     report(review.accepted);
     if (review.file_budget) file_budget_ = review.file_budget;
     const std::vector<LoadedConfig> before = std::exchange(listed_, std::move(review.accepted.list));
@@ -148,7 +150,7 @@ void DeploymentReloader::apply(DeploymentReview review, bool all) {
 void DeploymentReloader::update(const LoadedConfig& before, const LoadedConfig& after, bool all) {
     ServedDeployment& deployment = **find_served(parts_.deployments, name_of(after));
     deployment.resize_journal(after.config.journal);
-    if (all || !changed_settings(before, after).while_running.empty()) deployment.reload(after);
+    if (all || !changed_settings(before, after).while_running.empty()) (void)deployment.reload(after);
 }
 
 void DeploymentReloader::stop(const std::string& name,
@@ -213,6 +215,7 @@ void DeploymentReloader::start(const Start& next, Result<Prepared> made) {
     if (opened) {
         ServedDeployment& deployment = *parts_.deployments.emplace_back(std::move(*opened));
         deployment.added_late = true;
+        again_ = again_ || parts_.last_good.has_value();  // the file may now be in force as a whole
         parts_.budget.follow(listed_);
         std::ranges::sort(parts_.deployments, {},
                           [this](const auto& d) { return parts_.budget.seat_of(d->name()); });

@@ -34,6 +34,7 @@ public:
         ServeBudget& budget;
         Refusals& refused;
         Open open;  // a deployment that only lacks start()
+        std::optional<std::string> last_good;
     };
     // `listed`: the running deployments as the file gave them.
     DeploymentReloader(Parts, ConfigRequest, std::vector<LoadedConfig> listed);
@@ -42,6 +43,8 @@ public:
     // Also undoes the changes that were made over HTTP.
     void reload_all();
     void quiet();
+    // Of the file as a whole, at the last reload.
+    [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
 
 private:
     struct Version {

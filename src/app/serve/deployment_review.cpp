@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "app/serve/config_copy.hpp"
 #include "app/serve/config_preflight.hpp"
 
 namespace dynaplan::app {
@@ -26,6 +27,7 @@ CheckedEntry check_entry(LoadedConfig& entry, const Environment& environment, bo
     if (!at_start) completed.config.kubernetes.start_timeout = Seconds{0.0};
     DeploymentRead read = read_deployment(completed, environment);
     if (read.facts) read.facts->give_to(completed);
+    entry.workload_gpus = completed.workload_gpus;
     if (read.facts || read.wrong || !at_start)
         entry.problems = read.facts ? completed.problems : read.problems;
     for (const std::string& remark : read.remarks)
@@ -48,12 +50,14 @@ void keep_budget_in_force(const ReviewRequest& request, std::vector<LoadedConfig
 }  // namespace
 
 DeploymentReview review_deployments(const ReviewRequest& request) {
+    const ConfigCopy copy{request.config, request.last_good};
     LoadedDeployments file = load_deployments(request.config);
     DeploymentReview review{{request.running, {}, file.problems}, {}, request.previous_budget};
     const auto named = [](const LoadedConfig& entry) { return entry.share.has_value(); };
     if (file.list.empty() || !std::ranges::all_of(file.list, named)) {
         if (file.ok()) review.accepted.problems.emplace_back("removing `deployments` requires a restart");
         review.accepted.problems.emplace_back("reload failed; keeping previous config");
+        review.unreadable = true;
         return review;
     }
     const std::optional<DeploymentShare> file_budget = file.list.front().share;
@@ -65,12 +69,15 @@ DeploymentReview review_deployments(const ReviewRequest& request) {
         if (const auto known = request.known.find(name); known != request.known.end())
             entry.problems.push_back(known->second);
         const LoadedConfig* before = find_deployment(request.running, name);
+        if (before != nullptr) entry.workload_gpus = before->workload_gpus;
         if (entry.ok() && (before == nullptr || !changed_settings(*before, entry).of_deployment.empty()))
             checked[name] = check_entry(entry, request.config.environment, at_start);
     }
     review.accepted = accept_deployments(request.running, file.list);
     if (review.accepted.problems.empty() && std::ranges::any_of(file.list, &LoadedConfig::ok))
         review.file_budget = file_budget;
+    // One that starts later is reviewed again when it runs.
+    if (review.accepted.problems.empty() && review.accepted.refused.empty() && checked.empty()) copy.keep();
     for (auto& [name, entry] : checked) {
         if (review.accepted.refused.contains(name)) continue;
         review.to_start[name] = std::move(entry.facts);

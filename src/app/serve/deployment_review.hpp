@@ -19,12 +19,14 @@ struct ReviewRequest {
     std::optional<DeploymentShare> previous_budget;
     Refusals known;  // entries that failed to start, and are not tried again
     bool at_start = false;
+    std::optional<std::string> last_good{};  // gets a copy of a file that is accepted as a whole
 };
 
 struct DeploymentReview {
     AcceptedDeployments accepted;
     std::map<std::string, GraphFacts, std::less<>> to_start;  // the new deployments, and those to restart
     std::optional<DeploymentShare> file_budget;
+    bool unreadable = false;  // nothing is known of its entries
 };
 
 [[nodiscard]] DeploymentReview review_deployments(const ReviewRequest&);

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "app/serve/operator_routes.hpp"
+#include "observe/report_page.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::app {
@@ -26,15 +29,15 @@ void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
 
 }  // namespace
 
-DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts,
-                                   Deployments& deployments, ServeBudget& budget, const Refusals& refused,
-                                   const net::Access& access)
-    : io_{io},
-      texts_{texts},
+DeploymentRoutes::DeploymentRoutes(const ServedDeployment::Parts& parts, Deployments& deployments,
+                                   ServeBudget& budget, const Refusals& refused)
+    : io_{parts.io},
+      texts_{parts.texts},
       deployments_{deployments},
       seats_{budget},
       budget_{budget.shared()},
-      refused_{refused} {
+      refused_{refused},
+      config_problem_{parts.config_problem} {
     all_.add("GET", "/v1/deployments",
              [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
     for (net::Router* router : {&all_, &dashboard_}) {
@@ -43,7 +46,8 @@ DeploymentRoutes::DeploymentRoutes(boost::asio::io_context& io, boost::asio::thr
     }
     add_health(all_);
     add_health(health_);
-    add_budgets(budget, access);
+    add_budgets(budget, parts.access);
+    add_operators(parts);
     for (const char* method : {"GET", "PATCH"}) {
         system_.add(method, "/engine/planner/config", [](HttpRequest, const RouteParameters&, Reply reply) {
             reply.answer(net::error_response(
@@ -64,6 +68,35 @@ void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& acces
                  };
                  reply.answer(runtime::patch_budgets(request.body, budget.budgets(), change));
              });
+}
+
+void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
+    const auto add = [this, &access = parts.access](const std::string& method, std::string_view path,
+                                                    const net::Router::Handler& handler) {
+        if (!net::is_mutating(method)) dashboard_.add(method, path, handler);
+        all_.add(method, path,
+                 [&access, handler](HttpRequest request, const RouteParameters& parameters, Reply reply) {
+                     if (auto refusal = access.refusal(request)) return reply.answer(std::move(*refusal));
+                     handler(std::move(request), parameters, std::move(reply));
+                 });
+    };
+    const auto running = [this] {
+        std::vector<ServedDeployment*> list;
+        for (const auto& deployment : deployments_) list.push_back(deployment.get());
+        return list;
+    };
+    const auto write_process = [this](wire::JsonWriter& w) {
+        const std::int64_t budget = seats_.budgets().max;
+        w.member_or_null("budget", budget < 0 ? std::nullopt : std::optional{budget});
+        w.member("config_error", config_problem_(""));
+    };
+    add_operator_routes(add, {io_, parts.ledgers, running, write_process});
+}
+
+std::vector<std::string> DeploymentRoutes::names() const {
+    std::vector<std::string> list;
+    for (const auto& deployment : deployments_) list.push_back(deployment->name());
+    return list;
 }
 
 void DeploymentRoutes::add_health(net::Router& router) {
@@ -88,23 +121,25 @@ LiveHttp::Handles DeploymentRoutes::handles() {
 }
 
 void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {
-    if (&root == &all_ && request.path.starts_with("/v1/") && request.path != "/v1/deployments" &&
-        request.path != "/v1/min-endpoints") {
-        std::string names;
-        for (const auto& d : deployments_) names += (names.empty() ? "" : ", ") + d->name();
+    const auto choices = [this] { return boost::algorithm::join(names(), ", "); };
+    const auto of_root = {"/v1/deployments", "/v1/min-endpoints", "/v1/status", "/v1/usage", "/v1/pause"};
+    if (&root == &all_ && request.path.starts_with("/v1/") &&
+        std::ranges::count(of_root, request.path) == 0) {
         return reply.answer(net::error_response(404,
                                                 "this process plans several deployments: pass --deployment "
                                                 "NAME, or put /deployments/NAME before the path. They are: " +
-                                                    names));
+                                                    choices()));
     }
     if (!request.path.starts_with(below)) return root.route(std::move(request), std::move(reply));
     const std::string_view rest = std::string_view{request.path}.substr(below.size());
     const std::string name{rest.substr(0, rest.find('/'))};
     const auto found = std::ranges::find_if(deployments_, [&](const auto& d) { return d->name() == name; });
     if (found == deployments_.end()) {
-        reply.answer(seats_.seat_of(name)
-                         ? net::error_response(503, "the deployment is starting; try again")
-                         : net::error_response(404, "unknown deployment; see /v1/deployments"));
+        reply.answer(
+            seats_.seat_of(name)
+                ? net::error_response(503, "the deployment is starting; try again")
+                : net::error_response(
+                      404, "unknown deployment; see /v1/deployments, or choose one of: " + choices()));
         return;
     }
     if (name.size() == rest.size()) {  // the page's own links are relative to the folder
@@ -190,7 +225,7 @@ void DeploymentRoutes::metrics(net::Reply reply) {
              budget_.arbiter().held(number),
              ask != nullptr ? std::optional{budget::wanted_of(*ask)} : std::nullopt});
     }
-    values->add_arbiter(budget_, refused_.size());
+    values->add_arbiter(budget_, refused_.size(), config_problem_("").empty());
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     boost::asio::post(texts_, [&io = io_, values, waiting] {
         const auto text = std::make_shared<const std::string>(values->text());
@@ -201,15 +236,7 @@ void DeploymentRoutes::metrics(net::Reply reply) {
 }
 
 void DeploymentRoutes::index(net::Reply reply) const {
-    std::string page =
-        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Dynaplan</title>"
-        "<h1>Deployments</h1><ul>";
-    for (const auto& d : deployments_) {
-        page.append("<li><a href=\"").append(below.substr(1)).append(d->name()).append("/\">");
-        page.append(d->name()).append("</a></li>");
-    }
-    page += "</ul><p><a href=\"v1/deployments\">GPU allocation</a></p></html>\n";
-    reply.answer({200, "text/html; charset=utf-8", std::move(page)});
+    reply.answer({200, "text/html; charset=utf-8", observe::overview_page(names())});
 }
 
 }  // namespace dynaplan::app

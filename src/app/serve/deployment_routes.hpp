@@ -6,7 +6,9 @@
 //     /v1/min-endpoints     GET and PATCH: the bounds of that budget
 //     GET /metrics          of all of them, each sample with the label `deployment`
 //     GET /healthz /readyz  of the process; ready once every deployment is
-//     GET /                 links to the dashboards
+//     GET /                 the page of all of them
+//
+// and the routes of app/serve/operator_routes.hpp, for all of them.
 //
 // The loop's thread only.
 #pragma once
@@ -29,9 +31,8 @@ namespace dynaplan::app {
 class DeploymentRoutes {
 public:
     using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
-    // Everything must outlive this object. `io`: the loop.
-    DeploymentRoutes(boost::asio::io_context& io, boost::asio::thread_pool& texts, Deployments&, ServeBudget&,
-                     const Refusals&, const net::Access&);
+    // Everything must outlive this object.
+    DeploymentRoutes(const ServedDeployment::Parts&, Deployments&, ServeBudget&, const Refusals&);
 
     [[nodiscard]] LiveHttp::Handles handles();
 
@@ -40,6 +41,8 @@ private:
     // Hands on what is a deployment's own, else asks the root's routes.
     void route(const net::Router& root, Api, net::HttpRequest, net::Reply);
     void add_health(net::Router&);
+    void add_operators(const ServedDeployment::Parts&);
+    [[nodiscard]] std::vector<std::string> names() const;
     void add_budgets(ServeBudget&, const net::Access&);
     void list(net::Reply) const;
     void ready(net::Reply) const;
@@ -52,6 +55,7 @@ private:
     const ServeBudget& seats_;
     const runtime::SharedBudget& budget_;
     const Refusals& refused_;
+    std::function<std::string(const std::string&)> config_problem_;
     net::Router all_;
     net::Router health_;
     net::Router dashboard_;

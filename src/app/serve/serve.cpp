@@ -16,13 +16,16 @@
 #include <unistd.h>
 
 #include <spdlog/spdlog.h>
+#include <boost/algorithm/string/join.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/thread_pool.hpp>
 
 #include "app/adapters/kube/kube_start.hpp"
+#include "app/adapters/watched_file.hpp"
 #include "app/input/runtime_trace.hpp"
+#include "app/serve/config_copy.hpp"
 #include "app/serve/deployment_reloader.hpp"
 #include "app/serve/deployment_routes.hpp"
 #include "app/serve/live_http.hpp"
@@ -69,8 +72,10 @@ void end_at_the_latest(std::chrono::steady_clock::time_point at) {
 // the reverse order.
 class Program {
 public:
-    Program(const LoadedDeployments& loaded, const ConfigRequest& request, Refusals refused)
+    Program(const LoadedDeployments& loaded, const ConfigRequest& request, Refusals refused,
+            ServeOptions options)
         : loaded_{loaded},
+          options_{std::move(options)},
           request_{request},
           refused_{std::move(refused)},
           signals_{io_, SIGTERM, SIGINT, SIGHUP} {}
@@ -115,14 +120,20 @@ public:
         // The first address in the log is the planner's own: scripts go by it.
         for (const auto& deployment : deployments_) deployment->start();
         if (budget_) {
-            reloader_.emplace(DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
-                                                        std::bind_front(&Program::open_late, this)},
-                              request_, listed);
+            reloader_.emplace(
+                DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
+                                          std::bind_front(&Program::open_late, this), options_.last_good},
+                request_, listed);
             reloader_->watch();
+        } else if (options_.watch_config) {
+            file_watch_ =
+                watch_file(io_, request_.config.value_or(""), [this](const auto&) { reload(false); });
         }
+        from_file_ = started_with_ = listed.front();
         io_.run();
         for (const auto& deployment : deployments_) deployment->begin_to_finish();
         for (const auto& deployment : deployments_) deployment->close_journal(end_by_);
+        for (const auto& deployment : deployments_) deployment->finish_ledger(end_by_);
         for (const auto& deployment : deployments_) deployment->finish_report(end_by_);
         if (budget_) budget_->finish();
         spdlog::info("stopped");
@@ -140,7 +151,20 @@ private:
     }
 
     [[nodiscard]] ServedDeployment::Parts parts() {
-        return {io_, zmq_, studies_, texts_, *access_, [this] { return http_ ? http_->too_slow() : 0; }};
+        return {io_,      zmq_,
+                studies_, texts_,
+                *access_, [this] { return http_ ? http_->too_slow() : 0; },
+                ledgers_, std::bind_front(&Program::config_problem, this)};
+    }
+
+    // Without a name, of any deployment.
+    [[nodiscard]] std::string config_problem(const std::string& name) const {
+        if (!loaded_.several()) return reload_problem_;
+        std::vector<std::string> problems = reloader_ ? reloader_->problems() : std::vector<std::string>{};
+        for (const auto& [refused, cause] : refused_) {
+            if (name.empty() || name == refused) problems.push_back("refused " + refused + ": " + cause);
+        }
+        return boost::algorithm::join(problems, "; ");
     }
 
     Result<std::unique_ptr<ServedDeployment>> open_late(const LoadedConfig& loaded, RestoredPlanner restored,
@@ -177,7 +201,7 @@ private:
         if (loaded_.several()) {
             budget_.emplace(io_, deployments_);
             if (auto opened = budget_->open(loaded_); !opened) return opened;
-            routes_.emplace(io_, texts_, deployments_, *budget_, refused_, *access_);
+            routes_.emplace(parts(), deployments_, *budget_, refused_);
             handles = routes_->handles();
         } else {
             runtime::Api* const api = &deployments_.front()->api();
@@ -200,7 +224,7 @@ private:
         signals_.async_wait([this](const boost::system::error_code& error, int signal) {
             if (error) return;
             if (signal == SIGHUP) {
-                reload();
+                reload(true);
                 await_signal();
             } else {
                 stop(signal);
@@ -208,13 +232,31 @@ private:
         });
     }
 
-    void reload() {
+    // `all` also undoes the changes that were made over HTTP, if the file has not changed.
+    void reload(bool all) {
         if (reloader_) return reloader_->reload_all();
-        const LoadedDeployments loaded = load_deployments(request_);
+        const ConfigCopy copy{request_, options_.last_good};
+        LoadedDeployments loaded = load_deployments(request_);
+        if (loaded.ok() && loaded.several()) loaded.problems = {"adding `deployments` requires a restart"};
         for (const std::string& problem : loaded.problems) spdlog::error("configuration: {}", problem);
-        if (loaded.ok() && !loaded.several()) return deployments_.front()->reload(loaded.list.front());
-        if (loaded.ok()) spdlog::error("configuration: adding `deployments` requires a restart");
-        spdlog::error("reload failed; keeping previous config");
+        reload_problem_ = boost::algorithm::join(loaded.problems, "; ");
+        if (!loaded.ok()) return spdlog::error("reload failed; keeping previous config");
+        const LoadedConfig& file = loaded.list.front();
+        const bool differs = !changed_settings(from_file_, file).while_running.empty() ||
+                             from_file_.config.planner.max_gpu_budget != file.config.planner.max_gpu_budget;
+        if (const auto taken = all || differs ? deployments_.front()->reload(file) : Result<void>{}; !taken) {
+            reload_problem_ = taken.error().message;
+            return;
+        }
+        from_file_ = file;
+        ChangedSettings changed = changed_settings(started_with_, file);
+        changed.of_deployment.insert(changed.of_deployment.end(), changed.of_process.begin(),
+                                     changed.of_process.end());
+        if (changed.of_deployment.empty()) return copy.keep();
+        reload_problem_ =
+            "changing " + boost::algorithm::join(changed.of_deployment, ", ") + " requires a restart";
+        if (!options_.start_problem.empty()) reload_problem_ += ", and " + options_.start_problem;
+        spdlog::warn("configuration: {}", reload_problem_);
     }
 
     // Sources first, then the clients, then the stores, which finish what is under way.
@@ -223,6 +265,7 @@ private:
         stopping_ = true;
         end_by_ = std::chrono::steady_clock::now() + stop_bound;
         end_at_the_latest(end_by());
+        file_watch_.reset();
         if (reloader_) reloader_->quiet();
         if (budget_) budget_->quiet();
         for (const auto& deployment : deployments_) deployment->prepare_to_end();
@@ -239,6 +282,10 @@ private:
     }
 
     const LoadedDeployments& loaded_;
+    ServeOptions options_;
+    std::string reload_problem_ = options_.start_problem;  // without `deployments`
+    LoadedConfig started_with_;                            // likewise, as the file gave it
+    LoadedConfig from_file_;                               // likewise, at the last reload
     ConfigRequest request_;
     Refusals refused_;
     boost::asio::io_context io_{1};
@@ -252,14 +299,17 @@ private:
     bool stopping_ = false;
     boost::asio::thread_pool studies_{1};  // a study takes up to half a second
     boost::asio::thread_pool texts_{1};
+    boost::asio::thread_pool ledgers_{1};
     std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
     std::optional<DeploymentReloader> reloader_;      // only where there are several
+    std::shared_ptr<void> file_watch_;                // only where there is one
     boost::asio::signal_set signals_;
 };
 
 }  // namespace
 
-int serve(const LoadedDeployments& given, const ConfigRequest& request, const Refusals& refused) {
+int serve(const LoadedDeployments& given, const ConfigRequest& request, const Refusals& refused,
+          const ServeOptions& options) {
     constexpr int wrong_usage = 2;
     // Both would end the program where it only has to note an error of write(): a log that nobody reads any
     // more, and a limit on the size of files, which for journal and store is a full disk like another.
@@ -283,12 +333,14 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request, const Re
         }
         planners.push_back(std::move(*planner));
     }
-    Program program{loaded, request, refused};
+    Program program{loaded, request, refused, options};
     if (const auto opened = program.open(std::move(planners), facts); !opened) {
         spdlog::error("{}", opened.error().message);
         return 1;
     }
-    program.run(given.list);
+    std::vector<LoadedConfig> listed = given.list;
+    for (std::size_t i = 0; i < listed.size(); ++i) listed[i].workload_gpus = loaded.list[i].workload_gpus;
+    program.run(listed);
     // All is written.
     end_at_the_latest(std::min(program.end_by(), std::chrono::steady_clock::now() + last_moments));
     return 0;

@@ -7,9 +7,16 @@
 
 namespace dynaplan::app {
 
+struct ServeOptions {
+    bool watch_config = false;             // also a file without `deployments`
+    std::optional<std::string> last_good;  // where a copy of the file in force is kept
+    std::string start_problem;             // why `loaded` comes from that copy
+};
+
 // Runs until SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1 where something that is needed cannot be
 // had, 2 where the configuration asks for something that cannot be. `request` is how the configuration was
 // asked for: SIGHUP asks again.
-int serve(const LoadedDeployments& loaded, const ConfigRequest& request, const Refusals& refused);
+int serve(const LoadedDeployments& loaded, const ConfigRequest& request, const Refusals& refused,
+          const ServeOptions&);
 
 }  // namespace dynaplan::app

@@ -38,7 +38,7 @@ budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list) {
     budget::ArbiterConfig config;
     for (const LoadedConfig& one : list) {
         config.names.push_back(one.share->name);
-        config.minimum.emplace_back(minimum_gpus(one.config.planner));
+        config.minimum.emplace_back(minimum_gpus(one));
         config.most = Gpus{one.share->most_gpus};
         config.least = Gpus{one.share->least_gpus};
     }

@@ -11,6 +11,8 @@
 #include <boost/asio/post.hpp>
 
 #include "app/input/warm_up.hpp"
+#include "app/serve/operator_routes.hpp"
+#include "app/usage/usage_rates.hpp"
 #include "app/version.hpp"
 #include "app/watch/live_log.hpp"
 #include "observe/report_page.hpp"
@@ -79,8 +81,11 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     if (!store) return tl::unexpected{store.error()};
     store_ = std::move(*store);
     facts_ = facts;
+    const auto log = [this](bool warning, const std::string& line) {
+        say(warning ? spdlog::level::warn : spdlog::level::info, line);
+    };
     if (facts_) {
-        auto fleet = LiveKubernetes::open(parts_.io, config_, *facts_, process_environment(), *store_);
+        auto fleet = LiveKubernetes::open(parts_.io, config_, *facts_, process_environment(), *store_, log);
         if (!fleet) return tl::unexpected{fleet.error()};
         kubernetes_ = std::move(*fleet);
         around_.fleet = [this] { return kubernetes_->view(); };
@@ -97,6 +102,11 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     watch_.emplace(loaded_, RunWatch::Parts{journal(), service_->planner(), poster(), begun,
                                             [this] { return around_.discovery().model; }});
     service_->write_to(*watch_);
+    const auto to_disk = [&ledgers = parts_.ledgers](std::function<void()> task) {
+        boost::asio::post(ledgers, std::move(task));
+    };
+    meter_.emplace(config_.journal.dir ? std::optional{ledger_path_of(*config_.journal.dir)} : std::nullopt,
+                   UsageMeter::Parts{to_disk, poster(), log});
     return open_api();
 }
 
@@ -119,6 +129,9 @@ Result<void> ServedDeployment::open_api() {
             say(spdlog::level::info, "configuration changed over HTTP: " + change);
         },
         scale_requests(), config_.deployment.dynamo_namespace});
+    around_.warnings = [this] { return own_warnings(); };
+    add_operator_routes(std::bind_front(&runtime::Api::add_route, &*api_),
+                        {parts_.io, parts_.ledgers, [this] { return std::vector{this}; }});
     return {};
 }
 
@@ -159,7 +172,10 @@ void ServedDeployment::start() {
         if (!change.empty()) say(spdlog::level::warn, "decisions: " + change);
         service_->store_seen(seen);
     };
-    callbacks.on_schedules = [this](const std::string& text) { api_->schedules().learn(text); };
+    callbacks.on_schedules = [this](const std::string& text) {
+        api_->schedules().learn(text);
+        if (running_) api_->pauses().refresh();
+    };
     api_->schedules().share = [this](const std::string& text) { store_->share_schedules(text); };
     callbacks.on_carried_out = [this](DecisionId id) {
         service_->complete(id, [](const decision::Settlement&) {});
@@ -174,12 +190,34 @@ void ServedDeployment::start() {
     running_ = true;
     if (kubernetes_)
         kubernetes_->start(
-            *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); });
-    if (!changes_between(service_->planner().config(), config_.planner).empty()) reconfigure(config_.planner);
+            *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); },
+            [this](const std::optional<wire::Pause>& pause) { api_->pauses().annotate(pause); });
+    if (!changes_between(service_->planner().config(), config_.planner).empty())
+        (void)reconfigure(config_.planner);
     set_schedules(config_.schedules);
-    schedule_ticker_.emplace(parts_.io, std::chrono::seconds{1}, [this] { api_->schedules().refresh(); });
+    api_->pauses().refresh();
+    schedule_ticker_.emplace(parts_.io, std::chrono::seconds{1}, [this] { each_second(); });
     arm();
     say_source(traffic_.source.get());
+}
+
+void ServedDeployment::each_second() {
+    api_->schedules().refresh();
+    api_->pauses().refresh();
+    announce_changes();
+    measure_usage();
+}
+
+void ServedDeployment::measure_usage() {
+    const Seconds wall = Millis{static_cast<double>(clock_->wall_ms())};
+    meter_->observe({seconds_of(clock_->now()), wall.count()}, rates_of(*service_, config_.price),
+                    service_->leading());
+}
+
+std::string ServedDeployment::display_name() const {
+    if (!name_.empty()) return name_;
+    const std::string model = config_.deployment.model_name.value_or(around_.discovery().model);
+    return model.empty() ? "default" : model;
 }
 
 MetricSources ServedDeployment::metric_sources() {
@@ -196,7 +234,11 @@ MetricSources ServedDeployment::metric_sources() {
                          store_->acknowledged_ahead(),
                          store_->consents(),
                          scale_requests(),
-                         kubernetes_.get()};
+                         kubernetes_.get(),
+                         &*meter_,
+                         paused(),
+                         api_->pauses().current(),
+                         parts_.config_problem(name_).empty()};
 }
 
 // Counted on the loop, written as text beside it: that takes several times as long.
@@ -283,19 +325,21 @@ void ServedDeployment::arm() {
     });
 }
 
-void ServedDeployment::reload(LoadedConfig loaded) {
+Result<void> ServedDeployment::reload(LoadedConfig loaded) {
     if (facts_) facts_->give_to(loaded);
     if (loaded.config.scrape.targets != config_.scrape.targets)
         spdlog::warn("configuration: changing scrape.targets requires a restart; a target file does not");
     else if (loaded.config.pools != config_.pools)
         spdlog::warn(
             "configuration: of pools, only price, min_replicas and max_replicas change without a restart");
-    const PlannerConfig before = service_->planner().config();
+    const PlannerConfig before = api_->pauses().configured();
     // Where a budget is shared, this is what the deployment has of it now.
     if (loaded.share) loaded.config.planner.max_gpu_budget = before.max_gpu_budget;
-    reconfigure(loaded.config.planner);
+    Result<void> taken = reconfigure(loaded.config.planner);
+    if (taken) loaded_.config.price = loaded.config.price;
     set_schedules(loaded.config.schedules);
-    if (!changes_between(before, service_->planner().config()).empty()) api_->control().next_revision();
+    if (!changes_between(before, api_->pauses().configured()).empty()) api_->control().next_revision();
+    return taken;
 }
 
 void ServedDeployment::resize_journal(const JournalConfig& journal) {
@@ -305,15 +349,18 @@ void ServedDeployment::resize_journal(const JournalConfig& journal) {
                         static_cast<std::uint64_t>(journal.kept_mb) << mb);
 }
 
-void ServedDeployment::reconfigure(const PlannerConfig& wanted) {
-    const PlannerConfig before = service_->planner().config();
-    if (auto taken = service_->reconfigure(changes_between(before, wanted)); !taken)
-        return say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
-    const std::vector<std::string> changes = runtime::describe_changes(before, service_->planner().config());
+Result<void> ServedDeployment::reconfigure(const PlannerConfig& wanted) {
+    const PlannerConfig before = api_->pauses().configured();
+    if (auto taken = service_->reconfigure(changes_between(before, wanted)); !taken) {
+        say(spdlog::level::err, taken.error().message + "; reload failed; keeping previous config");
+        return taken;
+    }
+    const std::vector<std::string> changes = runtime::describe_changes(before, api_->pauses().configured());
     std::string text = "configuration: " + std::to_string(changes.size()) +
                        (changes.size() == 1 ? " field changed" : " fields changed");
     for (std::size_t i = 0; i < changes.size(); ++i) text += (i == 0 ? ": " : ", ") + changes[i];
     say(spdlog::level::info, text);
+    return {};
 }
 
 void ServedDeployment::set_schedules(const std::vector<schedule::Entry>& entries) {
@@ -324,6 +371,8 @@ void ServedDeployment::quiet() {
     stopping_ = true;
     wake_.cancel();
     schedule_ticker_.reset();
+    if (running_) measure_usage();
+    ledger_written_ = meter_->flush();
     if (kubernetes_) kubernetes_->stop();
     service_->take_traffic_from(nullptr);
     traffic_ = {};
@@ -337,6 +386,11 @@ void ServedDeployment::close_journal(std::chrono::steady_clock::time_point until
     if (folder_ && !folder_->flush_and_close(std::max(left, least))) {
         say(spdlog::level::warn, "journal: failed to flush all records: " + folder_->state().reason);
     }
+}
+
+void ServedDeployment::finish_ledger(std::chrono::steady_clock::time_point until) {
+    if (ledger_written_.valid() && ledger_written_.wait_until(until) != std::future_status::ready)
+        say(spdlog::level::warn, "ledger: the last write timed out");
 }
 
 Result<RestoredPlanner> prepare_planner(const AppConfig& config) {

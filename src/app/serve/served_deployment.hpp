@@ -8,10 +8,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <spdlog/common.h>
 #include <boost/asio/io_context.hpp>
@@ -27,6 +29,7 @@
 #include "app/config/config_load.hpp"
 #include "app/serve/serve_clock.hpp"
 #include "app/serve/serve_journal.hpp"
+#include "app/usage/usage_meter.hpp"
 #include "app/watch/decision_lines.hpp"
 #include "app/watch/run_watch.hpp"
 #include "app/watch/serve_metrics.hpp"
@@ -48,6 +51,9 @@ public:
         boost::asio::thread_pool& texts;          // of metrics: longer than the loop may stand still
         net::Access& access;                      // who may change something
         std::function<std::uint64_t()> too_slow;  // clients of the process that listened and did not read
+        boost::asio::thread_pool& ledgers;        // one thread
+        // Why the file is not in force for the named deployment; empty if it is.
+        std::function<std::string(const std::string&)> config_problem;
     };
     // `name` belongs to each entry of the log; empty where there is one deployment.
     ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts&);
@@ -67,7 +73,11 @@ public:
     std::function<void()> on_change;
 
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
-    void reload(LoadedConfig);
+    Result<void> reload(LoadedConfig);
+    // Begins a pause, or ends it. `done` gets a warning, which may be empty.
+    void set_pause(const std::optional<wire::Pause>&,
+                   const std::function<void(const Result<std::string>&)>& done);
+    [[nodiscard]] bool paused();
     // Its share of the journals' space follows the number of deployments.
     void resize_journal(const JournalConfig&);
     // Runs a task on the loop, from any thread, unless this object is gone by then.
@@ -93,8 +103,13 @@ public:
     // So that a successor can open it. The loop waits for one sync.
     void release_journal() { close_journal(std::chrono::steady_clock::now() + std::chrono::seconds{1}); }
     void finish_report(std::chrono::steady_clock::time_point until) { watch_->finish(until); }
+    void finish_ledger(std::chrono::steady_clock::time_point until);
 
     [[nodiscard]] const std::string& name() const { return name_; }
+    // Without `deployments`, the name of its model.
+    [[nodiscard]] std::string display_name() const;
+    [[nodiscard]] const runtime::Surroundings& around() const { return around_; }
+    [[nodiscard]] UsageMeter& meter() { return *meter_; }
     [[nodiscard]] const AppConfig& config() const { return config_; }
     [[nodiscard]] const GraphFacts& facts() const { return facts_; }
     [[nodiscard]] runtime::Service& service() { return *service_; }
@@ -114,7 +129,12 @@ private:
     void after_change();
     void arm();
     void say(spdlog::level::level_enum level, std::string_view text) const;
-    void reconfigure(const PlannerConfig& wanted);
+    Result<void> reconfigure(const PlannerConfig& wanted);
+    void each_second();
+    void measure_usage();
+    Result<std::string> store_pause(const std::optional<wire::Pause>&);
+    [[nodiscard]] std::vector<std::string> own_warnings();
+    void announce_changes();
     void set_schedules(const std::vector<schedule::Entry>&);
 
     // Members stand in the order in which they start; they end in the reverse order.
@@ -137,6 +157,10 @@ private:
     std::optional<RunWatch> watch_;
     std::unique_ptr<LiveScaleRequests> scale_requests_;  // null: other planners are not answered
     std::optional<runtime::Api> api_;
+    std::optional<UsageMeter> meter_;
+    std::future<void> ledger_written_;  // from quiet() on
+    std::optional<wire::Pause> told_pause_;
+    std::string told_config_problem_;
     runtime::StepTimes scrapes_;
     std::unique_ptr<LiveSources> sources_;
     LiveTraffic traffic_;

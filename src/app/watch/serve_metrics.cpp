@@ -7,6 +7,7 @@
 #include "app/watch/outcome_metrics.hpp"
 #include "app/watch/pool_metrics.hpp"
 #include "app/watch/sizing_metrics.hpp"
+#include "app/watch/usage_metrics.hpp"
 #include "observe/exposition.hpp"
 #include "plan/demand/forecast_span.hpp"
 
@@ -277,6 +278,12 @@ void add_recommendation(Exposition& out, const MetricSources& from) {
     }
 }
 
+void add_config_state(Exposition& out, bool in_force) {
+    out.gauge("dynaplan_config_last_reload_successful",
+              "1 if all of the configuration file was in force after the last reload.");
+    out.sample(in_force ? 1 : 0);
+}
+
 // Without Kubernetes the families have no samples.
 void add_kubernetes(Exposition& out, const LiveKubernetes* kubernetes) {
     out.counter("dynaplan_kubernetes_decisions_total",
@@ -326,6 +333,9 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     add_sizing_metrics(out, service.diagnostics());
     add_pool_metrics(out, service.diagnostics());
     add_dynamo_metrics(out, service);
+    if (from.meter != nullptr) add_usage_metrics(out, *from.meter);
+    add_pause_metrics(out, from.paused, from.pause);
+    if (deployment.empty()) add_config_state(out, from.config_in_force);
     out.gauge("dynaplan_leader", "1 if this planner is the leader.");
     out.sample(service.leading() ? 1 : 0);
     out.gauge("dynaplan_ready", "1 if the planner is ready (/readyz).");
@@ -350,8 +360,10 @@ void Metrics::add_budget(const std::string& deployment, const BudgetPart& part) 
     if (part.wanted) out_.sample(number(part.wanted->count()), {{"what", "wanted"}});
 }
 
-void Metrics::add_arbiter(const runtime::SharedBudget& budget, std::size_t refused_deployments) {
+void Metrics::add_arbiter(const runtime::SharedBudget& budget, std::size_t refused_deployments,
+                          bool config_in_force) {
     out_.label_all("deployment", "");
+    add_config_state(out_, config_in_force);
     out_.gauge("dynaplan_deployments_refused", "Entries of deployments that are not in force.");
     out_.sample(static_cast<double>(refused_deployments));
     out_.counter("dynaplan_shared_budget_refused_total",

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "app/adapters/kube/live_kubernetes.hpp"
+#include "app/usage/usage_meter.hpp"
 #include "app/watch/engine_metrics.hpp"
 #include "app/watch/run_watch.hpp"
 #include "observe/exposition.hpp"
@@ -37,6 +38,10 @@ struct MetricSources {
     std::map<std::string, std::uint64_t, std::less<>> consents{};  // of the global planner
     const runtime::ScaleRequests* scale_requests = nullptr;        // of other planners; null: not answered
     const LiveKubernetes* kubernetes = nullptr;
+    const UsageMeter* meter = nullptr;
+    bool paused = false;
+    std::optional<wire::Pause> pause{};
+    bool config_in_force = true;
 };
 
 // Collected on the loop; its text, which takes several times as long, may be asked for by any one thread.
@@ -51,7 +56,7 @@ public:
         std::optional<Gpus> wanted;
     };
     void add_budget(const std::string& deployment, const BudgetPart&);
-    void add_arbiter(const runtime::SharedBudget&, std::size_t refused_deployments);
+    void add_arbiter(const runtime::SharedBudget&, std::size_t refused_deployments, bool config_in_force);
     [[nodiscard]] std::string text();
 
 private:

@@ -21,8 +21,9 @@ void append_data(std::string& out, std::string_view json) {
     }
 }
 
-std::string page(std::string_view data, std::string_view more_policy) {
-    const std::array<std::pair<std::string_view, std::string_view>, 4> parts{{
+std::string page(std::string_view data, std::string_view more_policy, std::string_view links = {}) {
+    const std::array<std::pair<std::string_view, std::string_view>, 5> parts{{
+        {"<!--LINKS-->", links},
         {"<!--POLICY-->", more_policy},
         {"<!--STYLE-->", page_parts::style},
         {"<!--PLOTLY-->", page_parts::plotly},
@@ -52,5 +53,12 @@ std::string page(std::string_view data, std::string_view more_policy) {
 std::string report_page(std::string_view data) { return page(data, ""); }
 
 std::string dashboard_page() { return page(R"({"live":true})", "; connect-src 'self'"); }
+
+std::string overview_page(const std::vector<std::string>& deployments) {
+    std::string links;
+    for (const std::string& name : deployments)
+        links.append(" <a href=\"deployments/").append(name).append("/\">").append(name).append("</a>");
+    return page(R"({"live":true,"overview":true})", "; connect-src 'self'", links);
+}
 
 }  // namespace dynaplan::observe

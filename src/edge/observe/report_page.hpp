@@ -8,6 +8,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dynaplan::observe {
 
@@ -17,5 +18,7 @@ std::string report_page(std::string_view data);
 // The page of a running planner: it asks the server that it came from for its data (/v1/events, /v1/run), and
 // may ask nobody else.
 std::string dashboard_page();
+// The page of all deployments (/v1/status, /v1/usage). Their names need no escaping.
+std::string overview_page(const std::vector<std::string>& deployments);
 
 }  // namespace dynaplan::observe

@@ -35,7 +35,7 @@ std::vector<std::string> findings_of(const Service& service, Role role) {
 }
 
 std::vector<std::string> warnings_of(const Service& service, const Surroundings& around) {
-    std::vector<std::string> warnings;
+    std::vector<std::string> warnings = around.warnings ? around.warnings() : std::vector<std::string>{};
     const auto warn = [&warnings](const std::string& subject, const std::string& problem) {
         if (!problem.empty()) warnings.push_back(subject + ": " + problem);
     };

@@ -27,8 +27,11 @@ void add_fallbacks(Role role, const std::vector<PoolResult>& pools, KeyedEvents&
         for (const PoolResult& other : pools) {
             if (&other == &pool || (!other.unavailable_since && other.unavailable == Replicas{0})) continue;
             event.pools.push_back(other.name);
-            event.message += fmt::format(" Pool {} has {} of {} ready; check its stock and pods.", other.name,
-                                         other.ready.count(), other.replicas.count());
+            event.message +=
+                other.replicas == Replicas{0}
+                    ? fmt::format(" Pool {} is unavailable; check its stock and pods.", other.name)
+                    : fmt::format(" Pool {} has {} of {} ready; check its stock and pods.", other.name,
+                                  other.ready.count(), other.replicas.count());
         }
         found.emplace_back("fallback " + pool.name, std::move(event));
     }
@@ -62,6 +65,14 @@ void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found
                           ". Raise the latency target, or use faster replicas.");
     }
     if (!why.stages) return;
+    constexpr double most_requests = 0.5;
+    const CapacityResult& capacity = why.stages->capacity;
+    if (capacity.attainment_source == AttainmentSource::measured &&
+        capacity.attainment.value_or(1.0) < most_requests) {
+        add("attainment", "Only " + wire::percent(capacity.attainment.value_or(0.0)) +
+                              " of the requests meet the latency targets. See dynaplan status.");
+        found.back().second.reason = "TargetsMissed";
+    }
     for (const BaselineResult& baseline : why.stages->baselines)
         add(to_string(baseline.symptom), wire::baseline_finding(baseline, now));
 }
@@ -71,7 +82,9 @@ std::string cause_of_change(const ScaleTo& proposal, Role role, const std::strin
     const std::optional<RoleWhy>& why = proposal.why.role[role];
     if (!why) return "";
     const Replicas total = (role == Role::prefill ? proposal.prefill : proposal.decode).value_or(to);
-    std::string text = ": " + wire::change_detail(role, *why, total);
+    RoleWhy plain = *why;
+    plain.clamps.clear();  // their names mean nothing to the owner of a workload
+    std::string text = ": " + wire::change_detail(role, plain, total);
     if (!why->stages) return text;
     const std::vector<PoolResult>& pools = why->stages->pools;
     if (const auto own = std::ranges::find(pools, pool, &PoolResult::name); own != pools.end())
@@ -116,7 +129,13 @@ std::vector<FleetEvent> FleetEvents::look() {
     return warnings_.update(tick->why, at);
 }
 
-FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from, Replicas to) const {
+void FleetEvents::observe(const InventoryRead& read) {
+    if (!read.expected) return;
+    Count& count = counts_.try_emplace({read.role, read.pool}, Count{*read.expected}).first->second;
+    if (count.replicas != *read.expected) count = {*read.expected, *read.expected > count.replicas};
+}
+
+FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from, Replicas to) {
     FleetEvent event{"Scaled", false, role, {}, ""};
     if (!pool.empty()) event.pools.push_back(pool);
     event.message = fmt::format("Scaled {} from {} to {} (decision {}, {}){}.",
@@ -124,6 +143,14 @@ FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from
                                 pluralized(to.count(), "replica"), decision_.value_or(0),
                                 to_string(reason_.value_or(Reason::scale)),
                                 proposal_ ? cause_of_change(*proposal_, role, pool, to) : "");
+    const Count before = std::exchange(counts_[{role, pool}], {to});
+    const auto limits = {Reason::budget_capped, Reason::maximum_applied, Reason::gpu_budget_reconcile,
+                         Reason::power_budget_clamped};
+    if (before.raised_by_hand && to < from &&
+        std::ranges::count(limits, reason_.value_or(Reason::scale)) > 0) {
+        event.warning = true;
+        event.message += " A manual change was cut to what the budget and the maximum allow.";
+    }
     return event;
 }
 

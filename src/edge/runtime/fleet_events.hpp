@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/effect.hpp"
@@ -47,10 +48,17 @@ public:
     // has no events.
     [[nodiscard]] std::vector<FleetEvent> look();
     // For a write of the decision that is being applied. `pool` is empty without pools.
-    [[nodiscard]] FleetEvent scaled(Role, const std::string& pool, Replicas from, Replicas to) const;
+    [[nodiscard]] FleetEvent scaled(Role, const std::string& pool, Replicas from, Replicas to);
+    // Call after each read of the fleet.
+    void observe(const InventoryRead&);
 
 private:
     const Service& service_;
+    struct Count {
+        Replicas replicas{};
+        bool raised_by_hand = false;
+    };
+    std::map<std::pair<Role, std::string>, Count> counts_;  // by role and pool
     FleetWarnings warnings_;
     std::optional<TimePoint> last_tick_;
     std::optional<DecisionId> decision_;  // the last one that was open

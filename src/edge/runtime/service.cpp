@@ -240,6 +240,7 @@ void Service::store_seen(const decision::StoredState& seen) {
 }
 
 Result<void> Service::reconfigure(std::vector<std::pair<std::string, FieldValue>> set) {
+    if (auto rewritten = rewrite_change ? rewrite_change(set) : Result<void>{}; !rewritten) return rewritten;
     if (auto fits = fit_to_budget ? fit_to_budget(set) : Result<void>{}; !fits) return fits;
     config_refused_.reset();
     take(ConfigChanged{std::move(set)});

@@ -154,6 +154,8 @@ public:
     std::function<bool(const ScaleTo&)> may_propose;
     // May extend or refuse a change of the configuration. Empty: the budget is the planner's own.
     std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> fit_to_budget;
+    // Runs before that, and may replace or refuse the change. Empty: changes apply as they are.
+    std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> rewrite_change;
     // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move
     // next_wake() share one call per millisecond.
     std::function<void()> on_change;

@@ -106,6 +106,16 @@ bool update_wants(const plan::Planner& planner, budget::Ask& ask) {
     return true;
 }
 
+Gpus minimum_of(const plan::Planner& planner, const PlannerConfig& config) {
+    double least = 0.0;
+    for (const Role role : roles_in(config.mode)) {
+        const Gpus each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
+        least += minimum_gpus_of(config.pools, role, config.minimum(role), each);
+    }
+    return Gpus{
+        static_cast<std::int64_t>(std::min(least, static_cast<double>(budget::unlimited_gpus.count())))};
+}
+
 void refuse_proposals(Service* service) {
     if (service == nullptr) return;
     service->may_propose = [](const ScaleTo&) { return false; };
@@ -295,15 +305,12 @@ Result<void> SharedBudget::fit_minimum(std::size_t member, std::vector<NamedValu
     PlannerConfig config = planner.config();
     config.max_gpu_budget = -1;
     if (!set_fields(config, set, true).empty() || config.max_gpu_budget >= 0) return {};
-    double least = 0.0;
-    for (const Role role : roles_in(config.mode)) {
-        const Gpus each = planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1});
-        least += minimum_gpus_of(config.pools, role, config.minimum(role), each);
+    const Gpus minimum = minimum_of(planner, config);
+    // Until the arbiter has settled, a planner's limit may be the whole budget.
+    if (minimum > minimum_of(planner, planner.config())) {
+        if (auto fits = arbiter_.check_minimum(member, minimum); !fits) return fits;
     }
-    const Gpus minimum{
-        static_cast<std::int64_t>(std::min(least, static_cast<double>(budget::unlimited_gpus.count())))};
     if (planner.config().max_gpu_budget < 0 || minimum.count() <= planner.config().max_gpu_budget) return {};
-    if (auto fits = arbiter_.check_minimum(member, minimum); !fits) return fits;
     set.emplace_back("max_gpu_budget",
                      FieldValue{std::min(minimum, seats_[member].member.most.value_or(minimum)).count()});
     return {};

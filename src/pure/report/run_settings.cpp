@@ -37,7 +37,7 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     if (name == "preset") s.preset = word_of(v);
     if (name == "model_name") s.model = word_of(v);
     if (name == "namespace") s.name_space = word_of(v);
-    if (name == "scrape.targets") s.scraped = v == FieldValue{true};
+    if (name == "scrape.targets") s.scraped = s.scraped || v == FieldValue{true};
     if (name == "advisory") s.advisory = v == FieldValue{true};
     if (name == "enable_load_scaling") s.load_scaling = v == FieldValue{true};
     if (name == "ttft") s.ttft = millis();
@@ -68,7 +68,8 @@ void flatten(const nlohmann::json& object, const std::string& prefix, int depth,
     for (const auto& [key, value] : object.items()) {
         const std::string name = prefix + key;
         if (value.is_object() && depth < depth_most) flatten(value, name + ".", depth + 1, out);
-        if (value.is_array() && name == "scrape.targets") out.emplace_back(name, !value.empty());
+        if (value.is_array() && key == "targets")
+            out.emplace_back("scrape.targets", !value.empty());  // also of a pool
         if (value.is_array() && name == "pools") {
             for (const nlohmann::json& pool : value) {
                 if (pool.contains("name") && pool["name"].is_string())

@@ -397,6 +397,8 @@ void DeploymentFacts::give_to(LoadedConfig& loaded) const {
     AppConfig& c = loaded.config;
     for (const Role role : all_roles) {
         set_engine_gpus(c.planner, role, costs[role].engine_gpus);
+        if (const auto gpus = costs[role].gpus)
+            loaded.workload_gpus[std::string{to_string(role)}] = gpus->count();
         Capabilities& known = c.planner.capabilities[role];
         const Capabilities& told = capabilities[role];
         fill(known.max_num_batched_tokens, told.max_num_batched_tokens);
@@ -418,7 +420,9 @@ void DeploymentFacts::give_to(LoadedConfig& loaded) const {
         const auto& [cost, limits] = found->second;
         fill(c.pools[i].capabilities.max_num_seqs, limits.max_num_seqs);
         fill(c.pools[i].capabilities.max_num_batched_tokens, limits.max_num_batched_tokens);
-        if (cost.gpus) fill(by_replica.pools[i].gpus, std::optional{cost.gpus->count()});
+        if (cost.gpus)
+            fill(by_replica.pools[i].gpus,
+                 std::optional{loaded.workload_gpus[found->first] = cost.gpus->count()});
     }
     for (const Problem& problem : find_problems(by_replica))
         loaded.problems.push_back(problem.field + ": " + problem.message);

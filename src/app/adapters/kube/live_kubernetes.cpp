@@ -50,10 +50,6 @@ connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era
     return options;
 }
 
-void log_line(bool warning, const std::string& line) {
-    spdlog::log(warning ? spdlog::level::warn : spdlog::level::info, "kubernetes: {}", line);
-}
-
 // The deployments of a process share one watch for each cluster and identity.
 Result<std::shared_ptr<connector::NodeWatch>> node_watch(boost::asio::io_context& io,
                                                          const KubernetesConfig& config,
@@ -64,7 +60,8 @@ Result<std::shared_ptr<connector::NodeWatch>> node_watch(boost::asio::io_context
     auto client = net::KubeClient::create(io, access, kube_client_options(config));
     if (!client) return failure("kubernetes: " + client.error().message);
     auto watch = std::make_shared<connector::NodeWatch>(
-        io, std::move(*client), random_part, [](const std::string& warning) { log_line(true, warning); });
+        io, std::move(*client), random_part,
+        [](const std::string& warning) { spdlog::warn("kubernetes: {}", warning); });
     watches[config.kubeconfig] = watch;
     return watch;
 }
@@ -73,14 +70,16 @@ class Live final : public LiveKubernetes {
 public:
     Live(boost::asio::io_context& io, const AppConfig& config, const DeploymentFacts& facts,
          net::KubeClient client, const wire::GraphAddress& graph, decision::DecisionStore& store,
-         const std::shared_ptr<connector::NodeWatch>& nodes)
-        : base_name_space_{facts.runtime_name_space},
+         const std::shared_ptr<connector::NodeWatch>& nodes, net::KubeClient pause_client, const Log& log)
+        : log_{[log](bool warning, const std::string& line) { log(warning, "kubernetes: " + line); }},
+          base_name_space_{facts.runtime_name_space},
           own_pod_{config.deployment.pod_name.value_or("")},
           warns_of_planners_{!facts.runs_in_graph && !config.planner.advisory},
           scales_workloads_{scales_workloads(config)},
           place_{graph.name_space + '/' + graph.name},
           client_{std::move(client)},
-          event_writer_{client_, own_pod_, [](const std::string& warning) { log_line(true, warning); }},
+          pause_client_{std::move(pause_client)},
+          event_writer_{client_, own_pod_, [this](const std::string& warning) { log_(true, warning); }},
           fleet_{io, client_, fleet_options(config, facts.era, graph, workload_options(config), nodes),
                  callbacks(config)},
           store_{store, [this](const decision::Transaction& t) {
@@ -88,23 +87,49 @@ public:
                  }} {}
 
     decision::DecisionStore& store() override { return store_; }
-    void start(runtime::Service& service, OnNamespaces on_namespaces) override {
+    void start(runtime::Service& service, OnNamespaces on_namespaces, OnPause on_pause) override {
+        on_pause_ = std::move(on_pause);
         service_ = &service;
         events_.emplace(service);
-        driver_.emplace(service, fleet_, log_line);
+        driver_.emplace(service, fleet_, log_);
         on_namespaces_ = std::move(on_namespaces);
         fleet_.start();
     }
     void stop() override {
         if (driver_) driver_->stop();
         on_namespaces_ = nullptr;
+        on_pause_ = nullptr;
         service_ = nullptr;
     }
     void look() override {
         if (!driver_) return;
         for (const runtime::FleetEvent& event : events_->look()) record(event);
-        tell_pause();
         driver_->reconcile();
+    }
+
+    // The read finds the annotations that must go.
+    void write_pause(const std::optional<wire::Pause>& pause,
+                     std::function<void(Result<void>)> done) override {
+        fleet_.read([this, pause, done = std::move(done)](const net::KubeResult<wire::WorkerGraph>& graph) {
+            if (!graph) return done(failure(graph.error().message));
+            const auto annotated = [](const wire::GraphPool& pool) {
+                return pool.pause || !pool.misspelt_pause.empty();
+            };
+            if (!pause && std::ranges::none_of(graph->pools, annotated)) return done({});
+            patch_pause(fleet_.pause_patches(pause), done);
+        });
+    }
+    void announce(std::string_view reason, bool warning, const std::string& message) override {
+        if (service_ == nullptr || service_->planner().config().advisory) return;
+        const PlannerConfig& config = service_->planner().config();
+        for (const Role role : roles_in(config.mode)) {
+            std::vector<std::string> pools;
+            for (const PoolConfig& pool : config.pools) {
+                if (pool.role == role) pools.push_back(pool.name);
+            }
+            record({reason, warning, role, pools, message});
+            if (!scales_workloads_) break;  // a graph is one object
+        }
     }
 
     [[nodiscard]] runtime::FleetView view() const override {
@@ -119,13 +144,19 @@ private:
     connector::WorkloadOptions workload_options(const AppConfig& config) {
         return {workload_names(config), config.kubernetes.pod_deletion_cost,
                 [this] { return service_ != nullptr && !service_->planner().config().advisory; },
-                [](const std::string& warning) { log_line(true, warning); }};
+                [this](const std::string& warning) { log_(true, warning); }};
     }
 
     KubeFleet::Callbacks callbacks(const AppConfig& config) {
         KubeFleet::Callbacks callbacks;
-        callbacks.on_inventory = [this](const InventoryRead& read) { driver_->observe(read); };
-        callbacks.on_remark = [](const std::string& remark) { log_line(true, remark); };
+        callbacks.on_inventory = [this](const InventoryRead& read) {
+            events_->observe(read);
+            driver_->observe(read);
+        };
+        callbacks.on_pause = [this](const std::optional<wire::Pause>& pause) {
+            if (on_pause_) on_pause_(pause);
+        };
+        callbacks.on_remark = [this](const std::string& remark) { log_(true, remark); };
         callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));
         };
@@ -138,22 +169,14 @@ private:
         return callbacks;
     }
 
-    void tell_pause() {
-        const std::optional<wire::Pause>& pause = fleet_.pause();
-        if (service_ == nullptr || !service_->leading() || std::exchange(told_pause_, pause) == pause) return;
-        const std::string message = pause ? pause->message : "Scaling is no longer paused by an annotation.";
-        const bool warning = pause && pause->unreadable;
-        log_line(warning, place_ + ": " + message);
-        const PlannerConfig& config = service_->planner().config();
-        if (config.advisory) return;
-        for (const Role role : roles_in(config.mode)) {
-            std::vector<std::string> pools;
-            for (const PoolConfig& pool : config.pools) {
-                if (pool.role == role) pools.push_back(pool.name);
-            }
-            record({pause ? "Paused" : "Resumed", warning, role, pools, message});
-            if (!scales_workloads_) break;  // a graph is one object
-        }
+    void patch_pause(std::vector<wire::KubeCall> patches, const std::function<void(Result<void>)>& done) {
+        if (patches.empty()) return fleet_.read([done](const auto&) { done({}); });
+        wire::KubeCall next = std::move(patches.back());
+        patches.pop_back();
+        pause_client_.call(std::move(next), [this, rest = std::move(patches), done](const auto& answer) {
+            if (answer) return patch_pause(rest, done);
+            done(failure(answer.error().message));
+        });
     }
 
     // Once on each object: the components of a graph share one.
@@ -172,18 +195,20 @@ private:
         const auto before = std::exchange(other_planners_, wire::other_planner_pools(graph, own_pod_));
         if (before == other_planners_) return;
         for (const std::string& pool : other_planners_) {
-            log_line(true, "the pool '" + pool + "' of " + place_ +
-                               " runs another planner, and both will scale the graph: keep the pool in the "
-                               "manifest with replicas: 0");
+            log_(true, "the pool '" + pool + "' of " + place_ +
+                           " runs another planner, and both will scale the graph: keep the pool in the "
+                           "manifest with replicas: 0");
         }
     }
 
+    Log log_;
     std::string base_name_space_;
     std::string own_pod_;
     bool warns_of_planners_;
     bool scales_workloads_;
     std::string place_;
     net::KubeClient client_;
+    net::KubeClient pause_client_;  // writes without being the leader
     connector::KubeEvents event_writer_;
     KubeFleet fleet_;
     connector::GatedStore store_;
@@ -192,7 +217,7 @@ private:
     const runtime::Service* service_ = nullptr;   // from start() to stop()
     OnNamespaces on_namespaces_;
     std::vector<std::string> other_planners_;
-    std::optional<wire::Pause> told_pause_;
+    OnPause on_pause_;
 };
 
 }  // namespace
@@ -200,18 +225,21 @@ private:
 Result<std::unique_ptr<LiveKubernetes>> LiveKubernetes::open(boost::asio::io_context& io,
                                                              const AppConfig& config,
                                                              const DeploymentFacts& facts,
-                                                             const Environment& environment,
-                                                             LiveStore& store) {
+                                                             const Environment& environment, LiveStore& store,
+                                                             const Log& log) {
     const auto access = kube_access(config.kubernetes, environment);
     if (!access) return tl::unexpected{access.error()};
     net::KubeClientOptions options = kube_client_options(config.kubernetes);
     options.may_write = [&store] { return store.may_act(); };
     auto client = net::KubeClient::create(io, *access, std::move(options));
     if (!client) return failure("kubernetes: " + client.error().message);
+    auto pause_client = net::KubeClient::create(io, *access, kube_client_options(config.kubernetes));
+    if (!pause_client) return failure("kubernetes: " + pause_client.error().message);
     const auto nodes = node_watch(io, config.kubernetes, *access);
     if (!nodes) return tl::unexpected{nodes.error()};
-    return std::unique_ptr<LiveKubernetes>{std::make_unique<Live>(
-        io, config, facts, std::move(*client), graph_address(config, *access), store.store(), *nodes)};
+    return std::unique_ptr<LiveKubernetes>{
+        std::make_unique<Live>(io, config, facts, std::move(*client), graph_address(config, *access),
+                               store.store(), *nodes, std::move(*pause_client), log)};
 }
 
 }  // namespace dynaplan::app

@@ -25,10 +25,11 @@ namespace dynaplan::app {
 
 class LiveKubernetes {
 public:
+    using Log = std::function<void(bool warning, const std::string& line)>;
     // The store must outlive it. Fails where there are no credentials.
     static Result<std::unique_ptr<LiveKubernetes>> open(boost::asio::io_context&, const AppConfig&,
                                                         const DeploymentFacts&, const Environment&,
-                                                        LiveStore&);
+                                                        LiveStore&, const Log&);
     virtual ~LiveKubernetes() = default;
     LiveKubernetes(const LiveKubernetes&) = delete;
     LiveKubernetes& operator=(const LiveKubernetes&) = delete;
@@ -37,7 +38,12 @@ public:
     [[nodiscard]] virtual decision::DecisionStore& store() = 0;
     // Receives the Dynamo namespaces of all worker generations after each read of the graph.
     using OnNamespaces = std::function<void(const std::vector<std::string>&)>;
-    virtual void start(runtime::Service&, OnNamespaces) = 0;
+    using OnPause = std::function<void(const std::optional<wire::Pause>&)>;
+    virtual void start(runtime::Service&, OnNamespaces, OnPause) = 0;
+    // Sets or removes the pause annotation, also as a standby, and reads the workloads again.
+    virtual void write_pause(const std::optional<wire::Pause>&, std::function<void(Result<void>)> done) = 0;
+    // Records an Event on every workload, unless the planner is advisory.
+    virtual void announce(std::string_view reason, bool warning, const std::string& message) = 0;
     // To be called after each change of the service: there may be a decision to carry out.
     virtual void look() = 0;
     // No more decisions are carried out.

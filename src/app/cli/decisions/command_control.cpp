@@ -27,6 +27,7 @@ struct Options {
     PlaceOptions place;
     std::vector<std::string> changes;  // FIELD=VALUE
     bool explain = false;
+    bool stages = false;
     bool list_schedules = false;
     std::optional<std::string> add_schedule;
     std::optional<std::string> remove_schedule;
@@ -40,7 +41,7 @@ ordered_json value_of(const std::string& text) {
     return value.is_discarded() ? ordered_json(text) : value;
 }
 
-std::string explanation_text(const ordered_json& answer) {
+std::string explanation_text(const ordered_json& answer, bool stages) {
     std::string out;
     const auto append = [&out](const ordered_json& object, const char* key, const std::string& prefix) {
         for (const std::string& line : object.value(key, std::vector<std::string>{}))
@@ -51,7 +52,7 @@ std::string explanation_text(const ordered_json& answer) {
         // An older planner sends only `text`.
         out += role + ": " + about.value("conclusion", about.value("text", "")) + "\n";
         append(about, "findings", "  ");
-        append(about, "lines", "  ");
+        append(about, stages || !about.contains("summary") ? "lines" : "summary", "  ");
     }
     append(answer, "warnings", "warning: ");
     if (answer.value("advisory", false))
@@ -137,7 +138,7 @@ int run(const Options& options) {
             code = refuse(exit_code::failed, why + (answer->status == 401 ? "; use --token-file" : ""));
             return;
         }
-        print_output(options.explain ? explanation_text(body)
+        print_output(options.explain ? explanation_text(body, options.stages)
                      : schedules     ? schedules_text(body)
                                      : settings_text(body));
         code = exit_code::done;
@@ -155,6 +156,7 @@ void add_control_command(CLI::App& app, int& exit_code) {
     control->add_option("CHANGE", options->changes, "FIELD=VALUE; all changes are applied atomically");
     control->add_flag("--explain", options->explain, "Explain the latest scaling decision or hold")
         ->excludes("CHANGE");
+    control->add_flag("--stages", options->stages, "Show each stage of the policy")->needs("--explain");
     control
         ->add_flag("--schedules", options->list_schedules, "List schedules with their current or next range")
         ->excludes("CHANGE", "--explain");
@@ -175,10 +177,9 @@ void add_control_command(CLI::App& app, int& exit_code) {
         "  dynaplan control                          current settings\n"
         "  dynaplan control ttft=400 min_endpoint=2  set a target and a minimum\n"
         "  dynaplan control pools.spot.price=1.5     set a pool's price\n"
-        "  dynaplan control pause_decode=true        pause decode scaling\n"
         "  dynaplan control advisory=true            dry run\n"
         "  dynaplan control --add-schedule demo duration_s=3600 min_endpoint=4\n"
-        "  dynaplan control --explain");
+        "  dynaplan control --explain --stages");
     control->callback([options, &exit_code] { exit_code = run(*options); });
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "app/adapters/etcd_access.hpp"
 #include "app/cli/decisions/command_decisions_etcd.hpp"
 #include "app/cli/decisions/command_decisions_http.hpp"
+#include "app/config/config_deployments.hpp"
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
 #include "core/text.hpp"
@@ -115,6 +117,19 @@ Result<HttpPlace> planner_place(const PlaceOptions& options) {
     const auto config = config_of(options);
     if (!config) return tl::unexpected{config.error()};
     return http_place_of(options, config->http);
+}
+
+Result<HttpPlace> process_place(PlaceOptions options) {
+    options.deployment.reset();
+    if (!options.config) return http_place_of(options, HttpConfig{});
+    // A broken entry must not keep an operator from the others.
+    ConfigRequest request;
+    request.config = options.config;
+    request.environment = process_environment();
+    const LoadedDeployments loaded = load_deployments(request);
+    const auto valid = std::ranges::find_if(loaded.list, &LoadedConfig::ok);
+    if (valid == loaded.list.end()) return failure(fmt::format("{}", fmt::join(loaded.problems, "\n")));
+    return http_place_of(options, valid->config.http);
 }
 
 Result<std::unique_ptr<DecisionSource>> open_source(boost::asio::io_context& loop,

@@ -34,6 +34,8 @@ struct PlaceOptions {
 // Where the planner answers, and with which token: by flag, else as the configuration says, else
 // http://127.0.0.1:9086.
 Result<HttpPlace> planner_place(const PlaceOptions&);
+// The same for the whole process, whichever deployment is named.
+Result<HttpPlace> process_place(PlaceOptions);
 
 // With --etcd the keys there. Else a planner: by flag, else http.listen and http.token_file of the
 // configuration, else http://127.0.0.1:9086. Fails for what is wrong with flags or configuration, a line for

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "app/adapters/watched_file.hpp"
 #include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/serve/config_preflight.hpp"
@@ -28,37 +29,69 @@ Refusals drop_invalid(LoadedDeployments& loaded, const ConfigRequest& request) {
     return accepted.refused;
 }
 
-int run_serve(const ConfigFlags& flags, bool skip_invalid) {
-    tell_lines("warning: ", flags.warnings());
-    const ConfigRequest request = flags.request(process_environment(), false);
-    if (request.deployment)
-        return tell_failure("--deployment",
-                            "not supported by serve, which runs all deployments; remove the flag",
-                            exit_code::usage);
-    LoadedDeployments loaded = load_deployments(request);
-    if (skip_invalid && loaded.ok() && !loaded.several())
+struct ServeFlags {
+    ConfigFlags config;
+    bool skip_invalid = false;
+    ServeOptions options;
+};
+
+// `file` is read now, and `request` at each reload. `whole`: a refused entry ends this attempt.
+int serve_from(const ConfigRequest& file, const ConfigRequest& request, const ServeFlags& flags, bool whole) {
+    LoadedDeployments loaded = load_deployments(file);
+    if (flags.skip_invalid && loaded.ok() && !loaded.several())
         loaded.warnings.emplace_back(
             "--skip-invalid-deployments: has no effect without deployments in the configuration");
-    const Refusals refused = skip_invalid && loaded.several() ? drop_invalid(loaded, request) : Refusals{};
+    const Refusals refused = flags.skip_invalid && loaded.several() ? drop_invalid(loaded, file) : Refusals{};
     tell_lines("warning: ", loaded.warnings);
     tell_lines("", loaded.problems);
-    if (!loaded.ok()) return exit_code::usage;
+    if (!loaded.ok() || (whole && !refused.empty())) return exit_code::usage;
     log_to_stderr(loaded.list.front().config.log);
     const Preflight found = preflight(loaded, request.environment, PreflightMode::serve);
     for (const std::string& warning : found.warnings) spdlog::warn("{}", warning);
     for (const std::string& problem : found.problems) spdlog::error("{}", problem);
-    return found.problems.empty() ? serve(loaded, request, refused) : found.serve_exit_code;
+    return found.problems.empty() ? serve(loaded, request, refused, flags.options) : found.serve_exit_code;
+}
+
+int run_serve(ServeFlags& flags) {
+    tell_lines("warning: ", flags.config.warnings());
+    const ConfigRequest request = flags.config.request(process_environment(), false);
+    if (request.deployment)
+        return tell_failure("--deployment",
+                            "not supported by serve, which runs all deployments; remove the flag",
+                            exit_code::usage);
+    if (flags.options.watch_config && (!request.config || request.config->starts_with('{')))
+        return tell_failure("--watch-config", "needs a file in --config", exit_code::usage);
+    ConfigRequest last_good = request;
+    last_good.config = flags.options.last_good;
+    const bool has_copy = last_good.config && read_watched_file(*last_good.config) &&
+                          read_watched_file(*last_good.config).value_or("") !=
+                              read_watched_file(request.config.value_or("")).value_or("");
+    const int code = serve_from(request, request, flags, has_copy);
+    if (code != exit_code::usage || !has_copy) return code;
+    flags.options.start_problem = "a start with this file has failed; see the log";
+    tell_lines("warning: ", {"starting from the last good configuration, " + last_good.config.value_or("")});
+    const int fallback = serve_from(last_good, request, flags, false);
+    // The valid entries of the file are better than none.
+    if (fallback != exit_code::usage || !flags.skip_invalid) return fallback;
+    flags.options.start_problem.clear();
+    return serve_from(request, request, flags, false);
 }
 
 }  // namespace
 
 void add_serve_command(CLI::App& app, int& exit_code) {
     CLI::App* command = app.add_subcommand("serve", "Run the planner and publish scaling decisions");
-    const auto flags = std::make_shared<ConfigFlags>();
-    flags->add_to(*command, true);
-    const auto skip_invalid = std::make_shared<bool>(false);
-    command->add_flag("--skip-invalid-deployments", *skip_invalid,
+    const auto flags = std::make_shared<ServeFlags>();
+    flags->config.add_to(*command, true);
+    command->add_flag("--skip-invalid-deployments", flags->skip_invalid,
                       "Start the valid entries of deployments, and retry the others");
+    command->add_flag("--watch-config", flags->options.watch_config,
+                      "Reload the file when it changes, also if it has no deployments");
+    command
+        ->add_option("--last-good-config", flags->options.last_good,
+                     "Keep a copy of the file in force here, and start from it if the file is invalid")
+        ->type_name("FILE")
+        ->needs("--watch-config");
     command->footer(
         "The HTTP API at http.listen serves decisions (/v1/decisions/next), acknowledgements\n"
         "(/v1/decisions/ID/complete) and the current state (/v1/state).\n"
@@ -66,7 +99,7 @@ void add_serve_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  dynaplan serve --config planner.yaml\n"
         "  dynaplan serve --config planner.yaml --set http.listen=127.0.0.1:0 --set policy.trigger=tick");
-    command->callback([flags, skip_invalid, &exit_code] { exit_code = run_serve(*flags, *skip_invalid); });
+    command->callback([flags, &exit_code] { exit_code = run_serve(*flags); });
 }
 
 }  // namespace dynaplan::app

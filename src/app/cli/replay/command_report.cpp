@@ -18,6 +18,12 @@ void add_report_command(CLI::App& app, int& exit_code) {
     report->add_option("--csv", a->csv, "Write the time series as CSV files to this directory")
         ->type_name("DIR");
     report->add_option("--jsonl", a->jsonl, "Write the time series as JSON Lines")->type_name("FILE");
+    report->add_option("--last", a->last, "Period of the table of costs, which comes from the ledger")
+        ->type_name("DURATION")
+        ->capture_default_str();
+    const auto deployment = std::make_shared<std::optional<std::string>>();
+    report->add_option("--deployment", *deployment, "Deployment name (default: the costs of all deployments)")
+        ->type_name("NAME");
     report->footer(
         "Exit codes: 0 done, 1 read or write error, 2 invalid usage, 130 interrupted.\n"
         "Examples:\n"
@@ -25,7 +31,8 @@ void add_report_command(CLI::App& app, int& exit_code) {
         "  dynaplan report journal                      read the journal directory of serve\n"
         "  dynaplan report journal --csv tables         export for a spreadsheet\n"
         "  dynaplan report run.journal --jsonl run.jsonl");
-    report->callback([a, &exit_code] {
+    report->callback([a, deployment, &exit_code] {
+        for (std::string& journal : a->journals) journal += *deployment ? "/" + **deployment : "";
         if (!a->out && !a->csv && !a->jsonl) a->out = "report.html";
         exit_code = write_report(*a);
     });

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
 #include "app/input/mapped_segment.hpp"
+#include "app/usage/stored_usage.hpp"
 #include "observe/report_page.hpp"
 #include "report/journal_run.hpp"
 #include "report/page_data.hpp"
@@ -63,7 +65,29 @@ Result<void> write_tables(const std::string& folder, const report::RunPicture& r
     return {};
 }
 
-Result<void> write_all(const ReportRequest& a, const report::RunPicture& run) {
+Result<void> write_page(const ReportRequest& a, const std::string& data) {
+    const std::string page = observe::report_page(data);
+    if (const auto written = write_whole(*a.out, page); !written) return written;
+    if (a.quiet) return {};
+    constexpr double mega = 1e6;
+    const std::string size = fmt::format("{:.1f} MB", static_cast<double>(page.size()) / mega);
+    std::printf("%s: %s, opens in any browser, offline\n", a.out->c_str(), size.c_str());
+    return {};
+}
+
+// What the directory of a journal adds to the page's data: the deployment's name, and its costs.
+std::string ledger_members(const std::vector<std::string>& journals, const usage::Period& period) {
+    std::error_code error;
+    const fs::path folder = fs::canonical(journals.front(), error);
+    if (journals.size() != 1 || !fs::is_directory(folder, error)) return {};
+    std::string members;
+    if (fs::is_directory(folder.parent_path() / "_budget", error))
+        wire::append_json_text(members = R"(,"deployment":)", folder.filename().string());
+    const Result<std::string> costs = stored_usage(folder, std::nullopt, period);
+    return costs ? members + R"(,"usage":)" + *costs : members;
+}
+
+Result<void> write_all(const ReportRequest& a, const report::RunPicture& run, const usage::Period& period) {
     if (a.csv) {
         if (const auto written = write_tables(*a.csv, run); !written) return written;
     }
@@ -71,13 +95,24 @@ Result<void> write_all(const ReportRequest& a, const report::RunPicture& run) {
         if (const auto written = write_whole(*a.jsonl, report::json_lines(run)); !written) return written;
     }
     if (!a.out) return {};
-    const std::string page = observe::report_page(report::page_data(run));
-    if (const auto written = write_whole(*a.out, page); !written) return written;
-    if (a.quiet) return {};
-    constexpr double mega = 1e6;
-    const std::string size = fmt::format("{:.1f} MB", static_cast<double>(page.size()) / mega);
-    std::printf("%s: %s, opens in any browser, offline\n", a.out->c_str(), size.c_str());
-    return {};
+    std::string data = report::page_data(run);
+    data.insert(data.rfind('}'), ledger_members(a.journals, period));
+    return write_page(a, data);
+}
+
+int write_overview(const ReportRequest& a, const std::vector<std::string>& deployments,
+                   const usage::Period& period) {
+    const std::string hint = fmt::format("pass --deployment with one of: {}", fmt::join(deployments, ", "));
+    if (a.csv || a.jsonl)
+        return tell_failure("report", "--csv and --jsonl are of one deployment; " + hint, exit_code::usage);
+    const Result<std::string> costs = stored_usage(a.journals.front(), std::nullopt, period);
+    if (!costs)
+        return tell_failure("report",
+                            a.journals.front() + ": has several deployments and no ledger; " + hint);
+    if (const auto written = write_page(a, R"({"overview":true,"usage":)" + *costs + '}'); !written)
+        return tell_failure("report", written.error().message);
+    std::printf("For the charts of one deployment, %s\n", hint.c_str());
+    return exit_code::done;
 }
 
 // An output that is one of the inputs would be gone before it is read.
@@ -94,6 +129,12 @@ std::string overwritten(const ReportRequest& a, const std::vector<JournalSegment
 }  // namespace
 
 int write_report(const ReportRequest& a) {
+    const auto period =
+        usage::period_of(a.last, Seconds{std::chrono::system_clock::now().time_since_epoch()}.count());
+    if (!period) return tell_failure("report", "--last: " + period.error().message, exit_code::usage);
+    if (const auto deployments = deployments_in(a.journals.front());
+        a.journals.size() == 1 && !deployments.empty())
+        return write_overview(a, deployments, *period);
     const auto segments = find_journal(a.journals);
     if (!segments) return tell_failure("report", segments.error().message);
     if (const std::string path = overwritten(a, *segments); !path.empty())
@@ -116,7 +157,7 @@ int write_report(const ReportRequest& a) {
     if (!whole) notes.emplace_back("Part of the journal could not be read and is omitted.");
     const report::RunPicture picture{*journal.collector(), journal.models(), journal.program_version(),
                                      journal.unix_offset(), std::move(notes)};
-    if (const auto written = write_all(a, picture); !written)
+    if (const auto written = write_all(a, picture, *period); !written)
         return tell_failure("report", written.error().message);
     return whole ? exit_code::done : exit_code::failed;
 }

@@ -14,6 +14,7 @@ struct ReportRequest {
     std::optional<std::string> csv;     // folder
     std::optional<std::string> jsonl;   // file
     bool quiet = false;                 // standard output belongs to somebody else
+    std::string last = "30d";           // the period of the costs
 };
 
 // Exit code: 0 done, 1 something could not be read or written, 2 an output is an input, 130 interrupted.

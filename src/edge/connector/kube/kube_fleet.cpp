@@ -1,12 +1,14 @@
 #include "connector/kube/kube_fleet.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <tuple>
 #include <utility>
 
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_nearest.hpp"
+#include "wire/base/json_writer.hpp"
 #include "wire/step/pool_text.hpp"
 
 namespace dynaplan::connector {
@@ -105,8 +107,12 @@ void KubeFleet::take(wire::WorkerGraph graph, Clock::time_point read_started) {
             pool.replicas = asked->second.replicas.count();
         }
     }
-    pause_ =
-        wire::find_pause(*last_, TimePoint{} + Seconds{std::chrono::system_clock::now().time_since_epoch()});
+    if (read_started >= pause_read_at_) {
+        pause_read_at_ = read_started;
+        pause_ = wire::find_pause(*last_,
+                                  TimePoint{} + Seconds{std::chrono::system_clock::now().time_since_epoch()});
+        if (callbacks_.on_pause) callbacks_.on_pause(pause_);
+    }
     check_parts();
     tell();
     if (callbacks_.on_graph) callbacks_.on_graph(*last_);
@@ -151,7 +157,6 @@ void KubeFleet::tell_of(Part& part) {
     part.gone = pool == nullptr;
     InventoryRead read{part.role, Replicas{0}, part.expected, false};
     read.pool = part.name;
-    read.paused = pause_.has_value();
     read.unschedulable = part.expected;
     if (pool != nullptr) {
         part.cost = part.tracker.update(*last_, *pool);
@@ -211,6 +216,44 @@ bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGrap
         if (target.replicas.value_or(desired) == desired) return true;
         return target.replicas > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
     });
+}
+
+// The decision may be older than the pause. Only a change towards a pinned count passes.
+bool KubeFleet::breaks_pause(const std::vector<wire::PoolChange>& changes) const {
+    PerRole<Replicas> before;
+    for (const Part& part : parts_) before[part.role] = before[part.role] + part.expected;
+    PerRole<Replicas> after = before;
+    for (const wire::PoolChange& change : changes)
+        after[change.role] = after[change.role] + change.to - change.from;
+    return std::ranges::any_of(changes, [&](const wire::PoolChange& change) {
+        const std::optional<Replicas>& pin = pause_->pinned[change.role];
+        return !pin ||
+               std::abs((after[change.role] - *pin).count()) > std::abs((before[change.role] - *pin).count());
+    });
+}
+
+std::vector<wire::KubeCall> KubeFleet::pause_patches(const std::optional<wire::Pause>& pause) const {
+    std::vector<wire::KubeCall> patches;
+    if (!last_) return patches;
+    for (const wire::GraphPool& pool : last_->pools) {
+        wire::KubeCall& call = patches.emplace_back(wire::read_graph(address()));
+        if (options_.workloads.any()) {
+            const wire::WorkloadAddress workload = source_->scale_target(pool.name);
+            call.path = workload.path();
+            call.resource = workload.resource.plural;
+        }
+        call.method = "PATCH";
+        call.verb = "patch";
+        call.content_type = "application/merge-patch+json";
+        wire::JsonWriter w{call.body};
+        w.begin_object().key("metadata").begin_object().key("annotations").begin_object();
+        for (const std::string& name : pool.misspelt_pause) w.key(name).null();
+        w.member_or_null(wire::pause_annotation,
+                         pause ? std::optional{wire::pause_text(*pause)} : std::nullopt);
+        w.end_object().end_object().end_object();
+        if (!options_.workloads.any()) break;  // a graph is one object
+    }
+    return patches;
 }
 
 KubeFleet::Part* KubeFleet::part_of(const port::FleetTarget& target) {
@@ -284,12 +327,12 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
                           ? "nothing to scale: all workloads are gone"
                           : "nothing to scale: the graph has neither spec.services nor spec.components");
     }
-    if (pause_) return finish(Kind::not_ready, pause_->message);
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(subject(), graph));
     auto changes = wire::changes_for(graph, targets_in(graph));
     if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
+    if (pause_ && breaks_pause(*changes)) return finish(Kind::not_ready, pause_->message);
     work_->scaling.emplace(source_->address(), std::move(*changes));
     if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
     if (work_->report.empty())

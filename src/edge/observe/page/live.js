@@ -40,6 +40,7 @@ class Live {
     span.onchange = () => this.zoom();
     document.addEventListener('visibilitychange', () => this.refresh());
     setInterval(() => this.show(), 1000);
+    followUsage();
     this.listen();
     this.show();
   }

@@ -32,7 +32,7 @@ const REASONS = {
   model_not_ready: {text: 'Performance model not ready', ends: 'the engines have run enough forward passes'},
   partner_not_ready: {text: 'Waiting for the other role', ends: 'its performance model is ready'},
   standby: {text: 'Standby', ends: 'this planner acquires leadership'},
-  paused: {text: 'Paused by an operator', ends: 'the annotation dynaplan/pause is removed, or the role is resumed with dynaplan control'},
+  paused: {text: 'Paused by an operator', ends: 'you run dynaplan resume, or unset pause_prefill or pause_decode'},
   power_rebalance_staged: {text: 'Waiting for power budget', ends: 'the other role has scaled down'},
   engines_missing: {text: 'Missing engine metrics block scale-down', ends: 'the engines report again', fault: true},
   no_fpm_data: {text: 'No engine metrics received', ends: 'the engines report', fault: true},

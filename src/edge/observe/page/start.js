@@ -4,13 +4,15 @@ function startPage() {
   const data = JSON.parse(document.getElementById('data').textContent);
   look.apply();
   let page = {redraw() {}};
-  if (data.live) {
+  if (data.overview) {
+    page = startOverview(data);
+  } else if (data.live) {
     page = startLive();
   } else if (data.predictors || data.courses) {  // pages of other commands
     page = {redraw: (data.predictors ? drawForecast : drawSimulation)(data)};
   } else if (data.totals.ticks || data.totals.reports) {
     const report = drawReport(data, 'figures');
-    page = {redraw() { report.redraw(); writeOverview(report.run); }};
+    page = {redraw() { report.redraw(); writeOverview(report.run); if (data.usage) writeUsage(data.usage); }};
   } else {
     document.getElementById('run').textContent = 'The recording is empty: it contains no FPMs and no ticks.';
     document.getElementById('look').hidden = true;

@@ -95,7 +95,7 @@ function gpuTile({roles, gpu_budget: budget}) {
   if (budget === null) return tile('GPUs', String(used), 'in use, no budget set');
   const full = all.every((role) => used + (role.pool_gpus === undefined ? role.gpus_per_replica : 1) > budget);
   const [level, remark] = used > budget ? ['bad', ': exceeded'] : full ? ['warn', ': no room to scale up'] : ['none', ''];
-  return tile('GPUs', `${used} / ${budget}`, `in use / budget${remark}`, level);
+  return tile('GPUs', `${used} / ${budget}`, `in use / ${budgetName()}${remark}`, level);
 }
 
 function statusTiles(state) {

@@ -1,11 +1,16 @@
 // What is text on the page: the run, its key figures, notes, and the decisions as a table. Text is set as text.
 
+// Among several deployments, max_gpu_budget is the arbiter's limit.
+const servedDeployment = location.pathname.match(/\/deployments\/([a-z0-9_-]+)\/$/)?.[1];
+const deploymentOf = (run) => run?.data.deployment ?? servedDeployment;
+const budgetName = (run) => deploymentOf(run) ? 'limit' : 'budget';
+
 function writeRun(run) {
   const {dated} = run.time;
   const {program, preset, mode, model, namespace, scraped, advisory} = run.data.run;
   const [from, to] = [0, run.time.length].map((ms) => timeZone.text(run.time.at(ms)));
   const when = dated ? `${from} to ${from.slice(0, 10) === to.slice(0, 10) ? to.slice(11) : to} ${timeZone.name()}` : 'times are relative to the start';
-  const parts = [model && `model ${model}`, namespace && !scraped && `namespace ${namespace}`, when, mode && `mode ${mode}`,
+  const parts = [deploymentOf(run) && `deployment ${deploymentOf(run)}`, model && `model ${model}`, namespace && !scraped && `namespace ${namespace}`, when, mode && `mode ${mode}`,
                  preset && `preset ${preset}`, advisory && 'dry run', program && `dynaplan ${program}`];
   document.getElementById('run').textContent = parts.filter(Boolean).join('  ·  ');
 }
@@ -26,7 +31,7 @@ function keyFigures(run) {
   return [
     ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, run.data.run.scraped ? 'scrape' : 'FPM')}`],
     ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
-     hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, budget ${budget}`)],
+     hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, ${budgetName(run)} ${budget}`)],
     ...costFigures(run),
     ...(totals.measured_requests > 0 ? [['SLO attainment (measured)', percentText(totals.measured_met / totals.measured_requests),
                                          `share of requests; target ${run.data.run.slo_attainment}%`]] : []),

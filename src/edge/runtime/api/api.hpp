@@ -17,6 +17,7 @@
 #include "port/journal.hpp"
 #include "runtime/api/control.hpp"
 #include "runtime/api/control_updates.hpp"
+#include "runtime/api/pauses.hpp"
 #include "runtime/api/schedules.hpp"
 #include "runtime/api/state_feed.hpp"
 #include "runtime/api/state_json.hpp"
@@ -66,6 +67,12 @@ public:
     }
     [[nodiscard]] Control& control() { return control_; }
     [[nodiscard]] Schedules& schedules() { return schedules_; }
+    [[nodiscard]] Pauses& pauses() { return pauses_; }
+    // A further route. The dashboard's listener also gets one that only reads.
+    void add_route(const std::string& method, std::string_view pattern, const net::Router::Handler& handler) {
+        router_.add(method, pattern, handler);
+        if (!net::is_mutating(method)) dashboard_router_.add(method, pattern, handler);
+    }
     // After the service changed: answers who waited for a decision, and tells who listens.
     void changed();
     // Answers who has waited for as long as he wanted.
@@ -95,6 +102,7 @@ private:
     Parts parts_;
     Control control_;
     Schedules schedules_;
+    Pauses pauses_{parts_.service, control_, schedules_};
     std::optional<ConfigUpdates> updates_;
     std::function<void(const wire::GatewayFigures&)> take_figures_;
     net::Router router_;

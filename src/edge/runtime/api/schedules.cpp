@@ -15,8 +15,14 @@ namespace dynaplan::runtime {
 
 namespace {
 
+constexpr std::string_view pause_prefix = "dynaplan/pause:";
+
+bool is_pause(const ScheduleRange& range) { return range.one_off && range.name.starts_with(pause_prefix); }
+
+bool is_event(const ScheduleRange& range) { return range.one_off && !is_pause(range); }
+
 auto one_off_named(const std::string& name) {
-    return [&name](const ScheduleRange& range) { return range.one_off && range.name == name; };
+    return [&name](const ScheduleRange& range) { return is_event(range) && range.name == name; };
 }
 
 // The store's copy is a schedule event of the step protocol.
@@ -33,7 +39,8 @@ Result<std::vector<ScheduleRange>> stored_ranges(const std::string& text) {
     if (const auto read = wire::StepLineParser{}.parse(text, event); !read)
         return tl::unexpected{read.error()};
     auto* set = std::get_if<ScheduleSet>(&event.body);
-    if (set == nullptr || set->ranges.size() > schedule::max_entries ||
+    if (set == nullptr ||
+        std::cmp_greater(std::ranges::count_if(set->ranges, is_event), schedule::max_entries) ||
         !std::ranges::all_of(set->ranges, &ScheduleRange::one_off))
         return failure("not a list of up to 100 one-off events");
     return std::move(set->ranges);
@@ -119,11 +126,37 @@ void Schedules::learn(const std::string& stored) {
     const auto ranges = stored_ranges(stored);
     if (!ranges) {
         if (told_) told_("ignoring the stored one-off schedules: " + ranges.error().message);
+        if (stored.find(pause_prefix) != std::string::npos && !pause())
+            replace_pause("damaged", std::nullopt);
         return;
     }
     ScheduleSet set = service_.planner().schedule();
     set.ranges = *ranges;
     send(std::move(set));  // which adds the configured ranges again
+}
+
+std::optional<wire::Pause> Schedules::pause() const {
+    const std::vector<ScheduleRange>& ranges = service_.planner().schedule().ranges;
+    const auto found = std::ranges::find_if(ranges, is_pause);
+    if (found == ranges.end()) return std::nullopt;
+    return wire::read_pause(found->name.substr(pause_prefix.size()), Role::decode, "an operator", wall());
+}
+
+void Schedules::set_pause(const std::optional<wire::Pause>& pause) {
+    replace_pause(pause ? std::optional{wire::pause_text(*pause)} : std::nullopt,
+                  pause ? pause->until : std::nullopt);
+    store();
+}
+
+void Schedules::replace_pause(const std::optional<std::string>& text, std::optional<TimePoint> until) {
+    constexpr TimePoint year_3000 = at_seconds(32'503'680'000.0);
+    ScheduleSet set = service_.planner().schedule();
+    std::erase_if(set.ranges, is_pause);
+    if (text) {
+        set.ranges.push_back(
+            {.name = std::string{pause_prefix} + *text, .end = until.value_or(year_3000), .one_off = true});
+    }
+    send(std::move(set));
 }
 
 void Schedules::send(ScheduleSet set) {
@@ -164,7 +197,7 @@ net::HttpResponse Schedules::list() {
     }
     bool one_offs = false;
     for (const ScheduleRange& range : service_.planner().schedule().ranges) {
-        if (!range.one_off || range.end <= now) continue;
+        if (!is_event(range) || range.end <= now) continue;
         one_offs = true;
         w.begin_object().member("name", range.name).member("source", "api");
         write_range(w, range, std::nullopt, config.mode, now);
@@ -184,6 +217,7 @@ net::HttpResponse Schedules::list() {
 Result<ScheduleRange> Schedules::read_event(const std::string& name, const std::string& body) const {
     const plan::Planner& planner = service_.planner();
     PlannerConfig config = planner.config();
+    if (name.starts_with(pause_prefix)) return failure("this name is reserved; choose another");
     if (!uses_pipeline(config)) return failure("the classic policy has no schedules; see policy.algorithm");
     auto values = members_of(body);
     if (!values) return tl::unexpected{values.error()};
@@ -222,8 +256,7 @@ net::HttpResponse Schedules::put(const std::string& name, const std::string& bod
     if (!range) return net::error_response(net::http_status::unprocessable, range.error().message);
     ScheduleSet set = service_.planner().schedule();
     std::erase_if(set.ranges, one_off_named(name));
-    if (std::cmp_greater_equal(std::ranges::count(set.ranges, true, &ScheduleRange::one_off),
-                               schedule::max_entries))
+    if (std::cmp_greater_equal(std::ranges::count_if(set.ranges, is_event), schedule::max_entries))
         return net::error_response(net::http_status::unprocessable,
                                    "there are 100 one-off events; remove one first");
     set.ranges.push_back(*range);

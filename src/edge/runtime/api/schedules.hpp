@@ -1,6 +1,7 @@
 // Keeps the planner's ranges in step with the configured schedules and the wall clock, and serves one-off
 // events over HTTP. Those live in the planner's state, so the journal carries them across a restart.
 // The leader also keeps a copy in the decision store, which standbys and the next leader adopt.
+// A pause travels the same way, as a one-off range that asks for nothing and has the pause in its name.
 //
 //     GET    /v1/schedules         every schedule with its current or next range
 //     PUT    /v1/schedules/NAME    {"begin": "2030-03-01T18:00Z", "duration_s": 3600, "min_endpoint": 8}
@@ -17,6 +18,7 @@
 #include "net/http/router.hpp"
 #include "runtime/api/control.hpp"
 #include "schedule/entry.hpp"
+#include "wire/replicas/pause.hpp"
 
 namespace dynaplan::runtime {
 
@@ -37,6 +39,12 @@ public:
     // Writes that copy. refresh() calls it again until learn() has the same text. It may be empty.
     std::function<void(const std::string&)> share;
 
+    [[nodiscard]] std::optional<wire::Pause> pause() const;
+    void set_pause(const std::optional<wire::Pause>&);
+    // Whether this planner's one-off events count, and whether the store has them.
+    [[nodiscard]] bool leads() const;
+    [[nodiscard]] bool is_stored() const;
+
     [[nodiscard]] net::HttpResponse list();
     [[nodiscard]] net::HttpResponse put(const std::string& name, const std::string& body);
     [[nodiscard]] net::HttpResponse remove(const std::string& name);
@@ -54,9 +62,8 @@ private:
     [[nodiscard]] bool is_configured(const std::string& name) const;
     [[nodiscard]] Result<ScheduleRange> read_event(const std::string& name, const std::string& body) const;
     void send(ScheduleSet);
-    [[nodiscard]] bool leads() const;
-    [[nodiscard]] bool is_stored() const;
     void store();
+    void replace_pause(const std::optional<std::string>& text, std::optional<TimePoint> until);
 
     Service& service_;
     const Control& control_;

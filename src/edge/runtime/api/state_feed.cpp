@@ -10,6 +10,7 @@
 #include "wire/base/json_writer.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
+#include "wire/step/summary_text.hpp"
 #include "wire/step/trial_text.hpp"
 
 namespace dynaplan::runtime {
@@ -72,7 +73,8 @@ void write_role_status(wire::JsonWriter& w, const Service& service, const Surrou
         w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
         w.member("trial_text", wire::trial_sentence(*why->stages->trial));
-    w.member("conclusion", wire::conclusion_of(role, *report, context_of(service, around)));
+    w.member("conclusion", conclusion_of(service, around, role));
+    write_texts(w, "summary", wire::summary_lines(role, *report, service.planner().config().slo_attainment));
     write_texts(w, "findings", findings_of(service, role));
     write_texts(w, "lines", wire::stage_lines(role, *report));
 }
@@ -117,6 +119,11 @@ void StateFeed::send() {
     sent_at_ = service_.now();
     const std::string text = message(summary_json(service_, around_));
     std::erase_if(listeners_, [&text](net::Stream& listener) { return !listener.send(text); });
+}
+
+std::string conclusion_of(const Service& service, const Surroundings& around, Role role) {
+    const auto& report = service.diagnostics();
+    return report ? wire::conclusion_of(role, *report, context_of(service, around)) : "";
 }
 
 std::string explanation_json(const Service& service, const Surroundings& around) {

@@ -60,5 +60,7 @@ private:
 [[nodiscard]] std::string summary_json(const Service&, const Surroundings&);
 // The body of /v1/explain. A tick must have run.
 [[nodiscard]] std::string explanation_json(const Service&, const Surroundings&);
+// What the last tick did for a role, or what keeps it from acting. Empty before the first tick.
+[[nodiscard]] std::string conclusion_of(const Service&, const Surroundings&, Role);
 
 }  // namespace dynaplan::runtime

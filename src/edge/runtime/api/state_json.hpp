@@ -52,6 +52,7 @@ struct Surroundings {
     std::function<FleetView()> fleet;
     std::function<FrontendView()> frontend{};
     std::function<FrontendView()> gateway{};
+    std::function<std::vector<std::string>()> warnings{};  // of the program around the planner
 };
 
 [[nodiscard]] std::string state_json(const Service&, const Surroundings&, const port::BusCounts&,

@@ -150,15 +150,15 @@ std::vector<Field> limit_rows() {
             {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
             "Minimum decode replicas; overrides min_endpoint. Not allowed in modes prefill and agg."),
         row<&C::max_endpoint>("", "max_endpoint",
-                              {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
+                              {.unit = "replicas", .minimum = 0, .maximum = count_max, .while_running = true},
                               "Maximum replicas per role. null: only the budgets limit a role."),
         row<&C::prefill_max_endpoint>(
             "", "prefill_max_endpoint",
-            {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
+            {.unit = "replicas", .minimum = 0, .maximum = count_max, .while_running = true},
             "Maximum prefill replicas; overrides max_endpoint. Not allowed in modes decode and agg."),
         row<&C::decode_max_endpoint>(
             "", "decode_max_endpoint",
-            {.unit = "replicas", .minimum = 1, .maximum = count_max, .while_running = true},
+            {.unit = "replicas", .minimum = 0, .maximum = count_max, .while_running = true},
             "Maximum decode replicas; overrides max_endpoint. Not allowed in modes prefill and agg."),
         row<&C::prefill_engine_num_gpu>(
             "", "prefill_engine_num_gpu",

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -47,6 +48,16 @@ inline std::span<const nlohmann::json> items_at(const nlohmann::json& root,
                                                 std::initializer_list<std::string_view> names) {
     const auto* items = value_at(root, names).get_ptr<const nlohmann::json::array_t*>();
     return items != nullptr ? std::span{*items} : std::span<const nlohmann::json>{};
+}
+
+// The names of an object's members.
+inline std::vector<std::string> keys_at(const nlohmann::json& root,
+                                        std::initializer_list<std::string_view> names) {
+    std::vector<std::string> keys;
+    const auto* members = value_at(root, names).get_ptr<const nlohmann::json::object_t*>();
+    if (members == nullptr) return keys;
+    for (const auto& member : *members) keys.push_back(member.first);
+    return keys;
 }
 
 inline std::optional<std::string> text_at(const nlohmann::json& root,

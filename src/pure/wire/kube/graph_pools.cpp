@@ -6,6 +6,7 @@
 
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/command_words.hpp"
+#include "wire/kube/pause_annotations.hpp"
 
 namespace dynaplan::wire {
 
@@ -171,8 +172,10 @@ Result<WorkerGraph> parse_worker_graph(std::string_view text) {
             graph.pools.push_back(service_pool(service_name, service, value));
         }
     }
-    for (GraphPool& pool : graph.pools)
+    for (GraphPool& pool : graph.pools) {
         pool.pause = text_at(value, {"metadata", "annotations", pause_annotation});
+        pool.misspelt_pause = misspelt_pause_names(keys_at(value, {"metadata", "annotations"}));
+    }
     return graph;
 }
 

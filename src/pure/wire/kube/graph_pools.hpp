@@ -68,6 +68,7 @@ struct GraphPool {
     std::int64_t min_available = 0;                 // the graph accepts no count between 0 and this
     bool leader_first = false;                      // a group's workers are created once its leader is ready
     std::optional<std::string> pause{};             // the annotation of its workload or graph, as written
+    std::vector<std::string> misspelt_pause{};      // the names of annotations that resemble that one
 };
 
 struct WorkerGraph {

@@ -51,8 +51,7 @@ ReasonText reason_text(Reason reason) {
         case standby: return {"this planner is not the leader", "it is elected"};
         case store_unavailable: return {"the decision store is unavailable", "it is back"};
         case paused:
-            return {"the role is paused",
-                    "you remove the annotation dynaplan/pause, or unset pause_prefill or pause_decode"};
+            return {"the role is paused", "you run dynaplan resume, or unset pause_prefill or pause_decode"};
         case latency_breach: return {"engines miss a latency target"};
         case backlog: return {"requests are queued", "they are served"};
         case unserved_demand: return {"the frontend queues or rejects requests"};

@@ -1,0 +1,116 @@
+// `dynaplan status`: a row for each model of a running planner.
+#include <chrono>
+#include <memory>
+#include <thread>
+
+#include <unistd.h>
+#include <CLI/CLI.hpp>
+
+#include "app/cli/commands.hpp"
+#include "app/cli/operate/planner_client.hpp"
+#include "app/cli/operate/text_table.hpp"
+#include "app/input/files.hpp"
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+struct StatusOptions {
+    ModelOptions target;
+    bool json = false;
+    bool watch = false;
+};
+
+TextRow status_row(const nlohmann::ordered_json& row) {
+    std::string replicas;
+    std::string load;
+    const auto roles = row.value("roles", nlohmann::ordered_json::object());
+    for (const auto& role : roles) {
+        const char* joint = replicas.empty() ? "" : " + ";
+        replicas +=
+            joint + figure_text(number_at(role, "ready")) + '/' + figure_text(number_at(role, "desired"));
+        load += joint + figure_text(number_at(role, "load"));
+    }
+    const auto attainment = number_at(row, "attainment");
+    const bool estimated = attainment && row.value("attainment_source", "") == "estimated";
+    return {row.value("name", ""),
+            replicas,
+            figure_text(number_at(row, "gpus")),
+            figure_text(number_at(row, "requests_per_second")),
+            load,
+            (estimated ? "~" : "") + share_text(attainment) + " of " +
+                wire::brief(row.value("slo_attainment", 0.0), 5) + '%',
+            figure_text(number_at(row, "cost_per_hour")),
+            row.value("activity", "")};
+}
+
+std::string status_text(const nlohmann::ordered_json& status) {
+    std::vector<TextRow> rows{{"MODEL", "READY", "GPUS", "REQ/S", "LOAD", "ATTAINMENT", "COST/H", "STATUS"}};
+    std::string notes;
+    const auto warn = [&notes](const std::string& text) {
+        notes += "warning: " + terminal_text(text) + '\n';
+    };
+    const std::string config_error = status.value("config_error", "");
+    if (!config_error.empty()) warn("the configuration file is not in force: " + config_error);
+    std::optional<double> gpus = 0.0;  // unknown if that of any model is
+    for (const auto& row : status.at("deployments")) {
+        rows.push_back(status_row(row));
+        const auto own = number_at(row, "gpus");
+        gpus = gpus && own ? std::optional{*gpus + *own} : std::nullopt;
+        for (const std::string& warning : row.value("warnings", std::vector<std::string>{})) {
+            const bool told = warning == rows.back().back() ||
+                              (!config_error.empty() && warning.starts_with("The configuration"));
+            if (!told) warn(rows.back().front() + ": " + warning);
+        }
+    }
+    const auto budget = number_at(status, "budget");
+    return table_text(rows) +
+           (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
+           notes;
+}
+
+int print_status(const StatusOptions& options) {
+    const PlannerAnswer status = call_planner(options.target, "GET", "/v1/status");
+    const bool repaints = options.watch && !options.json && ::isatty(STDOUT_FILENO) == 1;
+    if (repaints) print_output("\x1b[H\x1b[2J");
+    if (!status) return tell_failure("status", status.error().message, status.error().exit_code);
+    print_output(options.json ? status->dump() + '\n'
+                              : status_text(*status) + (options.watch && !repaints ? "\n" : ""));
+    return exit_code::done;
+}
+
+// A planner that is away, as during an upgrade, does not end the watch.
+int watch_status(const StatusOptions& options) {
+    constexpr std::chrono::milliseconds step{100};
+    constexpr int steps_between = 20;
+    watch_interrupt();
+    for (int steps = 0; !interrupted(); steps = (steps + 1) % steps_between) {
+        if (steps == 0 && print_status(options) == exit_code::usage) return exit_code::usage;
+        std::this_thread::sleep_for(step);
+    }
+    return exit_code::interrupted;
+}
+
+}  // namespace
+
+void add_status_command(CLI::App& app, int& exit_code) {
+    CLI::App* command = app.add_subcommand("status", "Show what a running planner does for each model");
+    const auto options = std::make_shared<StatusOptions>();
+    options->target.add_to(*command);
+    command->add_flag("--json", options->json, "Print the answer of /v1/status as one line");
+    command->add_flag("--watch", options->watch, "Print it again every 2 s");
+    command->footer(
+        "READY is ready/desired replicas, and LOAD the replicas that the work fills; both are prefill + "
+        "decode.\n"
+        "A ~ marks an estimated attainment.\n"
+        "Exit codes: 0 done, 1 unreachable, 2 invalid usage or unknown model, 130 interrupted.\n"
+        "Examples:\n"
+        "  dynaplan status\n"
+        "  dynaplan status chat --json");
+    command->callback([options, &exit_code] {
+        exit_code = options->watch ? watch_status(*options) : print_status(*options);
+    });
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,89 @@
+#include "app/cli/operate/planner_client.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+#include <boost/asio/io_context.hpp>
+
+#include "app/cli/commands.hpp"
+#include "net/http/http_client.hpp"
+#include "net/http/http_status.hpp"
+#include "wire/base/json_nearest.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+PlannerAnswer judge_answer(const std::string& url, const Result<net::HttpResponse>& response) {
+    if (!response) {
+        return tl::unexpected{CommandFailure{
+            exit_code::failed, response.error().message +
+                                   ": is `dynaplan serve` running there? Use --url, or forward its port"}};
+    }
+    auto body = nlohmann::ordered_json::parse(response->body, nullptr, false);
+    if (response->status == net::http_status::ok && body.contains("deployments") &&
+        body["deployments"].is_array())
+        return body;
+    std::string message = url + " returned HTTP " + std::to_string(response->status) +
+                          "; check that --url is the http.listen address of a planner of this version";
+    if (response->status != net::http_status::not_found && body.contains("error") &&
+        body["error"].is_string())
+        message = body["error"].get<std::string>();
+    if (response->status == net::http_status::unauthorized) message += "; use --token-file";
+    return tl::unexpected{CommandFailure{exit_code::failed, message, std::move(body)}};
+}
+
+PlannerAnswer send_to(const HttpPlace& place, const std::string& method, const std::string& target,
+                      const std::string& body) {
+    constexpr std::size_t longest_answer = std::size_t{64} << 20U;
+    constexpr std::chrono::seconds patience{120};  // for an API server that is slow
+    boost::asio::io_context loop{1};
+    net::HttpClientOptions options;
+    options.base_url = place.url;
+    options.response_max = longest_answer;
+    auto client = net::HttpClient::create(loop, std::move(options));
+    if (!client) return tl::unexpected{CommandFailure{exit_code::usage, "--url: " + client.error().message}};
+    if (place.token) client->set_bearer(place.token());
+    net::ClientRequest request;
+    request.method = method;
+    request.target = target;
+    request.body = body;
+    request.timeout = patience;
+    PlannerAnswer answer;
+    client->request(std::move(request), [&](const Result<net::HttpResponse>& response) {
+        loop.stop();
+        answer = judge_answer(place.url + target, response);
+    });
+    loop.run();
+    return answer;
+}
+
+}  // namespace
+
+void ModelOptions::add_to(CLI::App& app) {
+    place.add_planner_to(app);
+    app.add_option("MODEL", model, "Deployment or model name (default: all)")->excludes("--deployment");
+}
+
+PlannerAnswer call_planner(const ModelOptions& options, const std::string& method, const std::string& target,
+                           const std::string& body) {
+    const auto place = process_place(options.place);
+    if (!place) return tl::unexpected{CommandFailure{exit_code::usage, place.error().message}};
+    const std::optional<std::string> name = options.name();
+    if (!name) return send_to(*place, method, target, body);
+    PlannerAnswer status = send_to(*place, "GET", "/v1/status", {});
+    if (!status) return status;
+    std::string choices;
+    for (const auto& row : status->at("deployments")) {
+        const std::string own = row.value("name", "");
+        if (own == *name)
+            return send_to(*place, method, (status->contains("budget") ? "/deployments/" + own : "") + target,
+                           body);
+        choices += (choices.empty() ? "" : ", ") + wire::printable_ascii(own);
+    }
+    return tl::unexpected{CommandFailure{
+        exit_code::usage, "unknown model " + wire::in_quotes(*name) + "; choose one of: " + choices}};
+}
+
+}  // namespace dynaplan::app

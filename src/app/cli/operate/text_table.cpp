@@ -1,0 +1,47 @@
+#include "app/cli/operate/text_table.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::app {
+
+std::string terminal_text(std::string text) {
+    std::ranges::replace_if(
+        text, [](unsigned char c) { return c < ' ' || c == '\x7f'; }, '?');
+    return text;
+}
+
+std::string table_text(const std::vector<TextRow>& rows) {
+    constexpr std::size_t gap = 2;
+    std::vector<std::size_t> widths;
+    for (const TextRow& row : rows) {
+        widths.resize(std::max(widths.size(), row.size()));
+        for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    }
+    std::string out;
+    for (const TextRow& row : rows) {
+        for (std::size_t i = 0; i < row.size(); ++i) {
+            out += terminal_text(row[i]);
+            if (i + 1 < row.size()) out.append(widths[i] - row[i].size() + gap, ' ');
+        }
+        out += '\n';
+    }
+    return out;
+}
+
+std::optional<double> number_at(const nlohmann::ordered_json& object, const char* key) {
+    const auto found = object.find(key);
+    return found != object.end() && found->is_number() ? std::optional{found->get<double>()} : std::nullopt;
+}
+
+std::string figure_text(std::optional<double> value) { return value ? wire::brief(*value) : "-"; }
+
+std::string share_text(std::optional<double> share) {
+    constexpr double per_mille = 1000.0;
+    constexpr double rounding = 1e-6;
+    return share ? wire::percent(std::floor(per_mille * *share + rounding) / per_mille) : "-";
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,181 @@
+#include "app/serve/operator_routes.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <memory>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+#include <nlohmann/json.hpp>
+
+#include "app/serve/status_json.hpp"
+#include "net/http/http_status.hpp"
+#include "wire/base/json_nearest.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+double unix_now() { return Seconds{std::chrono::system_clock::now().time_since_epoch()}.count(); }
+
+bool asks_for(const net::HttpRequest& request, std::string_view flag) {
+    const std::string* value = request.query_value(flag);
+    return value != nullptr && *value != "false";
+}
+
+net::HttpResponse status_response(const OperatorScope& scope, const net::HttpRequest& request) {
+    net::HttpResponse response;
+    wire::JsonWriter w{response.body};
+    w.begin_object().member("now", std::round(unix_now()));
+    if (scope.write_process) scope.write_process(w);
+    w.key("deployments").begin_array();
+    for (ServedDeployment* deployment : scope.deployments()) {
+        write_status(w.begin_object(), *deployment, asks_for(request, "history"));
+        w.end_object();
+    }
+    w.end_array().end_object();
+    return response;
+}
+
+// `waiting` counts the answers under way, which share the disk's thread with the writes.
+void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waiting,
+                  const net::HttpRequest& request, net::Reply reply) {
+    constexpr int most_waiting = 4;
+    constexpr std::int64_t most_rows = 100'000;
+    const std::string* last = request.query_value("last");
+    auto period = usage::period_of(last != nullptr ? *last : "7d", unix_now());
+    if (!period)
+        return reply.answer(
+            net::error_response(net::http_status::bad_request, "last: " + period.error().message));
+    period->hourly = asks_for(request, "hourly");
+    const std::vector<ServedDeployment*> deployments = scope.deployments();
+    if (period->hourly &&
+        (usage::hour_of(period->end) - period->first_hour) * std::ssize(deployments) > most_rows) {
+        return reply.answer(
+            net::error_response(net::http_status::unprocessable,
+                                "that is more than 100,000 hours; name a deployment, or shorten the period"));
+    }
+    if (*waiting >= most_waiting)
+        return reply.answer(
+            net::error_response(net::http_status::unavailable, "the ledgers are busy; retry later"));
+    ++*waiting;
+    std::vector<std::pair<std::string, std::shared_ptr<const LedgerFile>>> ledgers;
+    for (ServedDeployment* deployment : deployments) {
+        if (deployment->service().leading()) deployment->meter().flush();
+        ledgers.emplace_back(deployment->display_name(), deployment->meter().ledger());
+    }
+    auto answer = std::make_shared<net::Reply>(std::move(reply));
+    boost::asio::post(scope.ledgers, [&io = scope.io, waiting, period = *period, ledgers = std::move(ledgers),
+                                      answer = std::move(answer)]() mutable {
+        usage::UsageJson json{period};
+        for (const auto& [name, ledger] : ledgers) json.add(name, ledger->read(period));
+        boost::asio::post(io, [waiting, answer = std::move(answer), text = json.finish()]() mutable {
+            --*waiting;
+            answer->answer({.body = std::move(text)});
+        });
+    });
+}
+
+// `replicas` counts decode replicas, unless the mode has none.
+Result<wire::Pause> requested_pause(const std::string& body, Mode mode) {
+    constexpr double most_replicas = 1e6;
+    constexpr double longest_s = 366 * 86'400.0;
+    const auto object = nlohmann::json::parse(body.empty() ? "{}" : body, nullptr, false);
+    if (!object.is_object())
+        return failure(R"(the body must be an object such as {"replicas": 4, "duration_s": 7200})");
+    wire::Pause pause;
+    for (const auto& [name, value] : object.items()) {
+        const double number = value.is_number() ? value.get<double>() : -1.0;
+        if (name == "duration_s") {
+            if (number <= 0.0 || number > longest_s)
+                return failure("duration_s: must be above 0 and at most a year");
+            pause.until = at_seconds(std::ceil(unix_now() + number));
+        } else if (name == "replicas" || name == "prefill_replicas") {
+            if (!value.is_number_unsigned() || number > most_replicas)
+                return failure(name + ": must be a whole number from 0 to 1000000");
+            pause.pinned[name == "replicas" ? roles_in(mode).back() : Role::prefill] =
+                Replicas{std::llround(number)};
+        } else {
+            return failure(wire::in_quotes(name) +
+                           ": unknown field; use replicas, prefill_replicas or duration_s");
+        }
+    }
+    return pause;
+}
+
+// Collects what each deployment made of a call, and answers after the last.
+struct PauseAnswer {
+    explicit PauseAnswer(net::Reply to, std::size_t deployments) : reply{std::move(to)}, left{deployments} {
+        w.begin_object().key("deployments").begin_array();
+    }
+
+    void take(ServedDeployment& deployment, const Result<std::string>& result) {
+        w.begin_object().member("name", deployment.display_name());
+        write_pause(w, deployment);
+        if (result && !result->empty()) w.member("warning", *result);
+        if (!result)
+            errors +=
+                (errors.empty() ? "" : "; ") + deployment.display_name() + ": " + result.error().message;
+        w.end_object();
+        if (--left > 0) return;
+        w.end_array();
+        if (!errors.empty()) w.member("error", errors);
+        w.end_object();
+        reply.answer(
+            {.status = errors.empty() ? net::http_status::ok : net::http_status::unavailable, .body = body});
+    }
+
+    net::Reply reply;
+    std::size_t left;
+    std::string errors;
+    std::string body;
+    wire::JsonWriter w{body};
+};
+
+// Nothing changes unless the request is valid for every deployment.
+void answer_pause(const OperatorScope& scope, const net::HttpRequest& request, net::Reply reply) {
+    std::vector<std::pair<ServedDeployment*, std::optional<wire::Pause>>> changes;
+    for (ServedDeployment* deployment : scope.deployments()) {
+        changes.emplace_back(deployment, std::nullopt);
+        if (request.method == "DELETE") continue;
+        const auto pause = requested_pause(request.body, deployment->service().planner().config().mode);
+        if (!pause)
+            return reply.answer(net::error_response(net::http_status::bad_request, pause.error().message));
+        if (const auto fits = deployment->api().pauses().check(*pause); !fits) {
+            return reply.answer(
+                net::error_response(net::http_status::unprocessable,
+                                    deployment->display_name() + ": cannot pin: " + fits.error().message +
+                                        "; nothing was changed. Choose another count, or pause without one"));
+        }
+        changes.back().second = *pause;
+    }
+    if (changes.empty())
+        return reply.answer(net::error_response(net::http_status::unavailable, "no deployment is running"));
+    const auto answer = std::make_shared<PauseAnswer>(std::move(reply), changes.size());
+    for (const auto& change : changes) {
+        ServedDeployment* const deployment = change.first;
+        deployment->set_pause(change.second, [answer, deployment](const Result<std::string>& result) {
+            answer->take(*deployment, result);
+        });
+    }
+}
+
+}  // namespace
+
+void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
+    add("GET", "/v1/status", [scope](const auto& request, const auto&, net::Reply reply) {
+        reply.answer(status_response(scope, request));
+    });
+    add("GET", "/v1/usage",
+        [scope, waiting = std::make_shared<int>(0)](const auto& request, const auto&, net::Reply reply) {
+            answer_usage(scope, waiting, request, std::move(reply));
+        });
+    for (const char* method : {"PUT", "DELETE"}) {
+        add(method, "/v1/pause", [scope](const auto& request, const auto&, net::Reply reply) {
+            answer_pause(scope, request, std::move(reply));
+        });
+    }
+}
+
+}  // namespace dynaplan::app

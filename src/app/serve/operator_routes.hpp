@@ -1,0 +1,37 @@
+// The routes that cover one deployment, or all deployments at the root of a process with several:
+//
+//     GET    /v1/status   a row for each
+//     GET    /v1/usage    the sums of their ledgers
+//     PUT    /v1/pause    {"replicas": 4, "duration_s": 7200}
+//     DELETE /v1/pause
+//
+// The loop's thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/thread_pool.hpp>
+
+#include "app/serve/served_deployment.hpp"
+#include "net/http/router.hpp"
+#include "wire/base/json_writer.hpp"
+
+namespace dynaplan::app {
+
+struct OperatorScope {
+    boost::asio::io_context& io;
+    boost::asio::thread_pool& ledgers;
+    std::function<std::vector<ServedDeployment*>()> deployments;
+    std::function<void(wire::JsonWriter&)> write_process{};  // further members of the status; may be empty
+};
+
+// `add` must check the token of calls that change something.
+using AddRoute =
+    std::function<void(const std::string& method, std::string_view path, const net::Router::Handler&)>;
+void add_operator_routes(const AddRoute& add, const OperatorScope&);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,97 @@
+#include "app/serve/status_json.hpp"
+
+#include <cmath>
+
+#include "runtime/findings.hpp"
+#include "wire/base/date_time.hpp"
+#include "wire/base/json_units.hpp"
+#include "wire/step/attainment.hpp"
+
+namespace dynaplan::app {
+
+namespace {
+
+std::string first_sentence(const std::string& text) {
+    const std::size_t end = text.find(". ");
+    return end == std::string::npos ? text : text.substr(0, end + 1);
+}
+
+std::string activity_of(ServedDeployment& deployment) {
+    const runtime::Service& service = deployment.service();
+    if (const auto& pause = deployment.api().pauses().current()) return pause->message;
+    if (!service.diagnostics()) return "Starting.";
+    const PlannerConfig& config = service.planner().config();
+    std::string text = config.advisory ? "Advisory:" : "";
+    for (const Role role : roles_in(config.mode)) {
+        if (config.mode == Mode::disagg)
+            text += (text.empty() ? "" : " ") + std::string{to_string(role)} + ':';
+        text += (text.empty() ? "" : " ") +
+                first_sentence(runtime::conclusion_of(service, deployment.around(), role));
+    }
+    return text;
+}
+
+void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
+    const plan::Planner& planner = service.planner();
+    const std::optional<DiagnosticsReport>& report = service.diagnostics();
+    w.key("roles").begin_object();
+    for (const Role role : roles_in(planner.config().mode)) {
+        const Replicas ready = planner.ready_at(role, service.now());
+        w.key(to_string(role)).begin_object().member("ready", ready.count());
+        w.member("desired", planner.expected(role).value_or(ready).count());
+        const bool staged = report && report->why.role[role] && report->why.role[role]->stages;
+        w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt)
+            .end_object();
+    }
+    w.end_object();
+}
+
+void write_rates(wire::JsonWriter& w, const runtime::Service& service,
+                 const std::optional<usage::Rates>& known) {
+    const usage::Rates rates = known.value_or(usage::Rates{});
+    const PlannerConfig& config = service.planner().config();
+    w.member_or_null("gpus", known ? std::optional{rates.gpus} : std::nullopt);
+    w.member_or_null("gpu_limit",
+                     config.max_gpu_budget < 0 ? std::nullopt : std::optional{config.max_gpu_budget});
+    w.member_or_null("cost_per_hour", rates.cost_per_hour);
+    w.member_or_null("requests_per_second", known ? std::optional{rates.requests} : std::nullopt);
+    w.member_or_null("attainment", rates.attainment).member("slo_attainment", config.slo_attainment);
+    const auto& report = service.diagnostics();
+    const auto attainment = report ? wire::attainment_of(*report, entry_role(config.mode)) : std::nullopt;
+    w.member("attainment_source", to_string(attainment ? attainment->source : AttainmentSource::unknown));
+}
+
+}  // namespace
+
+void write_pause(wire::JsonWriter& w, ServedDeployment& deployment) {
+    const std::optional<wire::Pause>& pause = deployment.api().pauses().current();
+    w.member("pause_stored", deployment.api().schedules().is_stored()).key("pause");
+    if (!pause) {
+        w.null();
+        return;
+    }
+    w.begin_object().member("message", pause->message).member("valid", !pause->unreadable);
+    if (pause->until) w.member("until", wire::utc_text(std::llround(seconds_of(*pause->until))));
+    for (const Role role : all_roles) w.member_if(to_string(role), wire::count_of(pause->pinned[role]));
+    w.end_object();
+}
+
+void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_history) {
+    const runtime::Service& service = deployment.service();
+    w.member("name", deployment.display_name()).member("leader", service.leading());
+    w.member("advisory", service.planner().config().advisory).member("paused", deployment.paused());
+    write_pause(w, deployment);
+    write_roles(w, service);
+    write_rates(w, service, deployment.meter().rates());
+    w.member("activity", activity_of(deployment)).key("warnings").begin_array();
+    for (const std::string& warning : runtime::warnings_of(service, deployment.around())) w.value(warning);
+    w.end_array();
+    if (!with_history) return;
+    w.member("gpu_history_cut", deployment.meter().gpu_changes().size() == UsageMeter::most_gpu_changes);
+    w.key("gpu_history").begin_array();
+    for (const auto& [time, gpus] : deployment.meter().gpu_changes())
+        w.begin_array().value(std::round(time)).value(gpus).end_array();
+    w.end_array();
+}
+
+}  // namespace dynaplan::app

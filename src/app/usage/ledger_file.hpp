@@ -1,0 +1,35 @@
+// A deployment's ledger on disk (proto/ledger.md). Several processes may write to one: each adds only the
+// time that is not counted yet, under a lock. Calls block. One thread at a time.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "usage/summary_json.hpp"
+
+namespace dynaplan::app {
+
+// Beside the journal's directory, so that it outlasts an emptied journal. If that directory is the root of a
+// volume, or its parent is not writable, the ledger is a hidden file within it.
+[[nodiscard]] std::string ledger_path_of(const std::string& journal_dir);
+
+class LedgerFile {
+public:
+    // Without a path, the hours stay in memory.
+    explicit LedgerFile(std::optional<std::string> path) : path_{std::move(path)} {}
+
+    // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
+    [[nodiscard]] std::string add(std::span<const usage::Sample>);
+    [[nodiscard]] usage::Excerpt read(const usage::Period&) const;
+
+private:
+    void load(int file, const usage::Sample&);
+    [[nodiscard]] int save(int file);
+
+    std::optional<std::string> path_;
+    usage::Hours unwritten_;
+};
+
+}  // namespace dynaplan::app

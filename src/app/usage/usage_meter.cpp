@@ -1,0 +1,83 @@
+#include "app/usage/usage_meter.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include <fmt/format.h>
+
+namespace dynaplan::app {
+
+namespace {
+
+constexpr double write_interval_s = 10.0;
+constexpr double standby_delay_s = 3 * write_interval_s;
+constexpr double clock_jump_s = 2.0;           // a smaller difference between the clocks is an adjustment
+constexpr std::size_t most_waiting = 100'000;  // samples, behind a disk that hangs: about a day
+
+}  // namespace
+
+UsageMeter::UsageMeter(std::optional<std::string> path, Parts parts)
+    : parts_{std::move(parts)}, ledger_{std::make_shared<LedgerFile>(std::move(path))} {}
+
+void UsageMeter::count_until(Moment now) {
+    const double seconds = now.steady_s - last_.steady_s;
+    const double jump = now.unix_s - last_.unix_s - seconds;
+    const bool jumped = std::abs(jump) > clock_jump_s;
+    if (jumped) {
+        parts_.log(true, fmt::format("ledger: the clock has jumped {} by {:.0f} s; {}",
+                                     jump > 0.0 ? "ahead" : "back", std::abs(jump),
+                                     jump > 0.0 ? "that time has no data" : "no time is counted twice"));
+    }
+    // A process that stood still has seen nothing.
+    if (!rates_ || seconds > usage::longest_restart_s || now.unix_s < seconds) return;
+    totals_.add(*rates_, seconds);
+    const bool first = !std::exchange(counted_, true);
+    if (waiting_.size() < most_waiting)
+        waiting_.push_back({jumped ? now.unix_s - seconds : last_.unix_s, now.unix_s, *rates_, first});
+}
+
+void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, bool leading) {
+    if (rates_) count_until(now);
+    last_ = now;
+    rates_ = rates;
+    if (rates && (gpu_changes_.empty() || gpu_changes_.back().second != rates->gpus)) {
+        if (gpu_changes_.size() == most_gpu_changes) gpu_changes_.pop_front();
+        gpu_changes_.emplace_back(now.unix_s, rates->gpus);
+    }
+    if (now.steady_s - written_at_ < write_interval_s) return;
+    written_at_ = now.steady_s;
+    if (writes_ > 0) {
+        if (trouble_.empty()) trouble_ = "the disk does not answer; new samples wait in memory";
+        return;
+    }
+    const auto recent = [&](const usage::Sample& sample) {
+        return !leading && std::abs(now.unix_s - sample.to) < standby_delay_s;
+    };
+    write(static_cast<std::size_t>(std::ranges::find_if(waiting_, recent) - waiting_.begin()));
+}
+
+std::future<void> UsageMeter::flush() { return write(waiting_.size()); }
+
+std::future<void> UsageMeter::write(std::size_t samples) {
+    const auto done = std::make_shared<std::promise<void>>();
+    if (samples == 0 && writes_ == 0) {
+        done->set_value();
+        return done->get_future();
+    }
+    const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(samples);
+    std::vector<usage::Sample> batch{waiting_.begin(), end};
+    waiting_.erase(waiting_.begin(), end);
+    std::future<void> future = done->get_future();
+    ++writes_;
+    parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, done, batch = std::move(batch)] {
+        to_loop([this, trouble = ledger->add(batch)] {
+            --writes_;
+            if (std::exchange(trouble_, trouble) == trouble) return;
+            parts_.log(!trouble.empty(), "ledger: " + (trouble.empty() ? "it is written again" : trouble));
+        });
+        done->set_value();
+    });
+    return future;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,67 @@
+// Turns a deployment's rates into the samples of its ledger, and has them written beside the loop.
+//
+// A standby counts too, but writes late. On a shared volume the leader's samples therefore come first, and
+// the standby's fill the time of a failover. The loop's thread.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "app/usage/ledger_file.hpp"
+
+namespace dynaplan::app {
+
+class UsageMeter {
+public:
+    using Post = std::function<void(std::function<void()>)>;
+    static constexpr std::size_t most_gpu_changes = 256;
+    struct Parts {
+        Post to_disk;  // the one thread that uses ledgers
+        Post to_loop;  // from any thread; the task is dropped once the meter is gone
+        std::function<void(bool warning, const std::string&)> log;
+    };
+    UsageMeter(std::optional<std::string> path, Parts);
+
+    struct Moment {
+        double steady_s = 0.0;
+        double unix_s = 0.0;
+    };
+    // Call about once a second, and after a change of the fleet.
+    void observe(Moment, const std::optional<usage::Rates>&, bool leading);
+    // Writes all that was observed. The future is ready when that is done.
+    std::future<void> flush();
+
+    [[nodiscard]] const std::optional<usage::Rates>& rates() const { return rates_; }
+    // Since the start of the process.
+    [[nodiscard]] const usage::Totals& totals() const { return totals_; }
+    // Why the ledger cannot be written; empty if it can.
+    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+    // The recent changes of the GPUs in use, with their Unix times.
+    [[nodiscard]] const std::deque<std::pair<double, double>>& gpu_changes() const { return gpu_changes_; }
+    // For the disk's thread only.
+    [[nodiscard]] std::shared_ptr<const LedgerFile> ledger() const { return ledger_; }
+
+private:
+    void count_until(Moment);
+    std::future<void> write(std::size_t samples);
+
+    Parts parts_;
+    std::shared_ptr<LedgerFile> ledger_;
+    std::optional<usage::Rates> rates_;
+    Moment last_;
+    bool counted_ = false;  // since the start
+    std::vector<usage::Sample> waiting_;
+    double written_at_ = 0.0;
+    int writes_ = 0;  // under way
+    usage::Totals totals_;
+    std::string trouble_;
+    std::deque<std::pair<double, double>> gpu_changes_;
+};
+
+}  // namespace dynaplan::app

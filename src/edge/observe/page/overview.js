@@ -1,0 +1,175 @@
+// The page of all models, and the table of costs that the dashboard and reports share with it.
+
+const OVERVIEW_STATUS_MS = 2000;
+const USAGE_REFRESH_MS = 60000;
+const USAGE_PERIODS = [['24h', 'Last 24 hours'], ['7d', 'Last 7 days'], ['30d', 'Last 30 days'], ['400d', 'Last 400 days']];
+
+const orDash = (value, text = number) => typeof value === 'number' ? text(value) : '–';
+const amount = (value) => value < 1000 ? number(value) : grouped.format(Math.round(value));
+const levelled = (text, level) => element('span', text, {class: 'levelled', 'data-level': level});
+const isPriced = (row) => row.cost !== null && row.priced_hours === row.hours;
+
+// In money if all hours have a price. Returns the text and its level.
+function savingOf(row) {
+  const [name, unit] = isPriced(row) ? ['cost', ''] : ['gpu_hours', ' GPU-hours'];
+  const [saved, ratio] = [row[`saved_${name}`], row[`saved_${name}_ratio`]];
+  if (saved === null) return ['–', 'none'];
+  if (ratio !== null && Math.abs(ratio) < 1e-6) return ['0', 'none'];
+  const share = ratio === null ? '' : ` (${Math.round(100 * Math.abs(ratio))}%)`;
+  return [`${saved < 0 ? 'Loss of ' : ''}${amount(Math.abs(saved))}${unit}${share}`, saved < 0 ? 'bad' : 'good'];
+}
+
+function usageCells(name, row) {
+  const fixed = Object.values(row.fixed_replicas ?? {}).join(' + ');
+  return [name, orDash(row.gpu_hours, amount), orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
+          orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText), fixed || '–',
+          levelled(...savingOf(row)), row.gaps ? duration(3600 * row.hours_without_data) : '–'];
+}
+
+function writeUsage(usage) {
+  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', 'Fixed fleet', 'Saving', 'Without data'];
+  const rows = usage.deployments.map((row) => usageCells(row.name, row));
+  if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total));
+  const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
+  const warnings = usage.deployments.flatMap(({name, warnings: own}) => own.map((text) => `${name}: ${text}`));
+  fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}. ${usage.baseline}`),
+                 labelledTable('Cost and saving', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows),
+                 ...warnings.map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
+}
+
+// On a phone each row becomes a card, whose cells show the name of their column.
+function labelledTable(label, columns, rows) {
+  const frame = dataTable(label, columns, rows);
+  frame.classList.add('labelled');
+  for (const row of frame.querySelectorAll('tbody tr')) [...row.cells].forEach((cell, i) => { cell.dataset.label = columns[i].name ?? columns[i]; });
+  return frame;
+}
+
+async function fetchJson(path) {
+  try {
+    const answer = await fetch(path);
+    return answer.ok ? await answer.json() : null;
+  } catch {
+    return null;  // the page says that the planner is away
+  }
+}
+
+function followUsage() {
+  const period = document.getElementById('period');
+  period.replaceChildren(...USAGE_PERIODS.map(([value, text]) => element('option', text, {value})));
+  period.value = '7d';
+  const refresh = async () => {
+    const asked = period.value;
+    const usage = document.hidden ? null : await fetchJson(`v1/usage?last=${asked}`);
+    if (usage && asked === period.value) writeUsage(usage);
+  };
+  period.onchange = refresh;
+  document.addEventListener('visibilitychange', refresh);
+  setInterval(refresh, USAGE_REFRESH_MS);
+  refresh();
+}
+
+function modelCells(row) {
+  const roles = Object.values(row.roles);
+  const met = row.attainment === null ? 'none' : meetsTarget(row, row.attainment) ? 'good' : 'bad';
+  const estimated = row.attainment !== null && row.attainment_source === 'estimated' ? '~' : '';
+  return [element('a', row.name, {href: `deployments/${encodeURIComponent(row.name)}/`}),
+          roles.map(({ready, desired}) => `${ready} / ${desired}`).join(' + '), `${orDash(row.gpus)} / ${orDash(row.gpu_limit)}`,
+          orDash(row.requests_per_second), roles.map(({load}) => orDash(load)).join(' + '),
+          [levelled(estimated + orDash(row.attainment, percentText), met), ` of ${row.slo_attainment}%`], orDash(row.cost_per_hour, amount),
+          levelled(row.activity, row.paused ? 'warn' : 'none')];
+}
+
+function overviewTiles({deployments, budget}) {
+  const sum = (key) => sumOf(deployments, (row) => row[key] ?? 0);
+  const count = (holds) => deployments.filter(holds).length;
+  const [priced, paused] = [count((row) => row.cost_per_hour !== null), count((row) => row.paused)];
+  const missing = count((row) => row.attainment !== null && !meetsTarget(row, row.attainment));
+  return [
+    tile('Models', String(deployments.length), `${missing} below target, ${paused} paused`, missing ? 'bad' : paused ? 'warn' : 'none'),
+    tile('GPUs', budget === null ? number(sum('gpus'), 9) : `${sum('gpus')} / ${budget}`, budget === null ? 'in use' : 'in use / budget'),
+    tile('Requests/s', amount(sum('requests_per_second')), 'of all models'),
+    tile('Cost an hour', priced ? amount(sum('cost_per_hour')) : 'No price', priced ? `of ${counted(priced, 'model')}` : 'set price in the configuration'),
+  ];
+}
+
+// As many layers as the style sheet has colors; the smallest models share the last one.
+function gpuLayers(deployments) {
+  if (deployments.length <= POOL_LAYERS) return deployments.map((row) => [row.name, [row]]);
+  const sorted = [...deployments].sort((a, b) => (b.gpus ?? 0) - (a.gpus ?? 0));
+  const small = sorted.slice(POOL_LAYERS - 1);
+  return [...sorted.slice(0, POOL_LAYERS - 1).map((row) => [row.name, [row]]), [`${small.length} other models`, small]];
+}
+
+function drawSharedGpus({deployments, budget, now}) {
+  const lineOf = ({gpu_history: changes}) => ({t: [...changes.map(([t]) => t), now + 1], v: changes.map(([, gpus]) => gpus)});
+  const all = deployments.flatMap((row) => row.gpu_history.map(([t]) => t));
+  // A history that is full has lost its beginning.
+  const from = Math.max(now - 4 * 3600, Math.min(now, ...all), ...deployments.filter((row) => row.gpu_history_cut).map((row) => row.gpu_history[0][0]));
+  const changes = [...new Set([from, ...all.filter((t) => t > from && t < now), now])].sort((a, b) => a - b);
+  const times = changes.filter((_, i) => (changes.length - 1 - i) % Math.ceil(changes.length / POOL_POINTS) === 0);
+  const x = times.map((t) => plotTime(1000 * t));
+  const traces = gpuLayers(deployments).map(([name, rows], i) => {
+    const lines = rows.map((row) => valuesAt(lineOf(row), times));
+    return {type: 'scatter', mode: 'lines', stackgroup: 'gpus', name: plain(name), x, y: times.map((_, at) => sumOf(lines, (line) => line[at])),
+            line: {color: look.color(`pool-${i}`), width: 0, shape: 'hv'}, fillcolor: look.faint(`pool-${i}`, 0.8)};
+  });
+  if (budget !== null) {
+    traces.push({type: 'scatter', mode: 'lines', name: 'budget', x: [x[0], x.at(-1)], y: [budget, budget], line: {color: look.color('limit'), width: 1.5, dash: 'dash'}});
+  }
+  const layout = {...look.layout(230), hovermode: 'x unified', showlegend: true, uirevision: 'keep'};
+  layout.xaxis.type = 'date';
+  layout.yaxis.title.text = 'GPUs';
+  layout.legend.traceorder = 'normal';
+  Plotly.react(document.querySelector('#shared-gpus .chart'), traces, layout, config);
+}
+
+class Overview {
+  constructor() {
+    this.status = null;
+    this.connected = true;
+  }
+
+  start() {
+    for (const id of ['now', 'period']) document.getElementById(id).hidden = false;
+    document.getElementById('panels').append(chartCard({id: 'shared-gpus', title: 'Shared GPUs', about: 'Held by each model, for up to 4 hours since the planner started.'}));
+    followUsage();
+    this.poll();
+  }
+
+  async poll() {
+    if (!document.hidden) {
+      const status = await fetchJson('v1/status?history');
+      this.connected = status !== null;
+      this.status = status ?? this.status;
+      this.redraw();
+    }
+    setTimeout(() => this.poll(), OVERVIEW_STATUS_MS);
+  }
+
+  redraw() {
+    document.getElementById('now').dataset.state = this.connected ? this.status ? 'live' : 'loading' : 'disconnected';
+    document.body.classList.toggle('old', !this.connected);
+    fill('connection', [element('p', this.connected ? 'Live' : 'Disconnected; reconnecting', {class: 'state', 'data-level': this.connected ? 'good' : 'bad'})]);
+    if (!this.status) return;
+    const {deployments, config_error: broken} = this.status;
+    const own = (row) => row.warnings.filter((text) => text !== row.activity && !text.startsWith('The configuration')).map((text) => [`${row.name}: ${text}`, 'warn']);
+    const notes = [...(broken ? [[`The configuration file is not in force: ${broken}`, 'bad']] : []), ...deployments.flatMap(own).slice(0, OVERVIEW_ROWS)];
+    fill('alerts', notes.map(([text, level]) => element('p', text, {class: 'note', 'data-level': level})));
+    fill('figures', overviewTiles(this.status));
+    const figures = ['Ready / desired', 'GPUs / limit', 'Requests/s', 'Load', 'Attainment', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
+    fill('models', [element('h2', 'Models'), element('p', 'The load is in replicas. A ~ marks an estimated attainment.'),
+                    labelledTable('Models', ['Model', ...figures, {name: 'Status', kind: 'prose'}], deployments.map(modelCells))]);
+    drawSharedGpus(this.status);
+  }
+}
+
+// A report of several models has only their costs.
+function startOverview({live, usage}) {
+  if (!live) return {redraw: () => writeUsage(usage)};
+  document.title = 'Dynaplan';
+  document.querySelector('h1').textContent = 'Dynaplan';
+  const overview = new Overview();
+  overview.start();
+  return overview;
+}

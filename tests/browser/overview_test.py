@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""The page of all models, and the table of costs. Usage: overview_test.py DYNAPLAN PICTURES"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "support")]
+
+import case_runner  # noqa: E402
+import ledger_records  # noqa: E402
+from browser import NAMES, Browser, find_browser  # noqa: E402
+from fake_models import QUICK, Models  # noqa: E402
+
+DYNAPLAN, PICTURES = sys.argv[1], pathlib.Path(sys.argv[2])
+del sys.argv[1:3]
+
+
+def rows(card: str) -> str:
+    return f"[...document.querySelectorAll('#{card} tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent))"
+
+
+class Overview(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_all_models_on_a_desktop_and_a_phone(self) -> None:
+        hour = ledger_records.this_hour() - 30
+        for name, fleets in (("chat", ((2, 1.5), (8, 7.5))), ("code", ((4, 1), (4, 1)))):
+            ledger_records.write(self.folder / "journal" / f"{name}.ledger",
+                                 {hour + i: ledger_records.record(hour + i, *fleet) for i, fleet in enumerate(fleets)})
+        settings = QUICK | {"price": 2, "max_gpu_budget": 8, "min_endpoint": 2}
+        models = self.enterContext(Models(DYNAPLAN, self.folder, {"chat": 10, "code": 3}, settings, replicas=2))
+        planner = models.serve()
+        models.wait_measured()
+        models.run("pause", "code")
+        for width, picture in ((1366, "overview.png"), (375, "overview-phone.png")):
+            with Browser(width) as browser:
+                browser.visit(planner.url + "/")
+                chat, code = browser.until(rows("models"))
+                self.assertEqual((chat[0], chat[1], chat[6], code[7]), ("chat", "2 / 2", "4", "Scaling is paused by an operator."))
+                layers = browser.until("document.querySelector('#shared-gpus .chart').data?.map((t) => [t.name, t.stackgroup, t.y.at(-1)])")
+                self.assertEqual(layers, [["chat", "gpus", 2], ["code", "gpus", 2], ["budget", None, 8]])
+                chat, code, total = browser.until(rows("usage"))
+                self.assertRegex(" | ".join((chat[7], code[7], total[0])), r"^12\S* \(3\d%\) \| Loss of 12\S* \(\d+%\) \| Total$")
+                self.assertIn("smallest fixed fleet", browser.text("#usage"))
+                self.assertLessEqual(browser.ask("Math.max(document.documentElement.scrollWidth,"
+                                                 " ...[...document.querySelectorAll('.table')].map((table) => table.scrollWidth))"), width)
+                browser.picture(PICTURES / picture, whole_page=True)
+                self.assertEqual(browser.complaints, [])
+        with Browser() as browser:
+            browser.visit(planner.url + "/deployments/code/")
+            browser.until("document.body.innerText", lambda text: "deployment code" in text and "Scaling is paused by an operator" in text)
+            browser.visit(planner.url + "/")
+            browser.until(rows("usage"), lambda found: len(found) == 3)
+            browser.ask("{const period = document.getElementById('period'); period.value = '24h'; period.onchange();}")
+            browser.until(rows("usage"), lambda found: float(found[0][1]) < 1)
+            models.write("<b>: [")
+            browser.until("document.getElementById('alerts').innerText", lambda text: "configuration file is not in force" in text)
+            self.assertEqual(browser.complaints, [])
+            planner.stop()
+            browser.until("document.getElementById('now').dataset.state === 'disconnected'")
+            subprocess.run([DYNAPLAN, "report", "journal"], cwd=self.folder, check=True, capture_output=True)
+            browser.open(self.folder / "report.html")
+            self.assertEqual([row[0] for row in browser.until(rows("usage"))], ["chat", "code", "Total"])
+
+    def test_a_models_name_stays_text(self) -> None:
+        name = "<img src=x onerror=alert(1)>"
+        planner = self.enterContext(Models(DYNAPLAN, self.folder, {"": 0}, QUICK | {"model_name": name})).serve()
+        with Browser() as browser:
+            browser.visit(planner.url + "/")
+            self.assertEqual(browser.until(rows("usage"))[0][0], name)
+            self.assertEqual(browser.complaints, [])
+
+
+if __name__ == "__main__":
+    if not find_browser():
+        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
+        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+    case_runner.run()

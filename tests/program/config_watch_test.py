@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""A configuration file that changes or breaks. Usage: config_watch_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
+
+from live_programs import until
+from operate_case import OperateCase, run_cases
+
+GAUGE = "dynaplan_config_last_reload_successful"
+
+
+class BrokenFile(OperateCase):
+    def serve(self, models):
+        self.copy = self.folder / "last-good.yaml"
+        return models.serve("--watch-config", "--last-good-config", self.copy, "--skip-invalid-deployments")
+
+    def wait_kept(self, models) -> None:
+        until(lambda: self.copy.exists() and self.copy.read_text() == models.config.read_text(), "the file is the last good one")
+
+    def check_a_syntax_error(self, models, config_path: str) -> None:
+        planner = self.serve(models)
+        models.configure({"itl": 40, "max_gpu_budget": 6})
+        self.wait_kept(models)
+        self.assertEqual(planner.metric(GAUGE), 1)
+        models.write("mode: [agg")
+        for _ in range(2):  # the running planner, and then a new one
+            until(lambda: planner.metric(GAUGE) == 0 and "planner.json" in models.run("status").stdout, "the error shows")
+            self.assertIn("configuration file is not in force", models.run("status").stdout)
+            self.assertEqual(planner.call("GET", config_path)[1]["itl"], 40)
+            self.assertEqual(planner.stop(), 0)
+            planner = self.serve(models)
+        models.configure({"itl": 35})
+        self.wait_kept(models)
+        until(lambda: (planner.metric(GAUGE), planner.call("GET", config_path)[1]["itl"]) == (1, 35), "the mended file is in force")
+
+    def test_one_deployment(self) -> None:
+        self.check_a_syntax_error(self.models({"": 0}), "/v1/config")
+
+    def test_several_deployments(self) -> None:
+        self.check_a_syntax_error(self.models({"chat": 0, "code": 0}), "/deployments/chat/v1/config")
+
+    def test_an_invalid_entry_runs_as_before_and_the_others_change(self) -> None:
+        models = self.models({"chat": 0, "code": 0})
+        planner = self.serve(models)
+        self.wait_kept(models)
+        planner.stop()
+        models.configure({}, {"chat": {"itl": -1}, "code": {"itl": 30}})
+        planner = self.serve(models)
+        until(lambda: planner.call("GET", "/deployments/code/v1/config")[1]["itl"] == 30, "the valid entry is in force")
+        self.assertEqual(planner.call("GET", "/deployments/chat/v1/config")[1]["itl"], 50)
+        models.write("deployments: [")
+        planner.err.until("reload failed")
+        self.assertEqual((planner.metric(GAUGE), planner.metric("dynaplan_deployments_refused")), (0, 1))
+
+    def test_a_change_that_needs_a_restart_is_not_in_force(self) -> None:
+        models = self.models({"": 0})
+        planner = self.serve(models)
+        self.wait_kept(models)
+        models.configure({"scrape.timeout_s": 7})
+        planner.err.until("changing scrape.timeout_s requires a restart")
+        self.assertEqual(planner.metric(GAUGE), 0)
+        self.assertNotIn("timeout_s", self.copy.read_text())
+
+
+if __name__ == "__main__":
+    run_cases()

@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""The ledger, `usage`, and reports of several deployments. Usage: usage_program_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
+
+import csv
+import io
+import json
+import signal
+import subprocess
+import time
+
+from operate_case import DYNAPLAN, OperateCase, run_cases  # sets the path for the other imports
+import ledger_records
+from fake_vllm import ISL, OSL
+from ledger_records import record, this_hour
+from live_programs import BOUND_S, until
+
+
+class UsageCase(OperateCase):
+    def offline(self, *words, code: int = 0) -> subprocess.CompletedProcess:
+        done = subprocess.run([DYNAPLAN, *words], capture_output=True, text=True, timeout=BOUND_S, cwd=self.folder)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def stored(self) -> dict:
+        return json.loads(self.offline("usage", "--journal", "journal", "--json").stdout)["total"]
+
+    @staticmethod
+    def total(models) -> dict:
+        return json.loads(models.run("usage", "--json").stdout)["total"]
+
+    def wait_seconds(self, models, seconds: float) -> dict:
+        def counted():
+            total = models.planner.call("GET", "/v1/usage")[1]["total"]
+            return total if 3600 * total["hours"] >= seconds else time.sleep(0.2)
+        return until(counted, f"{seconds} s are counted")
+
+
+class Live(UsageCase):
+    def test_the_ledger_follows_the_engines_and_a_new_price(self) -> None:
+        models = self.models({"chat": 20}, {"price": 3600, "min_endpoint": 3, "max_gpu_budget": 8}, replicas=3)
+        planner = models.serve()
+        models.wait_measured()
+        engines = models.fleets["chat"].engines
+        before, served = self.wait_seconds(models, 5), sum(engine.batcher.totals["answers"] for engine in engines)
+        after = self.wait_seconds(models, 25)
+        served = sum(engine.batcher.totals["answers"] for engine in engines) - served
+        self.assertAlmostEqual((after["requests"] - before["requests"]) / served, 1, delta=0.2)
+        self.assertAlmostEqual(after["tokens"] / after["requests"] / (ISL + OSL), 1, delta=0.2)
+        self.assertAlmostEqual(after["gpu_hours"] / after["hours"], 3, delta=0.05)
+        self.assertAlmostEqual(after["cost"], 3600 * after["gpu_hours"])
+        self.assertGreater(after["attainment"], 0.95)
+        self.assertRegex(models.run("usage").stdout, r"chat .* loss of [\d.]+ \(\d+%\)\nThe saving is against the smallest fixed fleet")
+
+        models.configure({"price": 0})
+        until(lambda: models.rows()["chat"]["cost_per_hour"] == 0, "the new price applies")
+        changed = self.total(models)
+        later = self.wait_seconds(models, 3600 * changed["hours"] + 2)
+        self.assertEqual(later["cost"], changed["cost"])
+        self.assertGreaterEqual(later["cost"], after["cost"])
+        self.assertNotIn("restarting", planner.err.text)
+        self.assertAlmostEqual(planner.metric('dynaplan_usage_cost_total{deployment="chat"}'), later["cost"], delta=0.01)
+
+    def test_a_crash_loses_no_gpu_time_and_counts_none_twice(self) -> None:
+        models = self.models({"": 3}, {"min_endpoint": 2}, replicas=2)
+        first = models.serve()
+        models.wait_measured()
+        begun, before = time.time(), self.wait_seconds(models, 0.5)
+        self.wait_ticks(first, 4)  # which are not written
+        first.stop(signal.SIGKILL)
+        second = models.serve()
+        models.wait_measured()
+        self.wait_ticks(second, 2)
+        self.assertEqual(second.stop(), 0)
+        self.assertAlmostEqual(3600 * (self.stored()["hours"] - before["hours"]), time.time() - begun, delta=2.5)
+
+    def test_a_full_disk_is_told_and_loses_nothing_while_the_planner_runs(self) -> None:
+        (ledger := self.folder / "journal.ledger").symlink_to("/dev/full")
+        models = self.models({"": 3}, {"model_name": '=1+"1"'})
+        planner = models.serve()
+        self.wait_seconds(models, 3)
+        planner.err.until("ledger: cannot write to .*No space left on device")
+        self.assertEqual(planner.metric("dynaplan_ledger_degraded"), 1)
+        self.assertIn("Ledger: cannot write", models.run("status").stdout)
+        (row,) = csv.DictReader(io.StringIO(models.run("usage", "--csv").stdout))
+        self.assertEqual(row["model"], '\'=1+"1"')
+        ledger.unlink()
+        self.wait_seconds(models, 5)
+        planner.err.until("ledger: it is written again")
+        self.assertGreaterEqual(3600 * self.stored()["hours"], 5)
+
+    def test_a_report_covers_all_deployments_or_one(self) -> None:
+        models = self.models({"chat": 3, "code": 3})
+        planner = models.serve()
+        self.wait_seconds(models, 2)
+        planner.stop()
+        self.assertIn("--deployment with one of: chat, code", self.offline("report", "journal").stdout)
+        self.assertRegex((self.folder / "report.html").read_text(), '"overview":true.*"name":"chat".*"name":"code"')
+        self.offline("report", "journal", "--deployment", "chat")
+        self.assertRegex((self.folder / "report.html").read_text(), '"deployment":"chat","usage":')
+        self.assertIn("belongs to another deployment", self.offline("report", "journal/chat", "journal/code", code=1).stderr)
+        self.assertIn("chat, code", self.offline("report", "journal", "--csv", "tables", code=2).stderr)
+        for words in (["replay", "journal"], ["simulate", "--from", "journal"]):
+            done = subprocess.run([DYNAPLAN, *words], capture_output=True, text=True, timeout=BOUND_S, cwd=self.folder)
+            self.assertIn("name the directory of one: chat, code", done.stderr)
+
+
+class Stored(UsageCase):
+    def test_damaged_and_missing_hours_are_marked_and_the_others_count(self) -> None:
+        hour = this_hour() - 10
+        ledger_records.write(self.folder / "journal" / "chat.ledger", {
+            hour: record(hour, 2, 1.5), hour + 1: record(hour + 1, 6, 5.5), hour + 2: record(hour + 2, 9, 9)[:100] + b"x",
+            hour + 3: record(hour + 3, 9, 9, version=2), hour + 4: record(hour + 4 - ledger_records.RECORDS, 9, 9)})
+        ledger_records.write(self.folder / "journal" / "code.ledger", {hour: record(hour, 4, 1)})
+        done = self.offline("usage", "--journal", "journal", "--last", "1d")
+        self.assertRegex(done.stderr, "chat: .*no data for 1 hour, because the file is damaged.*\n.*1 hour that a newer version")
+        for line in (r"chat +2 +8 +16 +2.22 +72000 +99% +6 +8 \(33%\)", r"code .* 1 +loss of 6 \(300%\)", r"total +- +12 +24 .* 2 \(8%\)",
+                     r"chat: no data from \S+ to \S+, \S+ to \S+\."):
+            self.assertRegex(done.stdout, line)
+        rows = list(csv.DictReader(io.StringIO(self.offline("usage", "chat", "--journal", "journal", "--hourly", "--csv").stdout)))
+        self.assertEqual((len(rows), [row["gpu_hours"] for row in rows if row["gpu_hours"]]), (169, ["2", "6"]))
+
+    def test_bad_input(self) -> None:
+        ledger_records.write(self.folder / "journal" / "chat.ledger", {})
+        for words, code, message in ((["--journal", "absent"], 1, "absent: has no ledger"), (["--last", "week"], 2, "such as 12h or 7d"),
+                                     (["x", "--journal", "journal"], 1, "choose one of: chat"), (["--hourly"], 2, "needs --csv")):
+            self.assertIn(message, self.offline("usage", *words, code=code).stderr)
+
+
+if __name__ == "__main__":
+    run_cases()
