@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes what the Helm chart takes from the rest of the repository: the version, the alert rules and the schema of `config`.
+"""Writes what the Helm chart takes from the rest of the repository: the version, the alert rules, and what it knows of `config`.
 
 Run it after a change to the version in meson.build, to tools/monitoring/alert-rules.yaml or to proto/config.schema.json.
 """
@@ -78,11 +78,24 @@ def values_schema() -> str:
             f'      "additionalProperties": false,\n      "properties": {{\n{fields}\n      }}\n    }}\n  }}\n}}\n')
 
 
+def runtime_names(properties: Schema, prefix: str = "") -> list[str]:
+    own = [prefix + name for name, one in properties.items() if one.get("x-while-running")]
+    return own + [name for section, one in properties.items() for name in runtime_names(one.get("properties", {}), f"{prefix}{section}.")]
+
+
+def runtime_settings() -> str:
+    """What a reload applies. Prices and schedules are not settings of the planner's core, so the schema does not mark them."""
+    properties = json.loads((ROOT / "proto/config.schema.json").read_text())["properties"]
+    return json.dumps({"settings": [*runtime_names(properties), "price", "prefill_price", "schedules"],
+                       "pools": runtime_names(properties["pools"]["items"]["properties"])}, indent=1) + "\n"
+
+
 def chart_files() -> dict[pathlib.Path, str]:
     version = re.findall(r"\bversion: '([^']+)'", (ROOT / "meson.build").read_text())[0]
     return {
         CHART / "Chart.yaml": re.sub(r"(?m)^(version|appVersion): .*", rf"\1: {version}", (CHART / "Chart.yaml").read_text()),
         CHART / "files/alert-rules.yaml": (ROOT / "tools/monitoring/alert-rules.yaml").read_text(),
+        CHART / "files/runtime-settings.json": runtime_settings(),
         CHART / "values.schema.json": values_schema(),
     }
 

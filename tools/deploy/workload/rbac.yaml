@@ -11,10 +11,11 @@ metadata:
   name: dynaplan
   labels: {app.kubernetes.io/name: dynaplan}
 rules:
+  # Only `dynaplan pause` needs `patch`, to write its annotation.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [vllm]
-    verbs: [get]
+    verbs: [get, patch]
   - apiGroups: [apps]
     resources: [deployments/scale]
     resourceNames: [vllm]

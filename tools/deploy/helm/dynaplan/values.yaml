@@ -27,7 +27,7 @@ replicas: 1
 # The planner's configuration, such as mode, ttft, itl and max_gpu_budget. See docs/reference/configuration.md.
 # Helm checks its names, types and ranges, unless extraArgs has --allow-unknown. `dynaplan config check` also checks
 # the rules between fields, and the range of a decimal in --set, which Helm passes as text.
-# A change replaces the pods, unless it is within config.deployments.
+# Running pods apply a change within about 90 s. They are replaced only for a setting that needs a restart of the process.
 config:
   journal:
     # Per replica. It must fit in the volume, or in the node's ephemeral storage.
@@ -40,7 +40,7 @@ extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Keeps the journal, the learned models and the reports when a pod is replaced.
+# Keeps the ledger, the journal, the learned models and the last good configuration when a pod is replaced.
 persistence:
   enabled: false
   existingClaim: ""
@@ -62,6 +62,9 @@ rbac:
   create: true
   # Lets the planner record its decisions as Events, which `kubectl describe` shows.
   events: true
+  # Lets `dynaplan pause` annotate the workloads. This needs `patch` on them, which RBAC cannot limit to annotations.
+  # Without it, that command keeps the pause in the Lease, and `kubectl annotate` still works.
+  pause: true
   extraRules: []
 
 metrics:

@@ -54,6 +54,7 @@ A template can only return text, so these return JSON.
 {{- end -}}
 
 {{- dict "name" $name "place" $place "settings" $settings "graph" $graph "workloads" $workloads "namesLease" $namesLease
+      "annotatesPause" (dig "pause" true $root.Values.rbac)
       "lease" (get $settings "kubernetes.lease_name" | default $lease | toString)
       "namespace" (include "dynaplan.targetNamespace" (list $root (get $settings "kubernetes.namespace"))) | toJson -}}
 {{- end }}

@@ -62,7 +62,12 @@ annotations:
 {{- end -}}
 {{- end }}
 
-{{/* The planner's configuration file. Nothing at its top level may depend on the entries of deployments: see dynaplan.checksum. */}}
+{{/* Matches the top-level names that apply to the whole process. */}}
+{{- define "dynaplan.processSettings" -}}
+^((http|log)(\..*)?|.*_port|enable_runtime_reconfiguration|runtime_warmup_trace_dir|deployments)$
+{{- end }}
+
+{{/* The planner's configuration file. */}}
 {{- define "dynaplan.config" -}}
 {{- $config := deepCopy (.Values.config | default dict) -}}
 {{- $common := include "dynaplan.settings" (list (omit $config "deployments")) | fromJson -}}
@@ -81,7 +86,7 @@ annotations:
   {{- if $config.deployments -}}
     {{- $own = index $config.deployments $index -}}
     {{- range keys $own -}}
-      {{- if regexMatch "^((http|log)(\\..*)?|.*_port|enable_runtime_reconfiguration|runtime_warmup_trace_dir|deployments)$" . -}}
+      {{- if regexMatch (include "dynaplan.processSettings" .) . -}}
         {{- fail (printf "%s%s applies to the whole process; remove it from the entry" $fleet.place .) -}}
       {{- end -}}
     {{- end -}}
@@ -109,11 +114,28 @@ annotations:
 {{- toYaml $config -}}
 {{- end }}
 
-{{/* Covers what needs a restart. A planner that started with deployments reloads that list, so only its presence counts. */}}
+{{/* Covers what needs a restart. With deployments, that is only what applies to the whole process. */}}
 {{- define "dynaplan.checksum" -}}
 {{- $config := include "dynaplan.config" . | fromYaml -}}
+{{- $runtime := .Files.Get "files/runtime-settings.json" | fromJson -}}
 {{- if $config.deployments -}}
-  {{- $_ := set $config "deployments" true -}}
+  {{- $kept := dict "deployments" true -}}
+  {{- range $name, $value := $config -}}
+    {{- if and (ne $name "deployments") (regexMatch (include "dynaplan.processSettings" .) $name) -}}
+      {{- $_ := set $kept $name $value -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $config = $kept -}}
+{{- else -}}
+  {{- $config = include "dynaplan.settings" (list $config) | fromJson -}}
+  {{- range $runtime.settings -}}
+    {{- $_ := unset $config . -}}
+  {{- end -}}
+  {{- range $pool := $config.pools -}}
+    {{- range $runtime.pools -}}
+      {{- $_ := unset $pool . -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- toYaml $config | sha256sum -}}
 {{- end }}

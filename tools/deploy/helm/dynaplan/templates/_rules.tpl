@@ -74,7 +74,7 @@
 - apiGroups: [{{ quote $resource._1 }}]
   resources: [{{ quote $resource._0 }}]
   resourceNames: [{{ base . | quote }}]
-  verbs: [get]
+  verbs: [get{{ if and $.annotatesPause (not $advisory) }}, patch{{ end }}]
 - apiGroups: [{{ quote $resource._1 }}]
   resources: [{{ $resource._0 }}/scale]
   resourceNames: [{{ base . | quote }}]

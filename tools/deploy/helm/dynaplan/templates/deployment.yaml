@@ -46,6 +46,8 @@ spec:
             - serve
             - --config
             - /etc/dynaplan/planner.yaml
+            - --watch-config
+            - --last-good-config=last-good.yaml
             {{- if (.Values.config | default dict).deployments }}
             - --skip-invalid-deployments
             {{- end }}
