@@ -21,6 +21,7 @@ TESTED_BY = {
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "docs/guides/install.md": "tests/install/installation.py",
     "docs/guides/kubernetes.md": "tests/integration/kubernetes/guide_test.py",
+    "docs/guides/kubernetes-dynamo.md": "tests/integration/kubernetes/guide_test.py",
     "docs/guides/llm-d.md": "tests/integration/kubernetes/llm_d_guide_test.py",
     "docs/examples/drain-scheduler/": "tests/program/drain_program_test.py",
     "docs/guides/vllm.md": "tests/integration/kubernetes/vllm_guide_test.py",

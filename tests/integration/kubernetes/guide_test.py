@@ -1,4 +1,4 @@
-"""Runs the commands of the Kubernetes guide."""
+"""Runs the commands of the two Kubernetes guides."""
 
 import json
 import re
@@ -11,8 +11,10 @@ from harness.support import ROOT, until
 from harness.workloads import pod_template
 
 GUIDE = (ROOT / "docs/guides/kubernetes.md").read_text()
-SCRIPTS = {section.partition("\n")[0]: "".join(re.findall(r"```sh\n(.*?)```", section, re.S))
-           for section in re.split(r"^#+ ", GUIDE, flags=re.M) if "```sh" in section}
+DYNAMO_GUIDE = (ROOT / "docs/guides/kubernetes-dynamo.md").read_text()
+SECTIONS = [(section.partition("\n")[0], re.findall(r"```sh\n(.*?)```", section, re.S))
+            for section in re.split(r"^#+ ", GUIDE + DYNAMO_GUIDE, flags=re.M) if "```sh" in section]
+SCRIPTS = {title: "".join(blocks) for title, blocks in SECTIONS}
 REPLACE = "Replace the graph's Planner"
 HELM = ("Install with Helm", "Workers that publish on NATS", "Add a standby")
 REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
@@ -24,12 +26,12 @@ PAUSE = "Pause scaling"  # pause_test runs it.
 
 class Guide(PodCase):
     def run_sections(self, *titles: str, nats: str = "") -> None:
-        self.run_tool("env", f"NAMESPACE={self.namespace}", "REGISTRY=registry.invalid", f"NATS_SERVER={nats}",
+        self.run_tool("env", f"NAMESPACE={self.namespace}", "NAME=my-graph", "REGISTRY=registry.invalid", f"NATS_SERVER={nats}",
                       "sh", "-euc", "".join(SCRIPTS[title] for title in titles))
 
     def test_every_section_with_commands_is_covered(self):
-        self.assertEqual(set(SCRIPTS), {REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE, MODELS, PAUSE,
-                                        *GRAPH_VERSION.values()})
+        self.assertCountEqual([title for title, _ in SECTIONS], [REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE,
+                                                                 MODELS, PAUSE, *set(GRAPH_VERSION.values())])
 
     def test_granting_leases_to_the_operators_account(self):
         self.run_sections(REPLACE)
@@ -69,7 +71,7 @@ class Guide(PodCase):
         self.run_tool("kubectl", "get", target)
 
     def test_the_table_of_permissions_is_the_role(self):
-        rows = re.findall(r"^\| `\"?([\w.]*)\"?` \| `([\w/]+)` \| ([a-z, ]+) \|", GUIDE, re.M)
+        rows = re.findall(r"^\| `\"?([\w.]*)\"?` \| `([\w/]+)` \| ([a-z, ]+) \|", DYNAMO_GUIDE, re.M)
         self.assertEqual([{"apiGroups": [group], "resources": [resource], "verbs": verbs.split(", ")} for group, resource, verbs in rows],
                          shipped_rbac()["Role"]["rules"])
 

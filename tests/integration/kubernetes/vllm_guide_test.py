@@ -55,13 +55,21 @@ class VllmGuide(WorkloadCase):
         until(lambda: self.desired() > 1, "the Deployment scales up")
 
     def test_one_planner_scales_several_models(self):
-        names = ("chat", "code")
+        names = ("chat", "code", "code-spot")
         for name in names:
-            self.create_workload(name=name)
-        self.shell(guide_test.SCRIPTS[guide_test.MODELS])
-        self.rate = 2 * OVERLOAD
+            self.create_workload(name=name, app=name)  # without a Service
+        expose, install = dict(guide_test.SECTIONS)[guide_test.MODELS]
+        self.shell(expose + install)
+        self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
+        self.assertEqual(len(self.api.items("persistentvolumeclaims")), 1)
+        (pod,) = self.planner_pods()
+        self.assertEqual(self.run_pod(pod).stop(), 0)
+
+        self.shell(install.replace("advisory: true", "advisory: false"))
+        until(lambda: self.planner_pods()[0]["metadata"]["name"] != pod["metadata"]["name"], "the pod is replaced")
+        self.rate = len(names) * OVERLOAD
         self.run_pod(self.planner_pods()[0])
-        until(lambda: all(self.desired(name=name) > 1 for name in names), "both Deployments scale up")
+        until(lambda: self.desired(name="chat") > 1 and self.desired(name="code-spot") > 1, "both models scale up, one in its cheaper pool")
         self.assertEqual([event["requestURI"] for event in self.audit() if event["responseStatus"]["code"] == 403], [])
 
     def start_prometheus(self, target: str) -> str:
