@@ -40,6 +40,12 @@ class Monitoring(LiveCase):
         complaints = [line for line in (done.stdout + done.stderr).splitlines() if not re.search(allow, line)]
         self.assertTrue(done.returncode == 0 or not complaints, complaints)
 
+    def check_rules(self, series: list[dict], **checks: list[dict]) -> None:
+        """Applies the rules to series with a sample each minute. `checks` are those of promtool's unit tests."""
+        path = self.folder / "rules_test.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())], "tests": [{"interval": "1m", "input_series": series} | checks]}))
+        self.promtool("test", "rules", str(path))
+
     def expressions(self) -> list[str]:
         dashboard = json.loads(DASHBOARD.read_text())
         shown = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
@@ -77,10 +83,7 @@ class Monitoring(LiveCase):
                   "DynaplanMaximumReached": "capped"}
         firing = {"expr": f'count by (alertname, instance) (ALERTS{{alertstate="firing",alertname=~"{"|".join(alerts)}"}})', "eval_time": "12m",
                   "exp_samples": [{"labels": f'{{alertname="{alert}",instance="{name}"}}', "value": 1} for alert, name in alerts.items()]}
-        path = self.folder / "rules_test.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
-                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
-        self.promtool("test", "rules", str(path))
+        self.check_rules(series, promql_expr_test=[firing])
 
     def test_scaling_does_not_help_fires_alone_and_also_while_the_symptom_flaps(self) -> None:
         baselines = {"lasting": "0.02x60", "flapping": "0.02 stale _x3 " * 12, "brief": "_x47 0.02x2 stale", "cured": "0.02x30 stale",
@@ -94,10 +97,7 @@ class Monitoring(LiveCase):
         firing = {"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": "58m",
                   "exp_samples": [{"labels": f'{{alertname="DynaplanScalingDoesNotHelp",instance="{name}"}}', "value": 1}
                                   for name in ("lasting", "flapping")]}
-        path = self.folder / "rules_test.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
-                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
-        self.promtool("test", "rules", str(path))
+        self.check_rules(series, promql_expr_test=[firing])
 
     def test_a_safety_limit_fires_on_the_leader_however_briefly_it_acts(self) -> None:
         limits = {"lasting": ("1x60", "1x60"), "brief": ("0x60", "0x49 1x10"), "past": ("1x10 0x49", "1x60"), "standby": ("1x60", "1x60")}
@@ -108,10 +108,7 @@ class Monitoring(LiveCase):
                        {"series": f'dynaplan_leader{{instance="{name}"}}', "values": f"{int(name != 'standby')}x60"}]
         firing = {"expr": 'count by (instance) (ALERTS{alertstate="firing",alertname="DynaplanSafetyLimit"})', "eval_time": "58m",
                   "exp_samples": [{"labels": f'{{instance="{name}"}}', "value": 1} for name in ("lasting", "brief")]}
-        path = self.folder / "rules_test.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
-                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
-        self.promtool("test", "rules", str(path))
+        self.check_rules(series, promql_expr_test=[firing])
 
     def test_the_third_reversal_of_a_count_fires(self) -> None:
         counts = {"fought": "0x49 1 2 3x8", "twice": "0x49 1 2x9", "past": "0 1 2 3x57"}
@@ -119,10 +116,7 @@ class Monitoring(LiveCase):
                   for name, values in counts.items()]
         firing = {"expr": 'count by (instance) (ALERTS{alertstate="firing",alertname="DynaplanCountReverted"})', "eval_time": "58m",
                   "exp_samples": [{"labels": '{instance="fought"}', "value": 1}]}
-        path = self.folder / "rules_test.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
-                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
-        self.promtool("test", "rules", str(path))
+        self.check_rules(series, promql_expr_test=[firing])
 
     def test_a_pool_that_stays_unavailable_fires_on_the_leader(self) -> None:
         since = {"lasting": "_x9 600x50", "brief": "_x39 2400x20", "returned": "0x50 stale", "standby": "0x60"}
@@ -132,10 +126,7 @@ class Monitoring(LiveCase):
                        {"series": f'dynaplan_leader{{instance="{name}"}}', "values": f"{int(name != 'standby')}x60"}]
         firing = {"expr": 'count by (pool, instance) (ALERTS{alertstate="firing",alertname="DynaplanPoolUnavailable"})', "eval_time": "58m",
                   "exp_samples": [{"labels": '{pool="spot",instance="lasting"}', "value": 1}]}
-        path = self.folder / "rules_test.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES.resolve())],
-                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
-        self.promtool("test", "rules", str(path))
+        self.check_rules(series, promql_expr_test=[firing])
 
     def test_prometheus_accepts_a_scrape(self) -> None:
         planner = self.planner()
