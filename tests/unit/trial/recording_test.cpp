@@ -110,6 +110,21 @@ TEST_CASE("recording: a cancelled order is no start-up, and overlapping orders c
     CHECK(recording.measurements(Mode::agg).startup_s.decode == 100.0);
 }
 
+TEST_CASE("recording: the ready replicas of one pool do not end the start-up of another") {
+    Recording recording;
+    for (int t = 0; t <= 100; t += 5) {
+        InventoryRead spot{Role::decode, Replicas{t < 40 ? 1 : 2}, Replicas{t < 10 ? 1 : 2}};
+        spot.pool = "spot";
+        spot.gpus = Gpus{2};
+        recording.take({at_seconds(t), spot});
+        InventoryRead reserved{Role::decode, Replicas{t < 80 ? 4 : 5}, Replicas{t < 60 ? 4 : 5}};
+        reserved.pool = "reserved";
+        recording.take({at_seconds(t), reserved});
+    }
+    const Measurements m = recording.measurements(Mode::agg);
+    CHECK(m.startup_s.decode.value_or(0.0) == 30.0);
+}
+
 TEST_CASE("recording: scraped engines tell of their ranks, their prefix cache and speculative decoding") {
     Recording recording;
     const PassTotals totals{.passes = 10.0,
