@@ -1,6 +1,7 @@
 """`dynaplan simulate` with pools. Usage: simulate_pools_test.py DYNAPLAN SOURCE_ROOT"""
 
 import json
+import lzma
 import os
 import pathlib
 import pty
@@ -75,6 +76,14 @@ class SimulatePools(unittest.TestCase):
     def test_the_prices_of_one_role_count_if_the_other_has_none(self) -> None:
         said = self.summary(mode="disagg", pools=[{"name": "p", "role": "prefill"}, *POOLS])
         self.assertEqual([pool["price"] for pool in said["pools"]["mix"]], [1, 2, 7])
+
+    def test_a_journal_gives_the_startup_time_of_a_pool_unless_a_flag_does(self) -> None:
+        for packed in (ROOT / "tests/stored/v10-pipeline-8/pools-agg/journal").glob("*.xz"):
+            (self.folder / packed.stem).write_bytes(lzma.decompress(packed.read_bytes()))
+        for words, seconds, origin in (((), 7, "measured"), (("--startup=50",), 50, "assumed"), (("--pool=spot=startup=9",), 9, "flag")):
+            said = subprocess.check_output([DYNAPLAN, "simulate", "--from", self.folder, "--seeds=1", "--no-baselines", "--json", *words])
+            startup = json.loads(said)["inputs"]["pools.spot.startup"]
+            self.assertEqual((round(startup["value"]), startup["origin"]), (seconds, origin))
 
     def test_bad_input_names_the_place_and_the_remedy(self) -> None:
         (self.folder / "stock.csv").write_text("0,4\nsoon,2\n")

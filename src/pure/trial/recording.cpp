@@ -30,9 +30,11 @@ void Recording::take(const Event& event) {
         learnt_[joined->role].capabilities = joined->capabilities;
     } else if (const auto* read = std::get_if<InventoryRead>(&event.body); read != nullptr && read->ready) {
         Learnt& role = learnt_[read->role];
-        role.meter.counted(*read->ready, true, last_);
-        role.meter.ordered(read->expected.value_or(*read->ready), *read->ready, last_);
-        add_if_new(role.startups, role.meter.measured());
+        Inventory& pool = role.pools[read->pool];
+        pool.meter.counted(*read->ready, true, last_);
+        pool.meter.ordered(read->expected.value_or(*read->ready), *read->ready, last_);
+        add_if_new(pool.startups, pool.meter.measured());
+        if (read->gpus) pool.gpus = read->gpus->count();
         if (read->gpus) role.gpus = read->gpus;
     } else if (const auto* traffic = std::get_if<TrafficObserved>(&event.body)) {
         take(*traffic, event.at);
@@ -44,6 +46,10 @@ void Recording::begin_with(const plan::Planner& planner) {
 }
 
 void Recording::take_startup(Seconds time) { add_if_new(startups_, time); }
+
+void Recording::take_startup(Seconds time, const std::string& pool) {
+    add_if_new(pool_startups_[pool], time);
+}
 
 void Recording::take(const FpmArrived& arrived, TimePoint at) {
     Learnt& role = learnt_[arrived.role];
@@ -83,7 +89,12 @@ Measurements Recording::measurements(Mode mode) const {
         if (learnt.gpus) m.capabilities[role].num_gpu = learnt.gpus;
         for (const auto& [worker, ranks] : learnt.ranks)
             m.dp_ranks[role] = std::max<std::int64_t>(m.dp_ranks[role].value_or(1), std::ssize(ranks));
-        m.startup_s[role] = median_s(learnt.startups.empty() ? startups_ : learnt.startups);
+        std::vector<Seconds> startups;
+        for (const auto& [name, pool] : learnt.pools) {
+            startups.insert(startups.end(), pool.startups.begin(), pool.startups.end());
+            if (!name.empty()) m.pools[name] = {median_s(pool.startups), pool.gpus};
+        }
+        m.startup_s[role] = median_s(startups.empty() ? startups_ : startups);
         if (learned && learnt.passes.passes() > 0) {
             m.pass_time[role] = sim::PassTime{{}, {}, {}, *learned};
         } else if (auto fit = learnt.passes.solve()) {
@@ -92,6 +103,7 @@ Measurements Recording::measurements(Mode mode) const {
             m.pass_time[role] = sim::PassTime{*fit, {}, {}};
         }
     }
+    for (const auto& [name, startups] : pool_startups_) m.pools[name].startup_s = median_s(startups);
     return m;
 }
 

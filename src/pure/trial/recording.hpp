@@ -22,6 +22,10 @@ namespace dynaplan::trial {
 
 // What was measured of a real fleet. A member is empty if it was not.
 struct Measurements {
+    struct Pool {
+        std::optional<double> startup_s{};
+        std::optional<std::int64_t> gpus{};
+    };
     std::optional<Mode> mode{};
     std::optional<double> hit_rate{};
     std::optional<double> accept_length{};
@@ -29,6 +33,7 @@ struct Measurements {
     PerRole<std::optional<sim::PassTime>> pass_time{};
     PerRole<Capabilities> capabilities{};
     PerRole<std::optional<std::int64_t>> dp_ranks{};
+    std::map<std::string, Pool> pools{};  // by name
 };
 
 class Recording {
@@ -38,6 +43,8 @@ public:
     void begin_with(const plan::Planner&);
     // The start-up time that the planner reported. It stands in for a role whose inventory shows none.
     void take_startup(Seconds);
+    // That of a pool. It outranks the pool's inventory, which the planner may not have had.
+    void take_startup(Seconds, const std::string& pool);
 
     // `mode` is that of the recorded fleet.
     [[nodiscard]] Measurements measurements(Mode mode) const;
@@ -49,13 +56,17 @@ public:
     [[nodiscard]] Seconds length() const { return last_ - first_; }
 
 private:
+    struct Inventory {
+        plan::StartupMeter meter;
+        std::vector<Seconds> startups;
+        std::optional<std::int64_t> gpus;
+    };
     struct Learnt {
         PassFit passes;
         Capabilities capabilities;
         std::optional<Gpus> gpus;                             // of the inventory
         std::map<std::string, std::set<std::int64_t>> ranks;  // by worker
-        plan::StartupMeter meter;
-        std::vector<Seconds> startups;
+        std::map<std::string, Inventory> pools;               // a role without pools has one without a name
     };
     struct Ratio {
         double sum = 0.0;
@@ -71,6 +82,7 @@ private:
     PerRole<Learnt> learnt_;
     sim::PassLearner learner_;
     std::vector<Seconds> startups_;
+    std::map<std::string, std::vector<Seconds>> pool_startups_;
     ReportedRequests reported_;
     std::vector<sim::ListedRequests> requests_;  // as they were read
     Ratio hit_rate_;                             // by prompt tokens

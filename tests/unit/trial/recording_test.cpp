@@ -123,6 +123,12 @@ TEST_CASE("recording: the ready replicas of one pool do not end the start-up of 
     }
     const Measurements m = recording.measurements(Mode::agg);
     CHECK(m.startup_s.decode.value_or(0.0) == 30.0);
+    CHECK(m.pools.at("spot").startup_s.value_or(0.0) == 30.0);
+    CHECK(m.pools.at("reserved").startup_s.value_or(0.0) == 20.0);
+    CHECK(m.pools.at("spot").gpus.value_or(0) == 2);
+    CHECK_FALSE(m.pools.at("reserved").gpus.has_value());
+    recording.take_startup(Seconds{25.0}, "spot");
+    CHECK(recording.measurements(Mode::agg).pools.at("spot").startup_s.value_or(0.0) == 25.0);
 }
 
 TEST_CASE("recording: scraped engines tell of their ranks, their prefix cache and speculative decoding") {

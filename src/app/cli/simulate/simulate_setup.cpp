@@ -216,7 +216,7 @@ private:
         if (auto done = equip_fleet(own->setup, request_.fleet, sources_, request_.seed, remarks_); !done)
             return tl::unexpected{done.error()};
         const auto dated =
-            equip_pools(own->setup, request_.fleet, {start_, w.speed}, request_.seed, remarks_);
+            equip_pools(own->setup, request_.fleet, sources_, {start_, w.speed}, request_.seed, remarks_);
         if (!dated) return tl::unexpected{dated.error()};
         stock_has_dates_ = *dated;
         return own;

@@ -66,12 +66,25 @@ Result<void> parse_pool_flag(const std::string& text, const std::vector<PoolConf
 
 class PoolMaker {
 public:
-    PoolMaker(const trial::Setup& setup, const PoolConfig& config, const PoolValues& values, Remarks& remarks)
+    PoolMaker(const trial::Setup& setup, const PoolConfig& config, const PoolValues& values,
+              const InputSources& sources, Remarks& remarks)
         : setup_{setup},
           values_{values},
           remarks_{remarks},
           pool_{config.name, config.role, setup.fleet.role[config.role]} {
-        pool_.config.engine.num_gpu = config.gpus.value_or(pool_.config.engine.num_gpu);
+        using Measured = trial::Measurements::Pool;
+        const auto of_pool = [&](const trial::Measurements& m) {
+            return m.pools.contains(config.name) ? m.pools.at(config.name) : Measured{};
+        };
+        const auto gpus = sources.measured<std::int64_t>([&](const auto& m) { return of_pool(m).gpus; });
+        pool_.config.engine.num_gpu = config.gpus.value_or(gpus.value.value_or(pool_.config.engine.num_gpu));
+        // A startup time on the command line outranks measurements.
+        const auto given = [&](const Input& i) {
+            return i.origin == InputOrigin::flag &&
+                   i.name == std::string{to_string(config.role)} + ".startup_s";
+        };
+        if (!values.contains("startup") && std::ranges::none_of(remarks.inputs, given))
+            startup_ = sources.measured<double>([&](const auto& m) { return of_pool(m).startup_s; });
     }
 
     Result<sim::Pool> make(const WorkloadClock& clock) {
@@ -81,7 +94,12 @@ public:
         r.variants = {{1.0 / number("speed", 1.0, 0.01, 100.0, true)}};
         r.engine.max_kv_tokens =
             std::llround(number("kv-tokens", static_cast<double>(r.engine.max_kv_tokens), 2.0, 1e12));
-        r.startup.typical = Seconds{number("startup", r.startup.typical.count(), 0.0, day_s, true)};
+        r.startup.typical =
+            Seconds{number("startup", startup_.value.value_or(r.startup.typical.count()), 0.0, day_s, true)};
+        if (startup_.value) {
+            remarks_.inputs.back().origin = startup_.origin;
+            remarks_.inputs.back().from = startup_.from;
+        }
         r.replicas = std::llround(number("replicas", 0.0, 0.0, 10'000.0));
         sim::Losses& losses = pool_.losses;
         losses.per_day = number("losses", 0.0, 0.0, 1440.0);
@@ -174,6 +192,7 @@ private:
     const PoolValues& values_;
     Remarks& remarks_;
     sim::Pool pool_;
+    Offer<double> startup_;  // as measured
     std::vector<std::string> wrong_;
 };
 
@@ -232,8 +251,8 @@ void place_replicas(trial::Setup& setup, Role role, const FleetOptions& options,
 
 }  // namespace
 
-Result<bool> equip_pools(trial::Setup& setup, const FleetOptions& options, const WorkloadClock& clock,
-                         std::uint64_t seed, Remarks& remarks) {
+Result<bool> equip_pools(trial::Setup& setup, const FleetOptions& options, const InputSources& sources,
+                         const WorkloadClock& clock, std::uint64_t seed, Remarks& remarks) {
     std::vector<PoolConfig>& configs = setup.planner.pools;
     std::vector<PoolValues> values(configs.size());
     for (const std::string& text : options.pools) {
@@ -244,7 +263,7 @@ Result<bool> equip_pools(trial::Setup& setup, const FleetOptions& options, const
     bool aligned = false;
     std::vector<bool> fixed;
     for (std::size_t i = 0; i < configs.size(); ++i) {
-        PoolMaker maker{setup, configs[i], values[i], remarks};
+        PoolMaker maker{setup, configs[i], values[i], sources, remarks};
         auto pool = maker.make(clock);
         if (!pool) return tl::unexpected{pool.error()};
         aligned = aligned || maker.aligned;

@@ -17,8 +17,8 @@ struct WorkloadClock {
 };
 
 // Adds the pools to a fleet that equip_fleet has completed. Returns whether a stock file used the start.
-Result<bool> equip_pools(trial::Setup&, const FleetOptions&, const WorkloadClock&, std::uint64_t seed,
-                         Remarks&);
+Result<bool> equip_pools(trial::Setup&, const FleetOptions&, const InputSources&, const WorkloadClock&,
+                         std::uint64_t seed, Remarks&);
 
 // For each pool that has a rival in its role, the same setup without the rivals.
 std::vector<Contestant> pools_alone(const trial::Setup&, const FleetOptions&, std::uint64_t seed, Remarks&);

@@ -16,6 +16,17 @@ namespace {
 
 constexpr std::size_t records_between_looks = 65'536;
 
+void take_startups(const DiagnosticsReport& report, trial::Recording& to) {
+    if (report.startup) to.take_startup(*report.startup);
+    for (const Role role : all_roles) {
+        const auto& why = report.why.role[role];
+        if (!why || !why->stages) continue;
+        for (const PoolResult& pool : why->stages->pools) {
+            if (pool.startup) to.take_startup(*pool.startup, pool.name);
+        }
+    }
+}
+
 Result<void> read_segment(const JournalSegment& segment, bool first, ReadRecording& to, Progress& progress) {
     auto input = InputFile::open(segment.path);
     if (!input) return tl::unexpected{input.error()};
@@ -45,7 +56,7 @@ Result<void> read_segment(const JournalSegment& segment, bool first, ReadRecordi
             case wire::JournalItemKind::effect:
                 if (const auto effect = effects.read(item->text)) {
                     const auto* report = std::get_if<DiagnosticsReport>(&effect->body);
-                    if (report != nullptr && report->startup) to.learnt.take_startup(*report->startup);
+                    if (report != nullptr) take_startups(*report, to.learnt);
                 }
                 break;
             case wire::JournalItemKind::note: break;
