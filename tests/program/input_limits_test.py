@@ -70,6 +70,12 @@ class Limits(unittest.TestCase):
             self.assertLess(peaks[1], 2 * peaks[0])
 
     @measures_memory
+    def test_simulate_memory_does_not_grow_with_the_requests(self) -> None:
+        load = "constant --rate 20 --isl 100 --osl 2 --set mode=agg --scrape-interval 5 --seeds 1 --no-baselines".split()
+        short, long = (measure([PROGRAM, "simulate", *load, "--minutes", minutes])[0] for minutes in ("90", "600"))
+        self.assertLess(long - short, 4)
+
+    @measures_memory
     def test_a_json_array_beyond_the_line_limit_is_read_in_bounded_memory(self) -> None:
         records = (f'{{"time":{i / 100},"isl":900,"osl":9,"prompt":"{"x" * 200}"}}' for i in range(180_000))
         self.input.write_text('{"data":{"requests":[' + ",".join(records) + "]}}")

@@ -309,6 +309,7 @@ std::vector<Request> Engine::take_all() {
         r.preempted = false;
     }
     running_.clear();
+    running_.shrink_to_fit();
     waiting_.clear();
     chunk_.clear();
     steady_ = {};

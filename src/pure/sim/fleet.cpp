@@ -35,15 +35,19 @@ std::int64_t longest_request_of(const RoleConfig& r) {
 
 }  // namespace
 
+Arrivals arrivals_of(const FleetConfig& config, std::uint64_t seed) {
+    return {config.traffic, config.start, Random{seed}.fork(stream_arrivals)};
+}
+
 std::vector<Arrival> arrivals_of(const FleetConfig& config, std::uint64_t seed, TimePoint end) {
-    Arrivals arrivals{config.traffic, config.start, Random{seed}.fork(stream_arrivals)};
+    Arrivals arrivals = arrivals_of(config, seed);
     std::vector<Arrival> all;
     for (auto next = arrivals.next(); next && next->at < end; next = arrivals.next()) all.push_back(*next);
     return all;
 }
 
 std::optional<Arrival> first_arrival(const FleetConfig& config, std::uint64_t seed) {
-    return Arrivals{config.traffic, config.start, Random{seed}.fork(stream_arrivals)}.next();
+    return arrivals_of(config, seed).next();
 }
 
 Fleet::Fleet(FleetConfig config, std::uint64_t seed)

@@ -35,6 +35,8 @@ namespace dynaplan::sim {
 
 // The requests that a fleet of this configuration and seed will meet before `end`.
 std::vector<Arrival> arrivals_of(const FleetConfig&, std::uint64_t seed, TimePoint end);
+// The same one by one, without an end.
+Arrivals arrivals_of(const FleetConfig&, std::uint64_t seed);
 std::optional<Arrival> first_arrival(const FleetConfig&, std::uint64_t seed);
 
 class Fleet {

@@ -104,6 +104,7 @@ void Fleet::end_if_empty(std::uint32_t replica) {
     }
     if (!config_.leaves_when_draining) leave_discovery(r, Seconds{0.0});
     end(replica);
+    orphans_of(replica);  // there are none, but this frees the engines' batches
 }
 
 void Fleet::end(std::uint32_t replica) {

@@ -40,12 +40,14 @@ void Scorebook::add(Tally& t, const Done& d) const {
     t.itl_met += d.itl <= itl_;
     t.good += d.ttft <= ttft_ && d.itl <= itl_;
     t.tokens += d.tokens;
-    t.ttft_ms.push_back(d.ttft.count());
-    t.itl_ms.push_back(d.itl.count());
+    t.ttft.add(d.ttft);
+    t.itl.add(d.itl);
 }
 
 std::deque<Scorebook::Done> Scorebook::retire(const std::function<bool(TimePoint)>& past) {
     for (; !arrivals_.empty() && past(arrivals_.front()); arrivals_.pop_front()) ++retired_.arrived;
+    retired_.refused += static_cast<std::int64_t>(std::erase_if(refused_, past));
+    retired_.lost += static_cast<std::int64_t>(std::erase_if(lost_, past));
     std::deque<Done> retired;
     for (const Done& d : std::exchange(done_, {})) (past(d.arrived) ? retired : done_).push_back(d);
     for (const Done& d : retired) add(retired_, d);
@@ -62,24 +64,24 @@ Scores Scorebook::scores(TimePoint from, TimePoint to, std::int64_t overdue) con
         if (within(d.arrived)) add(selected, d);
     }
     DYNAPLAN_ASSERT(retired_.arrived == 0 || selected.arrived == 0);
-    Tally& t = retired_.arrived > 0 ? retired_ : selected;
+    const Tally& t = retired_.arrived > 0 ? retired_ : selected;
     s.arrived = t.arrived;
-    s.refused = std::ranges::count_if(refused_, within);
-    s.lost = std::ranges::count_if(lost_, within);
+    s.refused = t.refused + std::ranges::count_if(refused_, within);
+    s.lost = t.lost + std::ranges::count_if(lost_, within);
     s.cut = cut_;
     s.good = t.good;
     s.output_tokens = t.tokens;
-    s.finished = std::ssize(t.ttft_ms);
+    s.finished = t.ttft.count();
     const std::int64_t known = s.finished + overdue + s.refused + s.lost;
     s.ttft_attainment = part_of(t.ttft_met, known);
     s.itl_attainment = part_of(t.itl_met, s.finished);
     s.attainment = part_of(s.good, known);
-    s.ttft_median = Millis{quantile(t.ttft_ms, 0.5)};
-    s.ttft_p95 = Millis{quantile(t.ttft_ms, 0.95)};
-    s.ttft_p99 = Millis{quantile(t.ttft_ms, 0.99)};
-    s.itl_median = Millis{quantile(t.itl_ms, 0.5)};
-    s.itl_p95 = Millis{quantile(t.itl_ms, 0.95)};
-    s.itl_p99 = Millis{quantile(t.itl_ms, 0.99)};
+    s.ttft_median = t.ttft.quantile(0.5);
+    s.ttft_p95 = t.ttft.quantile(0.95);
+    s.ttft_p99 = t.ttft.quantile(0.99);
+    s.itl_median = t.itl.quantile(0.5);
+    s.itl_p95 = t.itl.quantile(0.95);
+    s.itl_p99 = t.itl.quantile(0.99);
     s.gpu_time = gpu_time_;
     s.gpus_most = gpus_most_;
     for (const Role role : all_roles) s.reversals[role] = reversals(role, reversal_window);

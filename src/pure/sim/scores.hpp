@@ -12,6 +12,7 @@
 #include "core/role.hpp"
 #include "core/units.hpp"
 #include "sim/engine.hpp"
+#include "sim/latencies.hpp"
 
 namespace dynaplan::sim {
 
@@ -99,12 +100,12 @@ public:
 
     [[nodiscard]] const std::vector<TargetChange>& targets() const { return targets_; }
     [[nodiscard]] const std::vector<ReplicaCount>& counts() const { return counts_; }
-    // Sums up the finished requests that arrived in the `past`, which then take a third of the memory, and
-    // returns them. From then on, only scores of exactly the retired requests can be asked for.
+    // Sums up the requests that arrived in the `past`, which then take no memory, and returns the finished
+    // ones. From then on, only scores of exactly the retired requests can be asked for.
     std::deque<Done> retire(const std::function<bool(TimePoint)>& past);
     // In the order in which they were finished, without the retired ones.
     [[nodiscard]] const std::deque<Done>& done() const { return done_; }
-    // When those arrived that were refused or lost, in two runs of time.
+    // When those arrived that were refused or lost, in two runs of time, without the retired ones.
     [[nodiscard]] const std::vector<TimePoint>& refusals() const { return refused_; }
     [[nodiscard]] const std::vector<TimePoint>& losses() const { return lost_; }
     // A change of the target of a role's pool that undoes the direction of the one before, made less than
@@ -120,12 +121,14 @@ private:
         std::int64_t itl_met = 0;
         std::int64_t good = 0;
         std::int64_t tokens = 0;
-        std::deque<double> ttft_ms;
-        std::deque<double> itl_ms;
+        std::int64_t refused = 0;
+        std::int64_t lost = 0;
+        Latencies ttft;
+        Latencies itl;
     };
     void add(Tally&, const Done&) const;
 
-    mutable Tally retired_;  // quantiles reorder its lists
+    Tally retired_;
     Millis ttft_;
     Millis itl_;
     std::deque<TimePoint> arrivals_;

@@ -114,10 +114,13 @@ public:
     // What broke a rule of every run, one line each; the first few are kept.
     [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
     [[nodiscard]] const Breaches& breaches() const { return breaches_; }
-    [[nodiscard]] std::int64_t ticks() const { return static_cast<std::int64_t>(notes_.size()); }
+    [[nodiscard]] std::int64_t ticks() const { return ticks_; }
     [[nodiscard]] const std::vector<TickNote>& notes() const { return notes_; }
     [[nodiscard]] std::int64_t refusals() const { return refusals_; }
     [[nodiscard]] std::int64_t timeouts() const { return timeouts_; }
+    // These two empty their lists, for long runs.
+    std::vector<TickNote> take_notes() { return std::exchange(notes_, {}); }
+    void forget_decisions() { decisions_.clear(); }
 
 private:
     struct Open {
@@ -187,6 +190,7 @@ private:
             if (!note.throughput[role]) note.throughput[role] = d.throughput_decision_reason;
         }
         notes_.push_back(note);
+        ++ticks_;
     }
 
     void refuse(TimePoint now, const ScaleTo& s, Refusal reason) {
@@ -271,6 +275,7 @@ private:
     std::vector<std::string> violations_;
     std::vector<TickNote> notes_;
     Breaches breaches_;
+    std::int64_t ticks_ = 0;
     std::int64_t refusals_ = 0;
     std::int64_t timeouts_ = 0;
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <deque>
 #include <vector>
@@ -32,20 +33,30 @@ struct Course {
     TimePoint start{};
     Seconds stretch{10.0};
     std::vector<Stretch> stretches;
-    // May lie beyond the last stretch.
+    std::size_t first = 0;  // how many stretches of the run precede these
+    // Among all stretches of the run. May lie beyond the last one.
     [[nodiscard]] std::size_t index(TimePoint at) const {
         return static_cast<std::size_t>(std::max((at - start) / stretch, 0.0));
     }
+    // In `stretches`; their number or more for a time outside of them.
+    [[nodiscard]] std::size_t place(TimePoint at) const {
+        return index(at) < first ? stretches.size() : index(at) - first;
+    }
+    // The stretches of a run with this end.
+    [[nodiscard]] std::size_t count_until(TimePoint end) const {
+        return static_cast<std::size_t>(std::max(std::ceil((end - start) / stretch), 0.0));
+    }
+    [[nodiscard]] TimePoint begin_of(std::size_t place) const {
+        return start + static_cast<double>(first + place) * stretch;
+    }
 };
 
-// From the fleet's start until `end`, still empty.
-Course empty_course(const sim::Fleet&, TimePoint end, Seconds stretch);
 // `done` must have all finished requests of the stretches that it touches.
 void add_finished(Course&, const sim::Fleet&, const std::deque<sim::Scorebook::Done>& done);
-// Adds the unanswered requests and the replicas, once the run is over.
+// Adds the unanswered requests and the replicas, once the run is over or the stretches have no open request.
 void complete(Course&, const sim::Fleet&);
 
-// All three, for a fleet that has retired no requests.
+// Both, from the start until `end`, for a fleet that has retired no requests.
 Course course_of(const sim::Fleet&, TimePoint end, Seconds stretch);
 
 }  // namespace dynaplan::trial

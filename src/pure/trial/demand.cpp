@@ -95,22 +95,18 @@ Seconds time_in_progress(const sim::FleetConfig& config, const sim::Arrival& a, 
     return prompt + osl * std::min<Seconds>(pass, config.itl);
 }
 
-// The replicas that a limit per replica asks for. It rejects every short peak, so only half of `use` applies.
-void raise_for_limit(std::vector<double>& busy, const sim::FleetConfig& config,
-                     std::span<const sim::Arrival> arrivals, std::int64_t limit, double use) {
-    std::vector<double> limited(busy.size());
-    for (const sim::Arrival& a : arrivals) {
-        const Seconds at = a.at - config.start;
-        spread(limited, at, at + time_in_progress(config, a, limit),
-               2.0 / (use * static_cast<double>(limit)));
-    }
-    std::ranges::transform(busy, limited, busy.begin(), [](double a, double b) { return std::max(a, b); });
-}
-
 }  // namespace
 
 Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arrivals, Seconds length,
-               Use use) {
+               Use use)
+    : Demand{config,
+             [arrivals, i = std::size_t{0}]() mutable {
+                 return i < arrivals.size() ? std::optional{arrivals[i++]} : std::nullopt;
+             },
+             length, use} {}
+
+Demand::Demand(const sim::FleetConfig& config, const std::function<std::optional<sim::Arrival>()>& next,
+               Seconds length, Use use) {
     const auto slots = static_cast<std::size_t>(std::ceil(length / slot));
     for (const Role role : all_roles) {
         if (has_role(config.mode, role)) busy_[role].resize(slots);
@@ -119,7 +115,11 @@ Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arr
     const sim::EngineConfig& prefill = config.role.prefill.engine;
     const sim::EngineConfig& decode = config.role.decode.engine;
     const double computed = 1.0 - config.traffic.kv_hit_rate;
-    for (const sim::Arrival& a : arrivals) {
+    const Role last = roles_in(config.mode).back();
+    std::vector<double> limited(slots);  // the replicas that a limit per replica asks for
+    while (const std::optional<sim::Arrival> arrival = next()) {
+        const sim::Arrival& a = *arrival;
+        ++requests_;
         const Seconds at = a.at - config.start;
         const auto isl = static_cast<double>(a.isl);
         const auto osl = static_cast<double>(a.osl);
@@ -139,12 +139,14 @@ Demand::Demand(const sim::FleetConfig& config, std::span<const sim::Arrival> arr
             const double places = batch.largest(limit) * overbooking * static_cast<double>(decode.dp_ranks);
             spread(busy_.decode, at, at + osl * pass, 1.0 / places);
         }
+        if (const auto limit = config.gateway.replica_limit) {
+            // It rejects every short peak, so only half of the use applies.
+            const double usable =
+                (last == Role::prefill ? use.prefill : use.decode) * static_cast<double>(*limit);
+            spread(limited, at, at + time_in_progress(config, a, *limit), 2.0 / usable);
+        }
     }
-    if (const auto limit = config.gateway.replica_limit) {
-        const Role last = roles_in(config.mode).back();
-        raise_for_limit(busy_[last], config, arrivals, *limit,
-                        last == Role::prefill ? use.prefill : use.decode);
-    }
+    for (std::size_t i = 0; i < slots; ++i) busy_[last][i] = std::max(busy_[last][i], limited[i]);
 }
 
 Replicas Demand::quantile(Role role, double part, Replicas least) const {

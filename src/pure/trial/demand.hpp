@@ -7,6 +7,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -30,6 +33,11 @@ public:
     static constexpr Seconds slot{5.0};
 
     Demand(const sim::FleetConfig&, std::span<const sim::Arrival>, Seconds length, Use use);
+    // `next` gives the requests one by one.
+    Demand(const sim::FleetConfig&, const std::function<std::optional<sim::Arrival>()>& next, Seconds length,
+           Use use);
+
+    [[nodiscard]] std::int64_t requests() const { return requests_; }
 
     // Replicas, with fractions, for each slot from the start on.
     [[nodiscard]] const std::vector<double>& busy(Role role) const { return busy_[role]; }
@@ -38,6 +46,7 @@ public:
 
 private:
     PerRole<std::vector<double>> busy_;
+    std::int64_t requests_ = 0;
 };
 
 }  // namespace dynaplan::trial

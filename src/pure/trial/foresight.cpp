@@ -22,11 +22,6 @@ PerRole<Replicas> least_of(const Setup& s) {
     return {s.planner.minimum(Role::prefill), s.planner.minimum(Role::decode)};
 }
 
-Demand demand_of(const Setup& s, std::uint64_t seed, Use use) {
-    const auto arrivals = sim::arrivals_of(s.fleet, seed, s.fleet.start + s.length);
-    return Demand{s.fleet, arrivals, s.length, use};
-}
-
 Schedule constant(const Setup& s, const Demand& demand, double part) {
     Schedule schedule;
     for (const Role role : all_roles) {
@@ -121,6 +116,15 @@ private:
 };
 
 }  // namespace
+
+Demand demand_of(const Setup& s, std::uint64_t seed, Use use) {
+    sim::Arrivals arrivals = sim::arrivals_of(s.fleet, seed);
+    const auto next = [&] {
+        const std::optional<sim::Arrival> a = arrivals.next();
+        return a && a->at < s.fleet.start + s.length ? a : std::nullopt;
+    };
+    return Demand{s.fleet, next, s.length, use};
+}
 
 Outcome never_short(const Setup& setup, std::uint64_t seed) {
     const Use ample{0.15, decode_uses_in(setup.fleet.mode).front()};

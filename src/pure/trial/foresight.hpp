@@ -21,6 +21,9 @@ struct Foresight {
     Outcome outcome;
 };
 
+// Of all requests of the run.
+Demand demand_of(const Setup&, std::uint64_t seed, Use);
+
 // A fleet with room for everything at all times.
 Outcome never_short(const Setup&, std::uint64_t seed);
 

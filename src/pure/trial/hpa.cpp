@@ -39,9 +39,8 @@ public:
     [[nodiscard]] HpaRun tune() const {
         constexpr double coarse = 1.3;
         constexpr double fine = 1.14;
-        const auto arrivals = sim::arrivals_of(setup_.fleet, seed_, setup_.fleet.start + setup_.length);
-        const Demand demand{setup_.fleet, arrivals, setup_.length, Use{}};
-        const double rate = static_cast<double>(arrivals.size()) / setup_.length.count();
+        const Demand demand = demand_of(setup_, seed_, Use{});
+        const double rate = static_cast<double>(demand.requests()) / setup_.length.count();
         HpaRun best = run_hpa(setup_, first_guess(demand, rate), seed_);
         descend(best, coarse, std::nullopt);
 
@@ -151,23 +150,28 @@ HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t se
     };
     std::vector<Event> ignored;
     DecisionId id = 0;
-    for (std::int64_t second = 1; static_cast<double>(second) < setup.length.count(); ++second) {
-        const TimePoint now = setup.fleet.start + Seconds{static_cast<double>(second)};
-        const std::int64_t arrived = fleet.requests_arrived();
-        fleet.run_until(now, ignored);
-        ignored.clear();
-        rate.push_back(static_cast<double>(fleet.requests_arrived() - arrived));
-        for (const Role role : all_roles)
-            in_flight[role].push_back(static_cast<double>(fleet.in_flight(role)));
-        if (second % std::llround(Hpa::sync_period.count()) != 0) continue;
-        ScaleTo scale;
-        if (has_prefill(setup.fleet.mode)) scale.prefill = sync(Role::prefill);
-        if (has_decode(setup.fleet.mode)) scale.decode = sync(Role::decode);
-        fleet.apply(scale, now, id++);
-    }
-    return {settings,
-            conclude(fleet, setup.fleet.start + setup.length),
-            {median(per_replica.prefill), median(per_replica.decode)}};
+    const auto remember = [](std::vector<double>& samples, std::int64_t value) {
+        if (samples.size() == metric_window_s) samples.erase(samples.begin());
+        samples.push_back(static_cast<double>(value));
+    };
+    Seconds second{1.0};
+    Outcome outcome = play(setup, fleet, [&](TimePoint until) {
+        for (; second < setup.length && setup.fleet.start + second <= until; ++second) {
+            const TimePoint now = setup.fleet.start + second;
+            const std::int64_t arrived = fleet.requests_arrived();
+            fleet.run_until(now, ignored);
+            ignored.clear();
+            remember(rate, fleet.requests_arrived() - arrived);
+            for (const Role role : all_roles) remember(in_flight[role], fleet.in_flight(role));
+            if (std::fmod(second.count(), Hpa::sync_period.count()) != 0.0) continue;
+            ScaleTo scale;
+            if (has_prefill(setup.fleet.mode)) scale.prefill = sync(Role::prefill);
+            if (has_decode(setup.fleet.mode)) scale.decode = sync(Role::decode);
+            fleet.apply(scale, now, id++);
+        }
+        return std::vector<TickNote>{};
+    });
+    return {settings, std::move(outcome), {median(per_replica.prefill), median(per_replica.decode)}};
 }
 
 HpaRun tune_hpa(const Setup& setup, std::uint64_t seed, const Outcome& ample) {

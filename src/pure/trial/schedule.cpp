@@ -69,16 +69,19 @@ Outcome follow(const Setup& setup, const Schedule& schedule, std::uint64_t seed)
     const TimePoint end = config.start + setup.length;
     std::vector<Event> unheard;
     DecisionId id = 0;
-    for (const Schedule::Step& step : schedule.steps) {
-        if (step.at >= end) break;
-        fleet.run_until(step.at, unheard);
+    auto step = schedule.steps.begin();
+    return play(setup, fleet, [&](TimePoint now) {
+        for (; step != schedule.steps.end() && step->at <= now && step->at < end; ++step) {
+            fleet.run_until(step->at, unheard);
+            ScaleTo scale;
+            if (has_prefill(config.mode)) scale.prefill = step->target.prefill;
+            if (has_decode(config.mode)) scale.decode = step->target.decode;
+            fleet.apply(scale, step->at, id++);
+        }
+        fleet.run_until(now, unheard);
         unheard.clear();
-        ScaleTo scale;
-        if (has_prefill(config.mode)) scale.prefill = step.target.prefill;
-        if (has_decode(config.mode)) scale.decode = step.target.decode;
-        fleet.apply(scale, step.at, id++);
-    }
-    return conclude(fleet, end);
+        return std::vector<TickNote>{};
+    });
 }
 
 }  // namespace dynaplan::trial

@@ -22,7 +22,7 @@ std::vector<bool> silent_stretches(const sim::Fleet& fleet, const Course& course
                                    std::span<const TickNote> notes) {
     std::vector<bool> silent(course.stretches.size(), true);
     const auto speak = [&](TimePoint at) {
-        if (const std::size_t i = course.index(at); i < silent.size()) silent[i] = false;
+        if (const std::size_t i = course.place(at); i < silent.size()) silent[i] = false;
     };
     for (const TickNote& note : notes) {
         if (explains(note)) speak(note.at);
@@ -37,11 +37,10 @@ std::vector<bool> silent_stretches(const sim::Fleet& fleet, const Course& course
     return silent;
 }
 
-std::map<Reason, Seconds> reasons_while_late(const Course& course, std::span<const TickNote> notes) {
-    std::map<Reason, Seconds> time;
-    std::optional<Reason> last;
+void add_reasons_while_late(std::map<Reason, Seconds>& time, std::optional<Reason>& last,
+                            const Course& course, std::span<const TickNote> notes) {
     std::size_t next = 0;
-    TimePoint end = course.start;
+    TimePoint end = course.begin_of(0);
     for (const Stretch& s : course.stretches) {
         for (end += course.stretch; next < notes.size() && notes[next].at < end; ++next) {
             const TickNote& note = notes[next];
@@ -56,7 +55,6 @@ std::map<Reason, Seconds> reasons_while_late(const Course& course, std::span<con
         const bool starting = s.serving.prefill < s.target.prefill || s.serving.decode < s.target.decode;
         if (last && s.breach()) time[starting ? Reason::scaling_in_progress : *last] += course.stretch;
     }
-    return time;
 }
 
 }  // namespace
@@ -77,12 +75,22 @@ bool names_obstacle(Reason reason) {
     }
 }
 
-ScoreCard score(const sim::Fleet& fleet, const Course& course, std::span<const TickNote> notes,
-                TimePoint end) {
+void Scorer::add(const sim::Fleet& fleet, const Course& part, std::span<const TickNote> notes) {
+    add_reasons_while_late(card_.above_target_by_reason, last_reason_, part, notes);
+    const std::vector<bool> silent = silent_stretches(fleet, part, notes);
+    for (std::size_t i = 0; i < part.stretches.size(); ++i) {
+        const bool breach = part.stretches[i].breach();
+        if (breach) card_.above_target += part.stretch;
+        hold_ = breach && silent[i] ? hold_ + part.stretch : Seconds{0.0};
+        card_.silent_hold = std::max(card_.silent_hold, hold_);
+    }
+}
+
+ScoreCard Scorer::card(const sim::Fleet& fleet, TimePoint end) const {
     constexpr double hour = 3600.0;
-    ScoreCard card;
-    card.requests = fleet.scores(course.start, end);
-    card.length = end - course.start;
+    ScoreCard card = card_;
+    card.requests = fleet.scores(fleet.config().start, end);
+    card.length = end - fleet.config().start;
     card.gpu_hours = card.requests.gpu_time.count() / hour;
     if (card.length.count() > 0.0) {
         card.goodput = static_cast<double>(card.requests.good) / card.length.count();
@@ -92,17 +100,14 @@ ScoreCard score(const sim::Fleet& fleet, const Course& course, std::span<const T
     if (card.gpu_hours > 0.0)
         card.goodput_per_gpu = static_cast<double>(card.requests.good) / card.requests.gpu_time.count();
     card.actions = static_cast<std::int64_t>(fleet.book().targets().size());
-    card.above_target_by_reason = reasons_while_late(course, notes);
-
-    const std::vector<bool> silent = silent_stretches(fleet, course, notes);
-    Seconds hold{0.0};
-    for (std::size_t i = 0; i < course.stretches.size(); ++i) {
-        const bool breach = course.stretches[i].breach();
-        if (breach) card.above_target += course.stretch;
-        hold = breach && silent[i] ? hold + course.stretch : Seconds{0.0};
-        card.silent_hold = std::max(card.silent_hold, hold);
-    }
     return card;
+}
+
+ScoreCard score(const sim::Fleet& fleet, const Course& course, std::span<const TickNote> notes,
+                TimePoint end) {
+    Scorer scorer;
+    scorer.add(fleet, course, notes);
+    return scorer.card(fleet, end);
 }
 
 }  // namespace dynaplan::trial

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 
 #include "core/reasons.hpp"
@@ -32,6 +33,19 @@ struct ScoreCard {
 
 // Whether it tells an operator why nothing is done. `no_change` does not.
 bool names_obstacle(Reason);
+
+// Scores a course part by part.
+class Scorer {
+public:
+    // Each part begins where the last one ended. `notes` begin there too, and may go beyond it.
+    void add(const sim::Fleet&, const Course& part, std::span<const TickNote> notes);
+    [[nodiscard]] ScoreCard card(const sim::Fleet&, TimePoint end) const;
+
+private:
+    ScoreCard card_;
+    std::optional<Reason> last_reason_;
+    Seconds hold_{0.0};
+};
 
 // `notes` of a planner's ticks; none for a fleet that nobody scales.
 ScoreCard score(const sim::Fleet&, const Course&, std::span<const TickNote> notes, TimePoint end);

@@ -1,5 +1,6 @@
 #include "trial/trial.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/assert.hpp"
@@ -11,11 +12,8 @@ namespace {
 
 constexpr Seconds run_slice{120.0};  // between two calls of the watcher
 
-Outcome outcome_of(const sim::Fleet& fleet, Course course, TimePoint end, std::vector<TickNote> notes) {
-    Outcome o;
-    o.course = std::move(course);
-    o.card = score(fleet, o.course, notes, end);
-    o.notes = std::move(notes);
+Outcome completed(Outcome o, const sim::Fleet& fleet, ScoreCard card) {
+    o.card = std::move(card);
     o.targets = fleet.book().targets();
     o.pools = fleet.pool_uses();
     return o;
@@ -54,10 +52,47 @@ sim::FleetConfig unobserved(sim::FleetConfig fleet) {
 Outcome conclude(sim::Fleet& fleet, TimePoint end, std::vector<TickNote> notes) {
     std::vector<Event> ignored;
     fleet.run_until(end, ignored);
-    return outcome_of(fleet, course_of(fleet, end, course_stretch), end, std::move(notes));
+    Outcome o;
+    o.course = course_of(fleet, end, course_stretch);
+    o.notes = std::move(notes);
+    const ScoreCard card = score(fleet, o.course, o.notes, end);
+    return completed(std::move(o), fleet, card);
 }
 
-Outcome run(const Setup& setup, std::uint64_t seed, const Watcher& watcher) {
+Outcome play(const Setup& setup, sim::Fleet& fleet, const Advance& advance) {
+    const TimePoint start = setup.fleet.start;
+    const TimePoint end = start + setup.length;
+    Outcome o;
+    Course part = o.course = {start, course_stretch, {}};
+    Scorer scorer;
+    std::vector<TickNote> unscored;
+    for (TimePoint now = start; now < end;) {
+        now = std::min(now + run_slice, end);
+        const std::vector<TickNote> notes = advance(now);
+        unscored.insert(unscored.end(), notes.begin(), notes.end());
+        if (setup.detailed) o.notes.insert(o.notes.end(), notes.begin(), notes.end());
+        if (setup.watcher && !setup.watcher((now - start) / setup.length)) return {};
+        std::vector<Event> ignored;
+        if (now == end) fleet.run_until(end, ignored);
+
+        // The stretches whose requests are all finished.
+        const std::size_t open = now < end ? part.index(fleet.settled_until()) : part.count_until(end);
+        part.first += part.stretches.size();
+        part.stretches.assign(std::max(open, part.first) - part.first, {});
+        if (part.stretches.empty() && now < end) continue;
+        complete(part, fleet);
+        const auto past = [&](TimePoint at) { return at < end && part.index(at) < open; };
+        add_finished(part, fleet, fleet.retire(past));
+        scorer.add(fleet, part, unscored);
+        std::erase_if(unscored, [&](const TickNote& note) { return past(note.at); });
+        for (const Stretch& s : part.stretches) {
+            if (setup.detailed || o.course.stretches.empty()) o.course.stretches.push_back(s);
+        }
+    }
+    return completed(std::move(o), fleet, scorer.card(fleet, end));
+}
+
+Outcome run(const Setup& setup, std::uint64_t seed) {
     plan::Planner planner{setup.planner};
     planner.warm(setup.knowledge.windows);
     const auto used = planner.use_profile(setup.knowledge.prefill, setup.knowledge.decode);
@@ -72,24 +107,11 @@ Outcome run(const Setup& setup, std::uint64_t seed, const Watcher& watcher) {
     limits.pools = setup.planner.pools;
     ClosedLoop loop{planner, fleet, limits};
     if (!setup.schedule.ranges.empty()) loop.feed({setup.fleet.start, setup.schedule});
-    const TimePoint end = setup.fleet.start + setup.length;
-    Course course = empty_course(fleet, end, course_stretch);
-    // Retiring the stretches whose requests are all finished saves most of a long run's memory.
-    std::size_t settled = 0;
-    for (TimePoint now = setup.fleet.start + run_slice; now < end; now += run_slice) {
+    Outcome o = play(setup, fleet, [&](TimePoint now) {
         loop.run_until(now);
-        const std::size_t open = course.index(fleet.settled_until());
-        if (std::exchange(settled, open) < open)
-            add_finished(course, fleet, fleet.retire([&](TimePoint at) { return course.index(at) < open; }));
-        if (watcher && !watcher((now - setup.fleet.start) / setup.length)) return {};
-    }
-    loop.run_until(end);
-    std::vector<Event> ignored;
-    fleet.run_until(end, ignored);
-    add_finished(course, fleet, fleet.retire([&](TimePoint at) { return at < end; }));
-    complete(course, fleet);
-
-    Outcome o = outcome_of(fleet, std::move(course), end, loop.notes());
+        if (!setup.detailed) loop.forget_decisions();
+        return loop.take_notes();
+    });
     o.card.breaches = loop.breaches();
     o.decisions = loop.decisions();
     o.violations = loop.violations();

@@ -27,12 +27,18 @@ struct Knowledge {
     std::optional<profile::DecodeSweep> decode;
 };
 
+// Is told the share of a run that is done. If it returns false, the run ends with an empty outcome.
+using Watcher = std::function<bool(double)>;
+
 struct Setup {
     sim::FleetConfig fleet;  // its mode and targets are the planner's
     PlannerConfig planner;
     Knowledge knowledge;
     Seconds length{3600.0};
     ScheduleSet schedule{};
+    // If false, an outcome lacks what grows with the run: decisions, notes, and all stretches but the first.
+    bool detailed = true;
+    Watcher watcher{};
 };
 
 struct Outcome {
@@ -63,11 +69,14 @@ sim::FleetConfig unobserved(sim::FleetConfig);
 // Runs the fleet until `end` and scores it.
 Outcome conclude(sim::Fleet&, TimePoint end, std::vector<TickNote> notes = {});
 
-// Is told the share of a run that is done. If it returns false, the run ends with an empty outcome.
-using Watcher = std::function<bool(double)>;
+// Moves a fleet on to the given time, and returns the notes of a planner's ticks since the last call.
+using Advance = std::function<std::vector<TickNote>(TimePoint)>;
+
+// Advances the fleet to the setup's end, and scores the requests on the way, so that they can be forgotten.
+Outcome play(const Setup&, sim::Fleet&, const Advance&);
 
 // `setup` must be matched, its fleet free of problems, and its sweeps ones that a planner can use.
-Outcome run(const Setup& setup, std::uint64_t seed, const Watcher& watcher = {});
+Outcome run(const Setup& setup, std::uint64_t seed);
 
 inline constexpr Seconds course_stretch{10.0};
 

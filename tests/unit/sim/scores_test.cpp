@@ -55,6 +55,34 @@ TEST_CASE("scores: what was refused or lost met no target") {
     CHECK(book.scores(TimePoint{}, at_seconds(3.0), 0).attainment == doctest::Approx(2.0 / 3.0));
 }
 
+TEST_CASE("scores: retired requests that were refused or lost still count") {
+    Scorebook book{Millis{500}, Millis{50}};
+    for (const double at : {0.0, 1.0, 2.0}) book.arrived(at_seconds(at));
+    book.finished(done(0.0, 0.25, 1.25, 21));
+    book.refused(at_seconds(1.0));
+    book.lost(at_seconds(2.0));
+    book.retire([](TimePoint) { return true; });
+    CHECK(book.refusals().size() + book.losses().size() == 0);
+    CHECK(book.scores(TimePoint{}, end_of_time, 0).attainment == doctest::Approx(1.0 / 3.0));
+}
+
+TEST_CASE("latencies: quantiles are exact for a short list, and within 0.05% for a long one") {
+    Random random{1};
+    Latencies latencies;
+    std::vector<double> all;
+    for (const std::size_t count : {Latencies::exact_most, 3 * Latencies::exact_most}) {
+        while (all.size() < count) {
+            all.push_back(all.size() % 10 == 0 ? 0.0 : 100.0 * random.lognormal(2.0));
+            latencies.add(Millis{all.back()});
+        }
+        const double error = count > Latencies::exact_most ? 0.0005 : 0.0;
+        for (const double part : {0.0, 0.05, 0.5, 0.99, 1.0}) {
+            const double exact = quantile(all, part);
+            CHECK(std::abs(latencies.quantile(part).count() - exact) <= error * exact);
+        }
+    }
+}
+
 TEST_CASE("scores: a reversal is a change of direction of one role within the window") {
     Scorebook book{Millis{500}, Millis{50}};
     const auto change = [&](double at, Role role, int from, int to) {

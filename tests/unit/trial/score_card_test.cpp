@@ -85,3 +85,34 @@ TEST_CASE("score card: time above target is attributed to the planner's reason")
     CHECK(card.above_target_by_reason.at(Reason::worker_count_mismatch) == card.above_target);
     CHECK(run.card({}).above_target_by_reason.empty());
 }
+
+TEST_CASE("play: scoring on the way gives what scoring at the end does, with or without details") {
+    Setup s;
+    s.fleet = overloaded();
+    s.fleet.queued_most = 300;
+    s.length = Seconds{395.0};
+    const std::vector<TickNote> notes = ticks(Reason::no_change);
+    sim::Fleet whole{s.fleet, 1};
+    const Outcome expected = conclude(whole, at_seconds(395.0), notes);
+    REQUIRE(expected.card.requests.refused > 0);
+    REQUIRE(expected.card.silent_hold > Seconds{60.0});
+    for (const bool detailed : {true, false}) {
+        s.detailed = detailed;
+        sim::Fleet fleet{s.fleet, 1};
+        auto next = notes.begin();
+        const Outcome o = play(s, fleet, [&](TimePoint now) {
+            std::vector<Event> events;
+            fleet.run_until(now, events);
+            std::vector<TickNote> since;
+            while (next != notes.end() && next->at <= now) since.push_back(*next++);
+            return since;
+        });
+        CHECK(o.card.requests.attainment == expected.card.requests.attainment);
+        CHECK(o.card.requests.refused == expected.card.requests.refused);
+        CHECK(o.card.silent_hold == expected.card.silent_hold);
+        CHECK(o.card.above_target_by_reason == expected.card.above_target_by_reason);
+        CHECK(o.course.stretches.size() == (detailed ? 40 : 1));
+        CHECK(o.notes.empty() != detailed);
+        CHECK(fleet.book().done().empty());
+    }
+}

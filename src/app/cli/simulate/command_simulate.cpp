@@ -80,11 +80,12 @@ int run(Arguments& a, const CLI::App& command) {
         a.request.policies.push_back(std::move(*policy));
     }
     watch_interrupt();
-    const auto simulation = make_simulation(a.request);
+    auto simulation = make_simulation(a.request);
     if (interrupted()) return exit_code::interrupted;
     if (!simulation) return tell_failure("simulate", simulation.error().message, exit_code::usage);
     tell_lines("", simulation->assumptions);
     tell_lines("warning: ", simulation->remarks.warnings);
+    for (Contestant& c : simulation->contestants) c.setup.detailed = a.html.has_value();
     // With pools, the baselines are the pools alone, which are among the contestants.
     if (!simulation->contestants.front().setup.fleet.pools.empty()) a.run.baselines = false;
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();

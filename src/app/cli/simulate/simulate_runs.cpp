@@ -129,7 +129,9 @@ Comparison compare(const std::vector<Contestant>& contestants, const RunOptions&
         for (std::size_t i = 0; i < seeds; ++i) {
             jobs.emplace_back([&setup = contestants[c].setup, &to = all.policies[c].outcomes[i],
                                seed = options.seed + i](const trial::Watcher& watcher) {
-                to = trial::run(setup, seed, watcher);
+                trial::Setup watched = setup;
+                watched.watcher = watcher;
+                to = trial::run(watched, seed);
             });
         }
     }
