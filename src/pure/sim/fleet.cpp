@@ -192,9 +192,21 @@ void Fleet::ask_traffic(Seconds window, TimePoint now) {
     agenda_.put(now + config_.traffic_delay, Kind::traffic, questions_.put({window, now}));
 }
 
+std::int64_t Fleet::unrouted(Role role) const {
+    return std::ssize(parked_[role]) + (role == entry_role() ? std::ssize(gateway_.queue()) : 0);
+}
+
+std::int64_t Fleet::queued(Role role) const {
+    std::int64_t requests = 0;
+    for (const std::uint32_t i : routable_[role]) {
+        const QueuedRequests queue = slots_[i].engine.queued();
+        requests += queue.num_prefill_requests + queue.num_decode_requests;
+    }
+    return requests;
+}
+
 std::int64_t Fleet::in_flight(Role role) const {
-    auto requests = static_cast<std::int64_t>(parked_[role].size());
-    if (role == entry_role()) requests += std::ssize(gateway_.queue());
+    std::int64_t requests = unrouted(role);
     for (const std::uint32_t i : routable_[role])
         requests += slots_[i].engine.num_running() + slots_[i].engine.num_waiting();
     return requests;

@@ -77,6 +77,9 @@ public:
     [[nodiscard]] std::int64_t requests_arrived() const { return next_request_; }
     // Requests that run on the role's serving replicas or wait for one.
     [[nodiscard]] std::int64_t in_flight(Role role) const;
+    // Of these, the ones that no engine has yet, and the ones that an engine reports as queued.
+    [[nodiscard]] std::int64_t unrouted(Role role) const;
+    [[nodiscard]] std::int64_t queued(Role role) const;
     [[nodiscard]] std::int64_t reports_sent() const {
         return sent_;
     }  // lost ones included, doubled ones once

@@ -16,7 +16,6 @@ namespace {
 
 constexpr double tolerance = 0.1;
 constexpr Seconds scale_down_window{300.0};
-constexpr std::int64_t scale_up_pods = 4;  // or 100% per sync period, whichever is more
 constexpr std::size_t metric_window_s = 30;
 constexpr double min_target = 0.05;
 
@@ -29,6 +28,16 @@ double recent_mean(const std::vector<double>& values, std::size_t count) {
 double median(std::vector<double>& values) {
     std::ranges::sort(values);
     return values.empty() ? 0.0 : values[values.size() / 2];
+}
+
+HpaSettings bounded(const Setup& setup, const Outcome& ample) {
+    HpaSettings settings;
+    for (const Role role : all_roles) {
+        Hpa::Spec& spec = settings.role[role];
+        spec.min_replicas = std::max(setup.planner.minimum(role), Replicas{1});
+        spec.max_replicas = std::max(spec.min_replicas, size_of(ample)[role]);
+    }
+    return settings;
 }
 
 class Tuner {
@@ -69,13 +78,11 @@ private:
     // The request rate that a replica carries, less some headroom.
     [[nodiscard]] HpaSettings first_guess(const Demand& demand, double rate) const {
         constexpr double utilization = 0.8;
-        HpaSettings settings;
+        HpaSettings settings = bounded(setup_, ample_);
         for (const Role role : all_roles) {
             Hpa::Spec& spec = settings.role[role];
             const double busy = recent_mean(demand.busy(role), demand.busy(role).size());
             if (busy > 0.0) spec.target = utilization * rate / busy;
-            spec.min_replicas = std::max(setup_.planner.minimum(role), Replicas{1});
-            spec.max_replicas = std::max(spec.min_replicas, size_of(ample_)[role]);
         }
         return settings;
     }
@@ -125,13 +132,29 @@ Replicas Hpa::sync(double metric) {
     if (static_cast<double>(recommendations_.size()) > scale_down_window / sync_period)
         recommendations_.pop_front();
 
-    if (recommendations_.back() > current_) {
-        current_ = std::min(recommendations_.back(), current_ + std::max(current_, Replicas{scale_up_pods}));
+    const auto recent = std::clamp<std::ptrdiff_t>(std::lround(spec_.scale_up_window / sync_period), 1,
+                                                   std::ssize(recommendations_));
+    const Replicas lowest = *std::min_element(recommendations_.end() - recent, recommendations_.end());
+    if (lowest > current_) {
+        current_ = std::min(lowest, current_ + std::max(current_, spec_.scale_up_pods));
     } else {
         current_ = std::min(current_, *std::max_element(recommendations_.begin(), recommendations_.end()));
     }
     current_ = std::clamp(current_, spec_.min_replicas, spec_.max_replicas);
     return current_;
+}
+
+HpaSettings keda_settings(KedaGuide guide, const Setup& setup, const Outcome& ample) {
+    HpaSettings settings = bounded(setup, ample);
+    settings.metric = guide == KedaGuide::vllm ? HpaMetric::queue : HpaMetric::in_flight_or_queue;
+    for (const Role role : all_roles) {
+        Hpa::Spec& spec = settings.role[role];
+        spec.target = guide == KedaGuide::vllm ? 5.0 : 16.0;
+        if (guide == KedaGuide::vllm) continue;
+        spec.scale_up_window = Seconds{300.0};
+        spec.scale_up_pods = Replicas{0};
+    }
+    return settings;
 }
 
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed) {
@@ -145,8 +168,14 @@ HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t se
         const double requests = recent_mean(in_flight[role], metric_window_s);
         per_replica[role].push_back(requests /
                                     std::max(static_cast<double>(fleet.serving(role).count()), 1.0));
-        return hpa[role].sync(settings.metric == HpaMetric::in_flight ? requests
-                                                                      : recent_mean(rate, metric_window_s));
+        const auto queued = static_cast<double>(fleet.queued(role));
+        if (settings.metric == HpaMetric::queue) return hpa[role].sync(queued);
+        if (settings.metric == HpaMetric::in_flight) return hpa[role].sync(requests);
+        if (settings.metric == HpaMetric::request_rate)
+            return hpa[role].sync(recent_mean(rate, metric_window_s));
+        // The trigger that asks for more replicas wins.
+        const double for_queue = queued + static_cast<double>(fleet.unrouted(role));
+        return hpa[role].sync(std::max(in_flight[role].back(), for_queue * settings.role[role].target));
     };
     std::vector<Event> ignored;
     DecisionId id = 0;

@@ -19,6 +19,8 @@ public:
         double target = 1.0;  // value of the metric per replica, above 0
         Replicas min_replicas{1};
         Replicas max_replicas{1};
+        Seconds scale_up_window{0.0};  // of stabilization; at most that of a scale-down
+        Replicas scale_up_pods{4};     // or 100% per sync period, whichever is more
     };
 
     Hpa(const Spec& spec, Replicas initial) : spec_{spec}, current_{initial}, recommendations_{initial} {}
@@ -35,6 +37,10 @@ private:
 enum class HpaMetric : std::uint8_t {
     request_rate,  // requests per second at the frontend
     in_flight,     // running and waiting requests of the role
+    queue,         // the sum of vllm:num_requests_waiting
+    // Two triggers: the requests in flight, and one queued request per replica. llm-d's gateway holds what
+    // saturated engines would queue, so the queues of both count.
+    in_flight_or_queue,
 };
 
 struct HpaSettings {
@@ -48,7 +54,17 @@ struct HpaRun {
     PerRole<double> in_flight_per_replica;  // median over the run
 };
 
-// Metrics are exact and averaged over the last 30 s, whatever the engines' dialect.
+enum class KedaGuide : std::uint8_t {
+    vllm,   // github.com/vllm-project/production-stack, tutorials/20-keda-autoscaling.md
+    llm_d,  // github.com/llm-d/llm-d, guides/workload-autoscaling/keda-epp, with the queue signal
+};
+
+// The guide's ScaledObject, with the size of `ample` in place of its example of a maximum. With at least one
+// replica, KEDA leaves scaling to the HPA, so pollingInterval and cooldownPeriod have no effect.
+HpaSettings keda_settings(KedaGuide, const Setup&, const Outcome& ample);
+
+// Metrics are exact, whatever the engines' dialect. Those of the guides are current values, and the others
+// are means over the last 30 s.
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed);
 
 // Searches in hindsight for the metric and targets with the fewest GPU-hours. Each point of attainment that

@@ -46,6 +46,28 @@ TEST_CASE("hpa: scales down to the highest recommendation of the last 300 s") {
     CHECK(hpa.sync(0.0).count() == 2);
 }
 
+TEST_CASE("hpa: with a window, it scales up to the lowest recommendation in it") {
+    Hpa hpa{{1.0, Replicas{1}, Replicas{30}, Seconds{300.0}, Replicas{0}}, Replicas{1}};
+    for (int second = 15; second < 300; second += 15) CHECK(hpa.sync(second == 60 ? 3.0 : 9.0).count() == 1);
+    for (const int expected : {2, 3, 3, 3, 6, 9}) CHECK(hpa.sync(9.0).count() == expected);
+}
+
+TEST_CASE("keda: on the queue alone it drops a fleet that keeps up, and on running requests it does not") {
+    Setup s = wave(Mode::agg);
+    s.length = Seconds{900.0};
+    s.fleet.traffic.load = {sim::Shape::constant, 10.0};
+    s.fleet.role.decode.replicas = 4;
+    const Outcome ample = never_short(s, 1);
+    const Outcome queue = run_hpa(s, keda_settings(KedaGuide::vllm, s, ample), 1).outcome;
+    REQUIRE(queue.targets.size() >= 2);
+    CHECK(queue.targets[0].at == at_seconds(300.0));
+    CHECK(queue.targets[0].to.count() == 1);
+    CHECK(queue.targets[1].to.count() > 1);
+    const Outcome running = run_hpa(s, keda_settings(KedaGuide::llm_d, s, ample), 1).outcome;
+    CHECK(running.card.requests.attainment > 0.98);
+    CHECK(queue.card.requests.attainment < 0.95);
+}
+
 TEST_CASE("baselines: a tuned HPA follows a wave for less than the smallest sufficient static fleet") {
     const Setup s = wave(Mode::prefill);
     const Outcome ample = never_short(s, 1);
