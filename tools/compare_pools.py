@@ -19,7 +19,7 @@ GENERATED = re.compile(r"(<!-- compare_pools\.py -->).*?(<!-- end -->)", re.S)
 HOUR, DAY = 3600, 86400
 CONFIG = {"mode": "agg", "ttft": 2000, "itl": 100, "max_gpu_budget": -1}
 ISL, OSL = 2000, 200
-FLEET = ["--pass-time=20,90,60,0.3", "--startup=120", "--scrape-interval=5", "--fpm-only", "--seeds=1", "--json"]
+FLEET = ["--pass-time=20,90,60,0.3", "--startup=120", "--scrape-interval=5", "--fpm-only", "--seeds=1", "--baselines=pools", "--json"]
 STOCK = {"half-day": "4:00,4\n16:00,99\n", "afternoon": "11:00,2\n13:00,0\n15:00,99\n"}
 PICTURED = "three-pools"
 COLORS = ["#0072b2", "#009e73", "#d55e00"]

@@ -30,6 +30,8 @@ class SimulatePools(unittest.TestCase):
 
     def simulate(self, *words: str, pools: Any = POOLS, code: int = 0, **config: Any) -> subprocess.CompletedProcess[str]:
         config = {"mode": "agg", "ttft": 1000, "max_gpu_budget": -1} | ({"pools": pools} if pools else {}) | config
+        if not any("baselines" in word for word in words):
+            words += ("--baselines=pools",)
         done = subprocess.run([DYNAPLAN, "simulate", *LOAD, "--config", json.dumps(config), *words], cwd=self.folder,
                               capture_output=True, text=True, timeout=600)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
@@ -61,6 +63,24 @@ class SimulatePools(unittest.TestCase):
         self.assertIn(name + " alone", text)
         self.assertIn("The mix costs", text)
         self.assertNotIn(name, (self.folder / "page.html").read_text())
+
+    def test_the_static_fleet_and_keda_get_the_pool_that_does_best_alone(self) -> None:
+        capped = [POOLS[0] | {"max_replicas": 1}, POOLS[1]]
+        for pools, words, name, price in ((POOLS[1:], (), "on-demand", 7), (POOLS, ("--pool", "spot=speed=0.5"), "spot", 2),
+                                          (capped, (), "on-demand", 7), ([{"name": "only"}], ("--set", "price=3"), "only", 3)):
+            with self.subTest(pools):
+                costs = self.summary("--baselines=costs", *words, pools=pools)["costs"]
+                self.assertIn(f"use only {name}.", costs["text"])
+                self.assertEqual((costs["priced"], len(costs["rows"])), (True, 5))
+                for row in costs["rows"][1:]:
+                    self.assertAlmostEqual(row["cost"], price * row["gpu_hours"], delta=0.001)
+                mix, fixed, keda = costs["rows"][:3]
+                self.assertGreaterEqual(fixed["attainment"], mix["attainment"] - 0.01)
+                self.assertGreater(keda["changes_per_hour"], 0)
+
+    def test_the_static_fleet_and_keda_keep_the_maximum_of_their_pool(self) -> None:
+        for row in self.summary("--baselines=all", pools=[POOLS[0] | {"max_replicas": 1}])["costs"]["rows"]:
+            self.assertAlmostEqual(row["cost"], 2 * 20 / 60, delta=0.001)
 
     def test_dates_of_a_stock_file_follow_the_start_time(self) -> None:
         (self.folder / "stock.csv").write_text("2030-03-01 18:00,9\n2030-03-01 18:15,0\n")

@@ -154,6 +154,35 @@ class SimulateProgram(unittest.TestCase):
         self.assertNotIn("pay", verdict["text"])
         self.assertEqual(self.result(*light, "--startup", "20")["verdict"]["outcome"], "does_not_pay")
 
+    def test_the_cost_of_the_period_follows_the_prices(self) -> None:
+        light = ("constant", "--rate", "0.5", "--osl", "10", "--minutes", "3", "--seeds", "2", "--baselines", "costs")
+        costs = self.result(*light, "--set", "decode_engine_num_gpu=2")["costs"]
+        self.assertEqual([row["name"] for row in costs["rows"]],
+                         ["dynaplan", "static fleet", "KEDA, vLLM guide", "KEDA, llm-d guide", "tuned HPA"])
+        self.assertIn("in GPU-hours", costs["text"])
+        for row in costs["rows"]:
+            self.assertAlmostEqual(row["cost"], row["gpu_hours"], places=4)
+        for prices, hourly, priced in ((("price=4",), 8, True), (("price=4", "prefill_price=6"), 10, True), (("prefill_price=6",), 7, False)):
+            costs = self.result(*light, *(f"--set={price}" for price in prices))["costs"]
+            own, fixed = costs["rows"][:2]
+            self.assertEqual((fixed["about"], costs["priced"]), ("1 prefill, 1 decode", priced))
+            self.assertAlmostEqual(fixed["cost"], hourly * 3 / 60)
+            self.assertAlmostEqual(fixed["saving"], 1 - own["cost"] / fixed["cost"], places=4)
+        self.assertRegex(self.simulate(*light, "--set", "price=0").stdout, r"\nKEDA, vLLM guide +0\.00 +100\.0 % +-  5 waiting\n")
+        said = self.simulate(*QUICK, "--set", "mode=agg", "--set", "prefill_price=2", "--policy", "p=price=3").stderr
+        self.assertIn("prefill_price has no effect in mode agg", said)
+        self.assertIn("--policy p: price does not change the simulated fleet", said)
+        self.refused("--baselines", "pools", says="has no pools; use costs or all")
+        self.refused(*QUICK, "--baselines", "all", says="excludes")
+
+    def test_progress_is_a_line_at_a_time_without_a_terminal(self) -> None:
+        lines = self.simulate("constant", "--rate", "1", "--minutes", "4", "--seeds", "1", "--progress-interval", "0").stderr.splitlines()
+        for line in lines:
+            self.assertRegex(line, r"^simulating: \d+% after \d+ s$")
+        percents = [int(line.split()[1][:-1]) for line in lines]
+        self.assertEqual((percents, percents[-1]), (sorted(percents), 100))
+        self.assertGreater(len(set(percents)), 20)
+
     def test_a_seed_means_the_same_run_with_any_number_of_threads(self) -> None:
         one = self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "1", "--json").stdout
         self.assertEqual(one, self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "4", "--json").stdout)

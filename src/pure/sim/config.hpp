@@ -33,6 +33,10 @@ struct RoleConfig {
     std::int64_t replicas = 1;  // serving at the start
     Startup startup;
     std::vector<Variant> variants{Variant{}};  // replicas take them in turn, in order of creation
+    std::optional<double> price{};             // of a replica for an hour
+
+    // Without a price, a GPU-hour costs 1.
+    [[nodiscard]] double hourly_cost() const { return price.value_or(static_cast<double>(engine.num_gpu)); }
 };
 
 // What becomes of the requests of a replica that is taken away.

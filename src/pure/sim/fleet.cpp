@@ -256,13 +256,16 @@ std::vector<TimePoint> Fleet::overdue() const {
 }
 
 Scores Fleet::scores(TimePoint from, TimePoint to) const {
+    constexpr Seconds hour{3600.0};
     const std::vector<TimePoint> late = overdue();
     Scores s = book_.scores(from, to,
                             std::ranges::count_if(late, [&](TimePoint at) { return at >= from && at < to; }));
     for (const Replica& r : replicas_) {
-        if (r.state != State::gone)
-            s.gpu_time += static_cast<double>(pools_[r.pool].config.engine.num_gpu) * (now_ - r.since);
+        if (r.state == State::gone) continue;
+        s.gpu_time += static_cast<double>(pools_[r.pool].config.engine.num_gpu) * (now_ - r.since);
+        s.cost += pools_[r.pool].config.hourly_cost() * ((now_ - r.since) / hour);
     }
+    for (const PoolState& pool : pools_) s.cost += pool.config.hourly_cost() * (pool.use.replica_time / hour);
     return s;
 }
 

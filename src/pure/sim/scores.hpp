@@ -72,6 +72,7 @@ struct Scores {
     Millis itl_p99{0.0};
     std::int64_t output_tokens = 0;   // of finished requests
     Seconds gpu_time{0.0};            // GPUs x seconds, from a replica's start-up to its end; whole run
+    double cost = 0.0;                // of the same time
     PerRole<std::int64_t> reversals;  // whole run
     Gpus gpus_most{};                 // largest number that the targets ever asked for together
 };

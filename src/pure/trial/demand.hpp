@@ -37,6 +37,10 @@ public:
     Demand(const sim::FleetConfig&, const std::function<std::optional<sim::Arrival>()>& next, Seconds length,
            Use use);
 
+    void multiply(Role role, double factor) {
+        for (double& replicas : busy_[role]) replicas *= factor;
+    }
+
     [[nodiscard]] std::int64_t requests() const { return requests_; }
 
     // Replicas, with fractions, for each slot from the start on.

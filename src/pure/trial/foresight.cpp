@@ -123,7 +123,15 @@ Demand demand_of(const Setup& s, std::uint64_t seed, Use use) {
         const std::optional<sim::Arrival> a = arrivals.next();
         return a && a->at < s.fleet.start + s.length ? a : std::nullopt;
     };
-    return Demand{s.fleet, next, s.length, use};
+    // A slower pool is like the role's engine with a tighter target and more work.
+    sim::FleetConfig fleet = s.fleet;
+    for (const sim::Pool& pool : s.fleet.pools) {
+        if (pool.role == Role::decode) fleet.itl /= pool.config.variants.front().slowness;
+    }
+    Demand demand{fleet, next, s.length, use};
+    for (const sim::Pool& pool : s.fleet.pools)
+        demand.multiply(pool.role, pool.config.variants.front().slowness);
+    return demand;
 }
 
 Outcome never_short(const Setup& setup, std::uint64_t seed) {

@@ -21,7 +21,7 @@ struct Foresight {
     Outcome outcome;
 };
 
-// Of all requests of the run.
+// Of all requests of the run. Here and below, a role has at most one pool, and is configured like it.
 Demand demand_of(const Setup&, std::uint64_t seed, Use);
 
 // A fleet with room for everything at all times.

@@ -193,10 +193,9 @@ HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t se
             remember(rate, fleet.requests_arrived() - arrived);
             for (const Role role : all_roles) remember(in_flight[role], fleet.in_flight(role));
             if (std::fmod(second.count(), Hpa::sync_period.count()) != 0.0) continue;
-            ScaleTo scale;
-            if (has_prefill(setup.fleet.mode)) scale.prefill = sync(Role::prefill);
-            if (has_decode(setup.fleet.mode)) scale.decode = sync(Role::decode);
-            fleet.apply(scale, now, id++);
+            PerRole<Replicas> targets;
+            for (const Role role : roles_in(setup.fleet.mode)) targets[role] = sync(role);
+            fleet.apply(decision_for(setup.fleet, targets), now, id++);
         }
         return std::vector<TickNote>{};
     });

@@ -65,6 +65,7 @@ Schedule schedule_for(const Demand& demand, const sim::FleetConfig& config, PerR
 Outcome follow(const Setup& setup, const Schedule& schedule, std::uint64_t seed) {
     sim::FleetConfig config = unobserved(setup.fleet);
     for (const Role role : all_roles) config.role[role].replicas = schedule.start[role].count();
+    for (sim::Pool& pool : config.pools) pool.config.replicas = schedule.start[pool.role].count();
     sim::Fleet fleet{config, seed};
     const TimePoint end = config.start + setup.length;
     std::vector<Event> unheard;
@@ -73,10 +74,7 @@ Outcome follow(const Setup& setup, const Schedule& schedule, std::uint64_t seed)
     return play(setup, fleet, [&](TimePoint now) {
         for (; step != schedule.steps.end() && step->at <= now && step->at < end; ++step) {
             fleet.run_until(step->at, unheard);
-            ScaleTo scale;
-            if (has_prefill(config.mode)) scale.prefill = step->target.prefill;
-            if (has_decode(config.mode)) scale.decode = step->target.decode;
-            fleet.apply(scale, step->at, id++);
+            fleet.apply(decision_for(config, step->target), step->at, id++);
         }
         fleet.run_until(now, unheard);
         unheard.clear();

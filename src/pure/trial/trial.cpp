@@ -49,6 +49,14 @@ sim::FleetConfig unobserved(sim::FleetConfig fleet) {
     return fleet;
 }
 
+ScaleTo decision_for(const sim::FleetConfig& fleet, PerRole<Replicas> targets) {
+    ScaleTo scale;
+    if (has_prefill(fleet.mode)) scale.prefill = targets.prefill;
+    if (has_decode(fleet.mode)) scale.decode = targets.decode;
+    for (const sim::Pool& pool : fleet.pools) scale.pools.push_back({pool.name, targets[pool.role]});
+    return scale;
+}
+
 Outcome conclude(sim::Fleet& fleet, TimePoint end, std::vector<TickNote> notes) {
     std::vector<Event> ignored;
     fleet.run_until(end, ignored);

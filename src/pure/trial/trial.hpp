@@ -66,6 +66,9 @@ void deploy_as_dynamo(sim::FleetConfig&);
 // The same fleet without FPMs and periodic inventory, for runs without a planner.
 sim::FleetConfig unobserved(sim::FleetConfig);
 
+// The decision for these targets, in a fleet with at most one pool for each role.
+ScaleTo decision_for(const sim::FleetConfig&, PerRole<Replicas>);
+
 // Runs the fleet until `end` and scores it.
 Outcome conclude(sim::Fleet&, TimePoint end, std::vector<TickNote> notes = {});
 

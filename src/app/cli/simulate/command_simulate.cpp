@@ -30,6 +30,8 @@ struct Arguments {
     std::vector<std::string> policies;
     RunOptions run;
     bool no_baselines = false;
+    std::string baselines = "all";
+    double progress_interval_s = RunOptions{}.progress_interval.count();
     bool json = false;
     std::optional<std::string> html;
 };
@@ -72,8 +74,11 @@ int run(Arguments& a, const CLI::App& command) {
     if (!fleet) return tell_failure("simulate", fleet.error().message, exit_code::usage);
     a.request.fleet = std::move(*fleet);
     a.request.seed = a.run.seed;
-    a.run.baselines = !a.no_baselines;
-    a.request.with_reference = !a.no_baselines;
+    if (a.baselines != "all")
+        a.run.baselines = a.baselines == "costs" ? BaselineSet::costs : BaselineSet::pools;
+    if (a.no_baselines) a.run.baselines = BaselineSet::none;
+    a.request.baselines = a.run.baselines;
+    a.run.progress_interval = Seconds{a.progress_interval_s};
     for (const std::string& text : a.policies) {
         auto policy = parse_policy(text);
         if (!policy) return tell_failure("simulate", policy.error().message, exit_code::usage);
@@ -86,12 +91,10 @@ int run(Arguments& a, const CLI::App& command) {
     tell_lines("", simulation->assumptions);
     tell_lines("warning: ", simulation->remarks.warnings);
     for (Contestant& c : simulation->contestants) c.setup.detailed = a.html.has_value();
-    // With pools, the baselines are the pools alone, which are among the contestants.
-    if (!simulation->contestants.front().setup.fleet.pools.empty()) a.run.baselines = false;
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
-    if (requests > 1e6 && a.run.baselines) {
+    if (requests > 1e6 && a.run.baselines >= BaselineSet::costs) {
         std::fprintf(stderr,
-                     "simulating %.1f million requests about 50 times; use --minutes or --no-baselines for a "
+                     "simulating %.1f million requests up to 50 times; use --minutes or --no-baselines for a "
                      "quicker result\n",
                      requests / 1e6);
     }
@@ -163,7 +166,18 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
         ->group("Advanced options")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1024}));
     simulate->add_flag("--no-baselines", a->no_baselines,
-                       "Skip the baselines: Dynamo, HPA, static, oracle, and each pool alone");
+                       "Skip Dynamo, KEDA, HPA, static, oracle, and each pool alone");
+    simulate
+        ->add_option("--baselines", a->baselines,
+                     "Fewer baselines: each pool alone, or also those of the cost table (default: all)")
+        ->check(CLI::IsMember({"pools", "costs", "all"}))
+        ->excludes("--no-baselines")
+        ->group("Advanced options");
+    simulate
+        ->add_option("--progress-interval", a->progress_interval_s,
+                     "Seconds between progress lines if standard error is not a terminal (default: 30)")
+        ->check(CLI::Range(0.0, 86'400.0))
+        ->group("Advanced options");
     simulate->add_flag("--json", a->json, "Print JSON");
     simulate->add_option("--html", a->html, "Write an HTML report of load, replicas, latency and decisions")
         ->type_name("FILE");

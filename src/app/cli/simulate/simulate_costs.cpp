@@ -5,14 +5,21 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "app/cli/simulate/simulate_verdict.hpp"
+#include "app/input/trace_totals.hpp"
 
 namespace dynaplan::app {
 
 namespace {
 
 using nlohmann::ordered_json;
+
+std::int64_t priced_pools(const sim::FleetConfig& fleet) {
+    return std::ranges::count_if(sim::pools_of(fleet),
+                                 [](const sim::Pool& p) { return p.config.price.has_value(); });
+}
 
 // Over all seeds.
 double mean_replicas(const Outcomes& outcomes, std::size_t pool) {
@@ -73,13 +80,48 @@ void conclude_costs(ordered_json& pools, const ordered_json& rows) {
 
 }  // namespace
 
+void add_period_costs(ordered_json& summary, ordered_json rows, const Simulation& simulation,
+                      const Comparison& comparison) {
+    const trial::Setup& setup = simulation.contestants.front().setup;
+    const std::int64_t priced = priced_pools(setup.fleet);
+    const bool all_priced = priced == std::ssize(sim::pools_of(setup.fleet));
+    for (std::size_t i = 1; i < rows.size(); ++i) {
+        if (const double cost = rows[i]["cost"].get<double>(); cost > 0.0)
+            rows[i]["saving"] = 1.0 - rows[0]["cost"].get<double>() / cost;
+    }
+    std::string text = fmt::format("Cost of {}", span_text(setup.length));
+    if (priced == 0) text += ", in GPU-hours (--set price=N gives money)";
+    if (priced > 0 && !all_priced) text += ", with 1 for a GPU-hour that has no price";
+    text += ".";
+    if (comparison.baselines) {
+        text += " The static fleet is the smallest with comparable SLO attainment.";
+        if (const auto& pools = comparison.baselines->pools; !pools.empty())
+            text += fmt::format(" It, KEDA and the HPA use only {}.", fmt::join(pools, " and "));
+    }
+    summary["costs"] = {{"priced", all_priced}, {"text", text}, {"rows", std::move(rows)}};
+}
+
+std::string period_costs_text(const ordered_json& summary) {
+    const ordered_json& rows = summary["costs"]["rows"];
+    std::size_t width = 0;
+    for (const ordered_json& r : rows) width = std::max(width, r.value("name", "").size());
+    std::string out = fmt::format("\n{}\n{:<{}} {:>11} {:>14} {:>15}\n", summary["costs"].value("text", ""),
+                                  "", width, "cost", "SLO attainment", rows[0].value("name", "") + " saves");
+    for (const ordered_json& r : rows)
+        out += fmt::format(
+            "{:<{}} {:>11.2f} {:>12.1f} % {:>15}{}\n", r.value("name", ""), width, r.value("cost", 0.0),
+            100.0 * r.value("attainment", 0.0),
+            r.contains("saving") ? fmt::format("{} %", std::lround(100.0 * r.value("saving", 0.0))) : "-",
+            r.contains("about") ? "  " + r.value("about", "") : "");
+    return out;
+}
+
 void add_pool_costs(ordered_json& summary, const Simulation& simulation, const Comparison& comparison) {
     const std::vector<PoolConfig>& configs = simulation.contestants.front().setup.planner.pools;
-    const bool priced = std::ranges::all_of(configs, [](const PoolConfig& p) { return p.price.has_value(); });
+    const sim::FleetConfig& fleet = simulation.contestants.front().setup.fleet;
     // Every policy pays the prices of the configuration.
     const auto price = [&](const std::string& name) {
-        const PoolConfig& pool = *std::ranges::find(configs, name, &PoolConfig::name);
-        return pool.price.value_or(static_cast<double>(pool.gpus.value_or(1)));
+        return std::ranges::find(fleet.pools, name, &sim::Pool::name)->config.hourly_cost();
     };
     ordered_json& rows = summary["rows"];
     for (std::size_t c = 0; c < simulation.contestants.size(); ++c) {
@@ -94,7 +136,7 @@ void add_pool_costs(ordered_json& summary, const Simulation& simulation, const C
         rows[c]["pool"] = *contestant.alone;
         rows[c]["saving"] = cost > 0.0 ? 1.0 - rows[0]["cost_per_hour"].get<double>() / cost : 0.0;
     }
-    ordered_json pools{{"priced", priced}};
+    ordered_json pools{{"priced", priced_pools(fleet) == std::ssize(fleet.pools)}};
     for (std::size_t i = 0; i < configs.size(); ++i)
         pools["mix"].push_back(
             pool_entry(configs[i], i, price(configs[i].name), comparison.policies.front().outcomes));

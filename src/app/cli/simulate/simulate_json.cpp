@@ -83,6 +83,7 @@ ordered_json row_of(const std::string& name, const std::vector<Run>& runs, const
                      {"goodput_rps", mean(&ScoreCard::goodput)},
                      {"goodput_per_gpu_rps", mean(&ScoreCard::goodput_per_gpu)},
                      {"gpu_hours", mean(&ScoreCard::gpu_hours)},
+                     {"cost", share(&S::cost)},
                      {"changes_per_hour", mean([](const ScoreCard& c) {
                           return static_cast<double>(c.actions) * 3600.0 / c.length.count();
                       })},
@@ -120,6 +121,22 @@ ordered_json hpa_row(const std::vector<trial::HpaRun>& runs) {
     return row_of("tuned HPA", runs,
                   fmt::format("{:.3g} {}", fmt::join(targets, " / "),
                               settings.metric == trial::HpaMetric::in_flight ? "in flight" : "requests/s"));
+}
+
+ordered_json cost_rows(const ordered_json& contestants, const std::optional<Comparison::Baselines>& b) {
+    ordered_json rows = ordered_json::array();
+    for (const ordered_json& row : contestants) {
+        if (!row.contains("pool")) rows.push_back(row);
+    }
+    if (!b) return rows;
+    const auto keda_row = [](const char* name, const std::vector<trial::HpaRun>& runs, const char* metric) {
+        return row_of(name, runs, fmt::format("{:g} {}", runs.front().settings.role.decode.target, metric));
+    };
+    rows.insert(rows.end(),
+                {static_row("static fleet", b->comparable_static),
+                 keda_row("KEDA, vLLM guide", b->keda_vllm, "waiting"),
+                 keda_row("KEDA, llm-d guide", b->keda_llm_d, "running or 1 waiting"), hpa_row(b->hpa)});
+    return rows;
 }
 
 FleetResult result_of(const ordered_json& row) {
@@ -257,7 +274,8 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
         out["notes"].push_back(
             fmt::format("{} reached max_gpu_budget ({} GPUs); --set max_gpu_budget=-1 removes this limit",
                         comparison.policies.front().name, setup.planner.max_gpu_budget));
-    if (comparison.baselines)
+    add_period_costs(out, cost_rows(out["rows"], comparison.baselines), s, comparison);
+    if (comparison.baselines && !comparison.baselines->clairvoyant.empty())
         add_baselines(out, *comparison.baselines, facts_of(setup, at_budget), s.remarks.inputs);
     return line_of(out) + "\n";
 }
@@ -267,10 +285,10 @@ std::string simulation_page(const std::string& summary, const Comparison& compar
     data["stretch_s"] = trial::course_stretch.count();
     for (const Comparison::Policy& p : comparison.policies)
         data["courses"].push_back(course_of(p.name, p.outcomes.front()));
-    if (comparison.baselines) {
-        data["courses"].push_back(course_of("tuned HPA", comparison.baselines->hpa.front().outcome));
-        data["courses"].push_back(
-            course_of("clairvoyant schedule", comparison.baselines->clairvoyant.front()));
+    if (const auto& b = comparison.baselines) {
+        data["courses"].push_back(course_of("tuned HPA", b->hpa.front().outcome));
+        if (!b->clairvoyant.empty())
+            data["courses"].push_back(course_of("clairvoyant schedule", b->clairvoyant.front()));
     }
     return observe::report_page(line_of(data));
 }

@@ -20,11 +20,20 @@ struct Contestant {
     std::optional<std::string> alone{};  // the pool that has its role to itself
 };
 
+// Each includes the ones before it.
+enum class BaselineSet : std::uint8_t {
+    none,
+    pools,  // each pool alone
+    costs,  // the comparable static fleet, KEDA and the tuned HPA
+    all,    // without pools also Dynamo's planner, the best static fleet and the oracle
+};
+
 struct RunOptions {
     std::uint64_t seed = 1;    // the first
     std::int64_t seeds = 3;    // one after the other from it
     std::int64_t threads = 0;  // 0: as many as there are processors
-    bool baselines = true;
+    BaselineSet baselines = BaselineSet::all;
+    Seconds progress_interval{30.0};  // between two lines, if standard error is no terminal
 };
 
 // One outcome for each seed.
@@ -37,10 +46,13 @@ struct Comparison {
     };
     struct Baselines {
         Outcomes never_short;
-        Outcomes clairvoyant;
+        Outcomes clairvoyant;  // this and the next may be empty
         std::vector<trial::StaticFleet> best_static;
         std::vector<trial::StaticFleet> comparable_static;  // matches the first policy's attainment
         std::vector<trial::HpaRun> hpa;
+        std::vector<trial::HpaRun> keda_vllm;
+        std::vector<trial::HpaRun> keda_llm_d;
+        std::vector<std::string> pools;  // that they all use
     };
     std::vector<Policy> policies;
     std::optional<Baselines> baselines;
@@ -53,7 +65,7 @@ using RunJob = std::function<void(const trial::Watcher&)>;
 // false if interrupted.
 bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads);
 
-// All contestants have the same traffic. Shows progress on a terminal.
+// All contestants have the same traffic. Shows progress on standard error.
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options);
 
 }  // namespace dynaplan::app

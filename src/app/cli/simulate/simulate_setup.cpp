@@ -42,7 +42,8 @@ void add_once(std::vector<std::string>& lines, const std::string& line) {
 bool describes_fleet(std::string_view field) {
     return field.ends_with("_engine_num_gpu") || field.ends_with(".gpus") ||
            field.starts_with("capabilities.") || field == "startup_time_s" ||
-           field == "profile_results_dir" || field == "speculative_nextn";
+           field == "profile_results_dir" || field == "speculative_nextn" || field == "price" ||
+           field == "prefill_price";
 }
 
 class Maker {
@@ -75,14 +76,16 @@ public:
                                                {"--set", "optimization_target", "sla"},
                                                {"--set", "enable_load_scaling", "true"},
                                                {"--set", "enable_throughput_scaling", "true"}}};
-        if (request_.with_reference && !is_reference && !pooled) {
+        if (request_.baselines == BaselineSet::pools && !pooled)
+            return failure("--baselines pools: the configuration has no pools; use costs or all");
+        if (request_.baselines == BaselineSet::all && !is_reference && !pooled) {
             if (auto added = add(reference); !added) return tl::unexpected{added.error()};
         }
         for (Contestant& c : made_.contestants) {
             if (c.setup.planner.preset == Preset::dynamo) trial::deploy_as_dynamo(c.setup.fleet);
         }
         if (auto expanded = expand_schedules(); !expanded) return tl::unexpected{expanded.error()};
-        if (request_.with_reference) {
+        if (request_.baselines != BaselineSet::none) {
             for (Contestant& c :
                  pools_alone(made_.contestants.front().setup, request_.fleet, request_.seed, remarks_))
                 made_.contestants.push_back(std::move(c));
@@ -152,7 +155,8 @@ private:
         for (const Contestant& other : made_.contestants) {
             if (other.name != policy.name) continue;
             const char* reason = "duplicate policy name";
-            if (request_.with_reference && policy.name == "dynamo") reason = "a baseline has that name";
+            if (request_.baselines == BaselineSet::all && policy.name == "dynamo")
+                reason = "a baseline has that name";
             if (&other == &made_.contestants.front()) reason = "the configuration's own row has that name";
             return failure("--policy " + policy.name + ": " + reason + "; choose another");
         }
@@ -215,11 +219,24 @@ private:
         own->setup.length = workload->length;
         if (auto done = equip_fleet(own->setup, request_.fleet, sources_, request_.seed, remarks_); !done)
             return tl::unexpected{done.error()};
+        set_prices(own->setup.fleet, loaded->config.price);
         const auto dated =
             equip_pools(own->setup, request_.fleet, sources_, {start_, w.speed}, request_.seed, remarks_);
         if (!dated) return tl::unexpected{dated.error()};
         stock_has_dates_ = *dated;
         return own;
+    }
+
+    void set_prices(sim::FleetConfig& fleet, const PriceConfig& price) {
+        for (const Role role : all_roles) fleet.role[role].price = price.of(role);
+        for (const auto& [field, value] :
+             {std::pair{std::string{"price"}, price.replica}, {"prefill_price", price.prefill}}) {
+            if (value)
+                choose_input(remarks_.inputs, field, "--set " + field, {sources_.setting(field, value)});
+        }
+        if (price.prefill && !has_prefill(fleet.mode))
+            remarks_.warnings.push_back(
+                fmt::format("prefill_price has no effect in mode {}; set price", to_string(fleet.mode)));
     }
 
     // Returns whether the configuration's mode was replaced.

@@ -25,7 +25,7 @@ Result<PolicyArgument> parse_policy(const std::string& text);
 struct SimulationRequest {
     ConfigRequest config;
     std::vector<PolicyArgument> policies;
-    bool with_reference = true;  // also preset dynamo, or each pool alone
+    BaselineSet baselines = BaselineSet::all;
     WorkloadOptions workload;
     FleetOptions fleet;
     std::set<std::string> flags;  // that the command line has

@@ -150,7 +150,7 @@ std::string summary_text(const std::string& summary) {
     const ordered_json s = ordered_json::parse(summary);
     return introduction(s) + inputs_text(s["inputs"]) + table_text(s["rows"]) + late_text(s["rows"]) +
            legend + (s.contains("verdict") ? verdict_text(s["verdict"]) : "") +
-           (s.contains("pools") ? pool_costs_text(s) : "");
+           (s.contains("pools") ? pool_costs_text(s) : "") + period_costs_text(s);
 }
 
 }  // namespace dynaplan::app

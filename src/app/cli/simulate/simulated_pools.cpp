@@ -78,6 +78,7 @@ public:
         };
         const auto gpus = sources.measured<std::int64_t>([&](const auto& m) { return of_pool(m).gpus; });
         pool_.config.engine.num_gpu = config.gpus.value_or(gpus.value.value_or(pool_.config.engine.num_gpu));
+        if (config.price) pool_.config.price = config.price;
         // A startup time on the command line outranks measurements.
         const auto given = [&](const Input& i) {
             return i.origin == InputOrigin::flag &&

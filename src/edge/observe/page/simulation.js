@@ -99,6 +99,12 @@ function comparisonCard(data) {
   return card;
 }
 
+function periodCard({costs}) {
+  return tableCard('Cost of the period', costs.text, ['Fleet', ...['Cost', 'SLO attainment', `${costs.rows[0].name} saves`].map((name) => ({name, kind: 'number'}))],
+    costs.rows.map((row) => [[row.name, element('small', row.about)], fixed(row.cost, 2), `${fixed(100 * row.attainment, 1)}%`,
+      'saving' in row ? `${fixed(100 * row.saving, 0)}%` : '']));
+}
+
 function poolCards({pools, rows}) {
   if (!pools) return [];
   const numbers = (...names) => names.map((name) => ({name, kind: 'number'}));
@@ -147,7 +153,7 @@ function drawSimulation(data) {
   const notes = document.getElementById('notes');
   notes.replaceChildren(...verdictParagraphs(data), ...data.notes.map((note) => element('p', note)));
   notes.hidden = !notes.children.length;
-  document.getElementById('panels').replaceChildren(...poolCards(data), comparisonCard(data), ...simulated.panels.map(chartCard), inputsCard(data),
+  document.getElementById('panels').replaceChildren(...poolCards(data), comparisonCard(data), periodCard(data), ...simulated.panels.map(chartCard), inputsCard(data),
     ...decisionCards(simulated));
   connectReset(simulated.time);
   return () => simulated.panels.forEach((panel) => simulated.draw(panel));
