@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Compares the CPU time and peak memory that two programs need to simulate a week at 20 requests/s.
-Each runs a short span and a longer one, and a line through the two gives the week. Build both with the same options."""
+Each runs a short span and a longer one, and a line through the two gives the week. Build both with the same options.
+With one program, it prints what it measures for the two spans."""
 import argparse
 import json
 import os
@@ -27,13 +28,19 @@ def measure(command: list[str], hours: float) -> tuple[float, float, str]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("before", type=Path, help="the baseline's program")
-    parser.add_argument("after", type=Path)
+    parser.add_argument("after", type=Path, nargs="?")
     parser.add_argument("--hours", type=int, default=12, choices=range(4, WEEK_HOURS + 1), metavar="N",
                         help=f"of the longer span (default: 12); {WEEK_HOURS} measures the whole week")
     options = parser.parse_args()
     for program in (options.before, options.after):
-        if not program.is_file():
+        if program and not program.is_file():
             parser.error(f"{program} is not a program; build it first")
+    if not options.after:
+        print("| Hours | Result | CPU | Memory |\n|---|---|---|---|")
+        for hours in (options.hours / 14, options.hours):
+            seconds, mb, result = measure([str(options.before.resolve())], hours)
+            print(f"| {hours:g} | {result} | {seconds:.0f} s | {mb:.0f} MB |", flush=True)
+        return
     before, after = str(options.before.resolve()), str(options.after.resolve())
     short = options.hours / 4
     weeks = []
