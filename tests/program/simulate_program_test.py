@@ -2,6 +2,7 @@
 
 import json
 import lzma
+import os
 import pathlib
 import subprocess
 import sys
@@ -182,6 +183,17 @@ class SimulateProgram(unittest.TestCase):
         percents = [int(line.split()[1][:-1]) for line in lines]
         self.assertEqual((percents, percents[-1]), (sorted(percents), 100))
         self.assertGreater(len(set(percents)), 20)
+
+    def test_the_comparison_with_keda_prints_the_rows_of_its_page(self) -> None:
+        command = [ROOT / "tools/compare_keda.py", "--dynaplan", DYNAPLAN, "--minutes", "4"]
+        environment = os.environ | {"DYNAPLAN_DATA": str(self.folder)}
+        self.assertIn("set DYNAPLAN_DATA", subprocess.run(command, env=environment, capture_output=True, text=True).stderr)
+        rates = self.folder / "traces/servegen/language_m-large_aggregate_10min.csv"
+        rates.parent.mkdir(parents=True)
+        rates.write_text("t_s,rate_rps,isl_mean,osl_mean\n0,20,500,100\n600,30,500,100\n")
+        table = subprocess.check_output(command, env=environment, stderr=subprocess.DEVNULL, text=True).splitlines()
+        published = [line for line in (ROOT / "docs/benchmarks/keda.md").read_text().splitlines() if line.startswith("|")]
+        self.assertEqual([line.split("|")[1] for line in table], [line.split("|")[1] for line in published])
 
     def test_a_seed_means_the_same_run_with_any_number_of_threads(self) -> None:
         one = self.simulate("spike", *SHORT, "--seeds", "3", "--threads", "1", "--json").stdout
