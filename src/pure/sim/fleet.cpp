@@ -35,15 +35,19 @@ std::int64_t longest_request_of(const RoleConfig& r) {
 
 }  // namespace
 
+Arrivals arrivals_of(const FleetConfig& config, std::uint64_t seed) {
+    return {config.traffic, config.start, Random{seed}.fork(stream_arrivals)};
+}
+
 std::vector<Arrival> arrivals_of(const FleetConfig& config, std::uint64_t seed, TimePoint end) {
-    Arrivals arrivals{config.traffic, config.start, Random{seed}.fork(stream_arrivals)};
+    Arrivals arrivals = arrivals_of(config, seed);
     std::vector<Arrival> all;
     for (auto next = arrivals.next(); next && next->at < end; next = arrivals.next()) all.push_back(*next);
     return all;
 }
 
 std::optional<Arrival> first_arrival(const FleetConfig& config, std::uint64_t seed) {
-    return Arrivals{config.traffic, config.start, Random{seed}.fork(stream_arrivals)}.next();
+    return arrivals_of(config, seed).next();
 }
 
 Fleet::Fleet(FleetConfig config, std::uint64_t seed)
@@ -188,9 +192,21 @@ void Fleet::ask_traffic(Seconds window, TimePoint now) {
     agenda_.put(now + config_.traffic_delay, Kind::traffic, questions_.put({window, now}));
 }
 
+std::int64_t Fleet::unrouted(Role role) const {
+    return std::ssize(parked_[role]) + (role == entry_role() ? std::ssize(gateway_.queue()) : 0);
+}
+
+std::int64_t Fleet::queued(Role role) const {
+    std::int64_t requests = 0;
+    for (const std::uint32_t i : routable_[role]) {
+        const QueuedRequests queue = slots_[i].engine.queued();
+        requests += queue.num_prefill_requests + queue.num_decode_requests;
+    }
+    return requests;
+}
+
 std::int64_t Fleet::in_flight(Role role) const {
-    auto requests = static_cast<std::int64_t>(parked_[role].size());
-    if (role == entry_role()) requests += std::ssize(gateway_.queue());
+    std::int64_t requests = unrouted(role);
     for (const std::uint32_t i : routable_[role])
         requests += slots_[i].engine.num_running() + slots_[i].engine.num_waiting();
     return requests;
@@ -240,13 +256,16 @@ std::vector<TimePoint> Fleet::overdue() const {
 }
 
 Scores Fleet::scores(TimePoint from, TimePoint to) const {
+    constexpr Seconds hour{3600.0};
     const std::vector<TimePoint> late = overdue();
     Scores s = book_.scores(from, to,
                             std::ranges::count_if(late, [&](TimePoint at) { return at >= from && at < to; }));
     for (const Replica& r : replicas_) {
-        if (r.state != State::gone)
-            s.gpu_time += static_cast<double>(pools_[r.pool].config.engine.num_gpu) * (now_ - r.since);
+        if (r.state == State::gone) continue;
+        s.gpu_time += static_cast<double>(pools_[r.pool].config.engine.num_gpu) * (now_ - r.since);
+        s.cost += pools_[r.pool].config.hourly_cost() * ((now_ - r.since) / hour);
     }
+    for (const PoolState& pool : pools_) s.cost += pool.config.hourly_cost() * (pool.use.replica_time / hour);
     return s;
 }
 

@@ -16,7 +16,6 @@ namespace {
 
 constexpr double tolerance = 0.1;
 constexpr Seconds scale_down_window{300.0};
-constexpr std::int64_t scale_up_pods = 4;  // or 100% per sync period, whichever is more
 constexpr std::size_t metric_window_s = 30;
 constexpr double min_target = 0.05;
 
@@ -31,6 +30,16 @@ double median(std::vector<double>& values) {
     return values.empty() ? 0.0 : values[values.size() / 2];
 }
 
+HpaSettings bounded(const Setup& setup, const Outcome& ample) {
+    HpaSettings settings;
+    for (const Role role : all_roles) {
+        Hpa::Spec& spec = settings.role[role];
+        spec.min_replicas = std::max(setup.planner.minimum(role), Replicas{1});
+        spec.max_replicas = std::max(spec.min_replicas, size_of(ample)[role]);
+    }
+    return settings;
+}
+
 class Tuner {
 public:
     Tuner(const Setup& setup, std::uint64_t seed, const Outcome& ample)
@@ -39,9 +48,8 @@ public:
     [[nodiscard]] HpaRun tune() const {
         constexpr double coarse = 1.3;
         constexpr double fine = 1.14;
-        const auto arrivals = sim::arrivals_of(setup_.fleet, seed_, setup_.fleet.start + setup_.length);
-        const Demand demand{setup_.fleet, arrivals, setup_.length, Use{}};
-        const double rate = static_cast<double>(arrivals.size()) / setup_.length.count();
+        const Demand demand = demand_of(setup_, seed_, Use{});
+        const double rate = static_cast<double>(demand.requests()) / setup_.length.count();
         HpaRun best = run_hpa(setup_, first_guess(demand, rate), seed_);
         descend(best, coarse, std::nullopt);
 
@@ -70,13 +78,11 @@ private:
     // The request rate that a replica carries, less some headroom.
     [[nodiscard]] HpaSettings first_guess(const Demand& demand, double rate) const {
         constexpr double utilization = 0.8;
-        HpaSettings settings;
+        HpaSettings settings = bounded(setup_, ample_);
         for (const Role role : all_roles) {
             Hpa::Spec& spec = settings.role[role];
             const double busy = recent_mean(demand.busy(role), demand.busy(role).size());
             if (busy > 0.0) spec.target = utilization * rate / busy;
-            spec.min_replicas = std::max(setup_.planner.minimum(role), Replicas{1});
-            spec.max_replicas = std::max(spec.min_replicas, size_of(ample_)[role]);
         }
         return settings;
     }
@@ -126,13 +132,29 @@ Replicas Hpa::sync(double metric) {
     if (static_cast<double>(recommendations_.size()) > scale_down_window / sync_period)
         recommendations_.pop_front();
 
-    if (recommendations_.back() > current_) {
-        current_ = std::min(recommendations_.back(), current_ + std::max(current_, Replicas{scale_up_pods}));
+    const auto recent = std::clamp<std::ptrdiff_t>(std::lround(spec_.scale_up_window / sync_period), 1,
+                                                   std::ssize(recommendations_));
+    const Replicas lowest = *std::min_element(recommendations_.end() - recent, recommendations_.end());
+    if (lowest > current_) {
+        current_ = std::min(lowest, current_ + std::max(current_, spec_.scale_up_pods));
     } else {
         current_ = std::min(current_, *std::max_element(recommendations_.begin(), recommendations_.end()));
     }
     current_ = std::clamp(current_, spec_.min_replicas, spec_.max_replicas);
     return current_;
+}
+
+HpaSettings keda_settings(KedaGuide guide, const Setup& setup, const Outcome& ample) {
+    HpaSettings settings = bounded(setup, ample);
+    settings.metric = guide == KedaGuide::vllm ? HpaMetric::queue : HpaMetric::in_flight_or_queue;
+    for (const Role role : all_roles) {
+        Hpa::Spec& spec = settings.role[role];
+        spec.target = guide == KedaGuide::vllm ? 5.0 : 16.0;
+        if (guide == KedaGuide::vllm) continue;
+        spec.scale_up_window = Seconds{300.0};
+        spec.scale_up_pods = Replicas{0};
+    }
+    return settings;
 }
 
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed) {
@@ -146,28 +168,38 @@ HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t se
         const double requests = recent_mean(in_flight[role], metric_window_s);
         per_replica[role].push_back(requests /
                                     std::max(static_cast<double>(fleet.serving(role).count()), 1.0));
-        return hpa[role].sync(settings.metric == HpaMetric::in_flight ? requests
-                                                                      : recent_mean(rate, metric_window_s));
+        const auto queued = static_cast<double>(fleet.queued(role));
+        if (settings.metric == HpaMetric::queue) return hpa[role].sync(queued);
+        if (settings.metric == HpaMetric::in_flight) return hpa[role].sync(requests);
+        if (settings.metric == HpaMetric::request_rate)
+            return hpa[role].sync(recent_mean(rate, metric_window_s));
+        // The trigger that asks for more replicas wins.
+        const double for_queue = queued + static_cast<double>(fleet.unrouted(role));
+        return hpa[role].sync(std::max(in_flight[role].back(), for_queue * settings.role[role].target));
     };
     std::vector<Event> ignored;
     DecisionId id = 0;
-    for (std::int64_t second = 1; static_cast<double>(second) < setup.length.count(); ++second) {
-        const TimePoint now = setup.fleet.start + Seconds{static_cast<double>(second)};
-        const std::int64_t arrived = fleet.requests_arrived();
-        fleet.run_until(now, ignored);
-        ignored.clear();
-        rate.push_back(static_cast<double>(fleet.requests_arrived() - arrived));
-        for (const Role role : all_roles)
-            in_flight[role].push_back(static_cast<double>(fleet.in_flight(role)));
-        if (second % std::llround(Hpa::sync_period.count()) != 0) continue;
-        ScaleTo scale;
-        if (has_prefill(setup.fleet.mode)) scale.prefill = sync(Role::prefill);
-        if (has_decode(setup.fleet.mode)) scale.decode = sync(Role::decode);
-        fleet.apply(scale, now, id++);
-    }
-    return {settings,
-            conclude(fleet, setup.fleet.start + setup.length),
-            {median(per_replica.prefill), median(per_replica.decode)}};
+    const auto remember = [](std::vector<double>& samples, std::int64_t value) {
+        if (samples.size() == metric_window_s) samples.erase(samples.begin());
+        samples.push_back(static_cast<double>(value));
+    };
+    Seconds second{1.0};
+    Outcome outcome = play(setup, fleet, [&](TimePoint until) {
+        for (; second < setup.length && setup.fleet.start + second <= until; ++second) {
+            const TimePoint now = setup.fleet.start + second;
+            const std::int64_t arrived = fleet.requests_arrived();
+            fleet.run_until(now, ignored);
+            ignored.clear();
+            remember(rate, fleet.requests_arrived() - arrived);
+            for (const Role role : all_roles) remember(in_flight[role], fleet.in_flight(role));
+            if (std::fmod(second.count(), Hpa::sync_period.count()) != 0.0) continue;
+            PerRole<Replicas> targets;
+            for (const Role role : roles_in(setup.fleet.mode)) targets[role] = sync(role);
+            fleet.apply(decision_for(setup.fleet, targets), now, id++);
+        }
+        return std::vector<TickNote>{};
+    });
+    return {settings, std::move(outcome), {median(per_replica.prefill), median(per_replica.decode)}};
 }
 
 HpaRun tune_hpa(const Setup& setup, std::uint64_t seed, const Outcome& ample) {
