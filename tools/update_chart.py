@@ -84,10 +84,10 @@ def runtime_names(properties: Schema, prefix: str = "") -> list[str]:
 
 
 def runtime_settings() -> str:
-    """What a reload applies. Prices and schedules are not settings of the planner's core, so the schema does not mark them."""
+    """What a reload applies. The schema does not mark prices, schedules and the fields of pools."""
     properties = json.loads((ROOT / "proto/config.schema.json").read_text())["properties"]
     return json.dumps({"settings": [*runtime_names(properties), "price", "prefill_price", "schedules"],
-                       "pools": runtime_names(properties["pools"]["items"]["properties"])}, indent=1) + "\n"
+                       "pools": ["price", "min_replicas", "max_replicas"]}, indent=1) + "\n"
 
 
 def chart_files() -> dict[pathlib.Path, str]:

@@ -50,7 +50,7 @@ class ChartDeployments(PodCase):
         self.install([model("chat"), pooled("code_v2", "deploy/spot", "deploy/reserved"), advisor])
         shared = {"list endpointslices", "watch endpointslices", "create leases", "list horizontalpodautoscalers", "create events",
                   "list pods"}
-        scaling = ("get deployments", "get deployments/scale", "patch deployments/scale")
+        scaling = ("get deployments", "patch deployments", "get deployments/scale", "patch deployments/scale")
         leases = ("chat-dynaplan", f"code-v2-dynaplan.{self.namespace}", "trial-dynaplan-prefill")
         self.assertEqual(self.rights(), shared | {"get statefulsets trial", "get statefulsets/scale trial"}
                          | {f"{right} {name}" for right in scaling for name in ("chat", "spot", "reserved")}
@@ -58,6 +58,8 @@ class ChartDeployments(PodCase):
         self.install([model("chat")])
         self.assertEqual(self.rights(), shared | {f"{right} chat" for right in scaling}
                          | {"get leases chat-dynaplan", "update leases chat-dynaplan"})
+        self.install([model("chat")], rbac={"pause": False})
+        self.assertNotIn("patch deployments chat", self.rights())
 
     def test_the_pod_scales_workloads_and_pools_in_two_namespaces(self) -> None:
         other = self.closing(self.cluster.api(self.namespace + "-llm"))
@@ -86,7 +88,7 @@ class ChartDeployments(PodCase):
         self.run_pod(self.planner_pods()[0])
         self.assert_scales_up()
 
-    def test_only_a_change_outside_the_list_replaces_the_pod(self) -> None:
+    def test_only_a_setting_that_needs_a_restart_replaces_the_pod(self) -> None:
         def template(entries: list[Values], common: Values = COMMON, **values: Any) -> Values:
             self.install(entries, common, **values)
             config = yaml.safe_load(self.api.get("configmaps", "dynaplan")["data"]["planner.yaml"])
@@ -96,9 +98,18 @@ class ChartDeployments(PodCase):
         graph = {"name": "graph", "kubernetes": {"graph": "my-graph"}}
         self.assertEqual(template([model("chat") | {"itl": 30}, pooled("code", "deploy/spot"), graph]), first)
         self.assertEqual(template([pooled("code", "deploy/spot")]), first)
-        self.assertNotEqual(template([model("chat")], COMMON | {"max_gpu_budget": 8}), first)
+        self.assertEqual(template([model("chat")], COMMON | {"max_gpu_budget": 8, "advisory": True, "mode": "decode"}), first)
+        self.assertNotEqual(template([model("chat")], COMMON | {"log": {"level": "error"}}), first)
+        single = COMMON | {"pools": pooled("", "deploy/spot")["pools"]}
+        alone = template([], single)
+        self.assertEqual(template([], single | {"ttft": 1, "advisory": True, "price": 2, "pools": [single["pools"][0] | {"price": 1}]}), alone)
+        self.assertNotEqual(template([], single | {"mode": "decode"}), alone)
         self.assertNotEqual(template([], graph="my-graph"), template([{"name": "chat"}], graph="my-graph"))
         self.assertIn({"name": "config", "mountPath": "/etc/dynaplan", "readOnly": True}, first["spec"]["containers"][0]["volumeMounts"])
+
+    def test_the_notes_warn_without_a_volume(self) -> None:
+        self.assertIn("WARNING: there is no volume", self.helm("upgrade --install", [model("chat")]).stdout)
+        self.assertNotIn("WARNING", self.helm("upgrade --install", [model("chat")], persistence={"enabled": True}).stdout)
 
     def test_invalid_entries_are_refused(self) -> None:
         graph = {"kubernetes": {"graph": "g"}}

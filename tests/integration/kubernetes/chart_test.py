@@ -55,7 +55,7 @@ class Chart(PodCase):
     def test_a_changed_configuration_replaces_the_pod(self):
         self.install()
         before = self.planner_pods()[0]["metadata"]["name"]
-        self.install(config={"itl": 30})
+        self.install(config={"log": {"level": "error"}})
         until(lambda: self.planner_pods()[0]["metadata"]["name"] != before, "the pod is replaced")
 
     def test_the_packaged_chart_installs_with_monitoring_and_a_volume(self):
@@ -161,7 +161,7 @@ class Chart(PodCase):
             with self.subTest(kind):
                 self.install(graph="", config={"mode": "prefill", "kubernetes": {"prefill_workload": f"{kind}/p"}})
                 rules = self.api.get("roles", "dynaplan")["rules"]
-                self.assertIn({"apiGroups": [group], "resources": [resource], "resourceNames": ["p"], "verbs": ["get"]}, rules)
+                self.assertIn({"apiGroups": [group], "resources": [resource], "resourceNames": ["p"], "verbs": ["get", "patch"]}, rules)
                 self.assertIn(["p-dynaplan-prefill"], [rule.get("resourceNames") for rule in rules])
                 self.assertIn({"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}, rules)
 
@@ -174,7 +174,7 @@ class Chart(PodCase):
         pools = [{"name": "spot", "price": 1.3, "workload": "deploy/a"}, {"name": 7, "price": 7, "workload": "sts/b"}]
         lease = f"dynaplan.{self.namespace}"
         self.assertEqual(grants(graph="", config={"mode": "agg", "pools": pools}), {
-            ("deployments", "a"): ["get"], ("deployments/scale", "a"): ["get", "patch"], ("statefulsets", "b"): ["get"],
+            ("deployments", "a"): ["get", "patch"], ("deployments/scale", "a"): ["get", "patch"], ("statefulsets", "b"): ["get", "patch"],
             ("statefulsets/scale", "b"): ["get", "patch"], ("endpointslices",): ["list", "watch"], ("pods",): ["list"],
             ("leases", lease): ["get", "update"], ("leases",): ["create"], ("horizontalpodautoscalers",): ["list"],
             ("events",): ["create"]})
