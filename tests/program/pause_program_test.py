@@ -33,6 +33,8 @@ class Pauses(OperateCase):
         self.assertEqual(len(models.fleets["code"].engines), 1)
         self.assertEqual([second.metric(f'dynaplan_paused{{deployment="{name}"}}') for name in ("chat", "code")], [0, 1])
         self.assertEqual(second.call("GET", "/deployments/code/v1/schedules")[1]["schedules"], [])
+        second.stop()
+        models.serve().err.until(r"chat: before this start: decision \d+: decode")
 
     def test_a_pin_lasts_through_a_failover_and_a_reload_and_replays(self) -> None:
         models = self.models({"": CALM}, {"max_endpoint": 5})

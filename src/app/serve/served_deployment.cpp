@@ -92,6 +92,7 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     }
     decision::DecisionStore& decisions = kubernetes_ ? kubernetes_->store() : store_->store();
     const TimePoint begun = clock_->now();
+    begun_wall_ms_ = clock_->wall_ms();
     restored.planner.resume(begun);
     service_.emplace(std::move(restored.planner), config_.decisions.coordinator(),
                      runtime::Service::Parts{*clock_, decisions, bus_counts_});
@@ -299,9 +300,11 @@ void ServedDeployment::after_change() {
     const decision::Coordinator& coordinator = service_->coordinator();
     // Another writer can reset the id, which leaves stale records after the current one.
     if (const decision::DecisionRecord* current = coordinator.current()) {
+        const bool earlier =
+            !std::exchange(logged_decision_, true) && current->published_wall_ms < begun_wall_ms_;
         for (const DecisionLine& line : decision_lines_.update({coordinator.records().data(), current + 1}))
-            log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info, line.text,
-                   line.record_json);
+            log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info,
+                   (earlier ? "before this start: " : "") + line.text, line.record_json);
     }
     if (on_change) on_change();
     arm();

@@ -154,6 +154,8 @@ private:
     std::unique_ptr<observe::JournalFolder> folder_;
     std::optional<runtime::News> news_;
     DecisionLines decision_lines_;
+    std::int64_t begun_wall_ms_ = 0;
+    bool logged_decision_ = false;
     std::optional<RunWatch> watch_;
     std::unique_ptr<LiveScaleRequests> scale_requests_;  // null: other planners are not answered
     std::optional<runtime::Api> api_;
