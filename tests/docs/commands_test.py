@@ -29,7 +29,8 @@ def kind_of(command):
         return "developer" if manual.DEVELOPER_COMMAND.match(command) else "other"
     if "--help" in command:
         return "offline"
-    kinds = {"serve": "server", "record": "server", "decisions": "client", "control": "client", "publish": "other"}
+    kinds = {"serve": "server", "record": "server", "decisions": "client", "control": "client", "usage": "client",
+             "publish": "other"}
     return kinds.get(command.split()[1], "offline")
 
 

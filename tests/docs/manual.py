@@ -19,6 +19,9 @@ TESTED_BY = {
     QUICKSTART: "tests/docs/quickstart_test.py",
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
+    "README.md#scale-three-models": "tests/integration/kubernetes/readme_test.py",
+    "docs/guides/incidents.md": "tests/integration/kubernetes/pause_test.py",
+    "docs/guides/keda.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/guides/install.md": "tests/install/installation.py",
     "docs/guides/kubernetes.md": "tests/integration/kubernetes/guide_test.py",
     "docs/guides/kubernetes-dynamo.md": "tests/integration/kubernetes/guide_test.py",
@@ -79,7 +82,7 @@ def isolated(command: str, url: str = "") -> str:
     """Makes `serve` listen on a free port, and points clients at `url`."""
     command = re.sub(r" --set http\.listen=\S+| --url \S+", "", PROGRAM.sub("dynaplan ", command))
     command = command.replace("dynaplan serve", "dynaplan serve --set http.listen=127.0.0.1:0")
-    return re.sub(r"dynaplan (control|decisions \w+)", rf"\g<0> --url {url}", command)
+    return re.sub(r"dynaplan (control|usage|decisions \w+)", rf"\g<0> --url {url}", command)
 
 
 def until(condition, describe):

@@ -21,7 +21,6 @@ REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
 CLIENT_SIDE, SERVER_SIDE = "kubectl apply", "Helm 4 and server-side apply"
 NEEDS_CONTAINER = "Check the planner"
 MODELS = "Scale several models"  # vllm_guide_test runs it.
-PAUSE = "Pause scaling"  # pause_test runs it.
 
 
 class Guide(PodCase):
@@ -31,7 +30,7 @@ class Guide(PodCase):
 
     def test_every_section_with_commands_is_covered(self):
         self.assertCountEqual([title for title, _ in SECTIONS], [REPLACE, *HELM, REMOVE, PLAIN, NEEDS_CONTAINER, CLIENT_SIDE, SERVER_SIDE,
-                                                                 MODELS, PAUSE, *set(GRAPH_VERSION.values())])
+                                                                 MODELS, *set(GRAPH_VERSION.values())])
 
     def test_granting_leases_to_the_operators_account(self):
         self.run_sections(REPLACE)

@@ -1,18 +1,20 @@
 """An annotation pauses scaling, whichever planner runs."""
 
 import datetime
+import re
+import shlex
 import signal
 
 from events_test import assert_describes
 from graph_case import GraphCase
-from guide_test import PAUSE, SCRIPTS
 from harness.api import GRAPHS
 from harness.case import GRAPH, eras
 from harness.nodes import NodeCase, pool
-from harness.support import until
-from harness.workloads import WorkloadCase
+from harness.support import ROOT, until
+from harness.workloads import WorkloadCase, workload_rules
 
-ANNOTATE, SCALE, RESUME = SCRIPTS[PAUSE].splitlines()
+GUIDE = (ROOT / "docs/guides/incidents.md").read_text().replace("deployment chat", "deployment vllm")
+PAUSE_ALL, RESUME_ALL, PAUSE_ONE, SCALE, PIN, ANNOTATE, ANNOTATE_PIN, RESUME = "".join(re.findall(r"```sh\n(.*?)```", GUIDE, re.S)).splitlines()
 
 
 def wait_paused(planner, ticks: int = 4) -> None:
@@ -23,6 +25,52 @@ def wait_paused(planner, ticks: int = 4) -> None:
 
 @eras("august")
 class Workloads(WorkloadCase):
+    def command(self, planner, line: str):
+        return self.run_tool(self.dynaplan, *shlex.split(line)[1:], "--url", planner.url)
+
+    def annotations(self) -> dict:
+        return {name: value for name, value in self.api.get("deployments", "vllm")["metadata"]["annotations"].items() if "dynaplan" in name}
+
+    def test_the_commands_write_the_annotation_also_on_a_standby(self):
+        self.create_workload()
+        settings = {"max_gpu_budget": 8, "model_name": "chat"}
+        leader = self.serve(settings)
+        until(lambda: leader.state()["leader"], "the first planner leads")
+        standby = self.serve(settings)
+        self.assertEqual(self.command(standby, PAUSE_ALL).stderr, "")
+        self.assertEqual(self.annotations(), {"dynaplan/pause": "true"})
+        self.command(leader, PAUSE_ONE)
+        self.command(leader, PIN)
+        self.assertRegex(self.annotations()["dynaplan/pause"], r"^decode=6,until=20\S+Z$")
+        until(lambda: self.desired() == 6, "the pin is applied")
+        self.run_tool("sh", "-euc", ANNOTATE_PIN)
+        until(lambda: self.desired() == 3, "the new pin is applied")
+        self.set_desired(5)
+        until(lambda: self.desired() == 3, "the pin is restored")
+        assert_describes(self, "deployment", "vllm", "Warning", "Scaled", "Scaled decode from 5 to 3 .*A manual change was cut")
+        self.run_tool("sh", "-euc", ANNOTATE_PIN.replace("=3", "=9"))
+        assert_describes(self, "deployment", "vllm", "Warning", "Paused", "Scaling is paused at 9 .*not applied.* budget 8")
+        wait_paused(leader)
+        self.assertEqual(self.desired(), 3)
+        self.run_tool("sh", "-euc", f"{ANNOTATE.replace('pause=', 'paused=')}; {RESUME}")
+        assert_describes(self, "deployment", "vllm", "Warning", "Paused", "Scaling is paused by the annotation 'dynaplan/paused'")
+        self.command(leader, RESUME_ALL)
+        self.assertEqual(self.annotations(), {})
+        until(lambda: self.desired() == 1, "the planner scales down")
+
+    def test_without_the_right_to_annotate_the_lease_keeps_the_pause(self):
+        self.create_workload(replicas=2)
+        rules = [rule | {"verbs": ["get"]} if rule["resources"] == ["deployments"] else rule for rule in workload_rules()]
+        first = self.serve({"kubernetes.lease_duration_s": 3, "min_endpoint": 2}, rules)
+        first.wait_ready()
+        self.assertRegex(self.command(first, PAUSE_ALL).stderr, r"\Awarning: .*patch.*in the decision store instead\n\Z")
+        first.stop(signal.SIGKILL)
+        second = self.serve({"kubernetes.lease_duration_s": 3}, rules)
+        wait_paused(second, 8)
+        self.assertEqual(self.desired(), 2)
+        self.command(second, RESUME_ALL)
+        until(lambda: self.desired() == 1, "the planner scales down")
+
     def test_a_count_set_by_hand_lasts_through_a_crash_and_a_failover(self):
         self.create_workload()
         settings = {"max_gpu_budget": 8, "kubernetes.lease_duration_s": 3}

@@ -1,4 +1,4 @@
-"""Runs the vLLM guide, and the sections of the Kubernetes guide on KEDA and several models."""
+"""Runs the vLLM guide, and the KEDA guide, and the section of the Kubernetes guide on several models."""
 
 import contextlib
 import json
@@ -18,6 +18,7 @@ from harness.workloads import CALM, OVERLOAD, QUICK, WorkloadCase, workload_rule
 
 GUIDE = (ROOT / "docs/guides/vllm.md").read_text()
 EXPOSE, INSTALL, CONNECT, SHOW, PRE_STOP, ENABLE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
+KEDA_GUIDE = (ROOT / "docs/guides/keda.md").read_text()
 
 
 class VllmGuide(WorkloadCase):
@@ -63,14 +64,31 @@ class VllmGuide(WorkloadCase):
         self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
         self.assertEqual(len(self.api.items("persistentvolumeclaims")), 1)
         (pod,) = self.planner_pods()
-        self.assertEqual(self.run_pod(pod).stop(), 0)
+        planner = self.run_pod(pod)
 
         self.shell(install.replace("advisory: true", "advisory: false"))
-        until(lambda: self.planner_pods()[0]["metadata"]["name"] != pod["metadata"]["name"], "the pod is replaced")
+        planner.sync_volumes()
         self.rate = len(names) * OVERLOAD
-        self.run_pod(self.planner_pods()[0])
         until(lambda: self.desired(name="chat") > 1 and self.desired(name="code-spot") > 1, "both models scale up, one in its cheaper pool")
         self.assertEqual([event["requestURI"] for event in self.audit() if event["responseStatus"]["code"] == 403], [])
+
+    def test_moving_from_keda_and_back(self):
+        (autoscaler := self.folder / "scaledobject.yaml").write_text(json.dumps({
+            "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "keda-hpa-vllm"},
+            "spec": {"maxReplicas": 8, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "vllm"}}}))
+        switch, back = re.findall(r"```sh\n(.*?)```", KEDA_GUIDE.replace("scaledobject.yaml", str(autoscaler)), re.S)
+        self.shell(f"kubectl apply -f {autoscaler}")
+        planner = self.install(INSTALL, QUICK)
+        self.shell(switch)
+        planner.sync_volumes()
+        self.assert_follows_load(self.desired)
+        self.shell(back)
+        self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
+        planner.sync_volumes()
+        self.rate = OVERLOAD
+        planner.err.until("advisory: false -> true")
+        until(lambda: planner.metric('dynaplan_recommended_replicas{role="decode"}') > 1, "the planner advises again")
+        self.assertEqual(self.desired(), 1)
 
     def start_prometheus(self, target: str) -> str:
         config, address = self.folder / "prometheus.yaml", f"127.0.0.1:{self.port()}"
@@ -83,7 +101,7 @@ class VllmGuide(WorkloadCase):
     def test_the_keda_query_follows_the_load(self):
         if not shutil.which("prometheus"):
             self.skipTest("prometheus is not installed")
-        (trigger,) = yaml.safe_load(re.search(r"```yaml\n(apiVersion: keda.*?)```", guide_test.GUIDE, re.S)[1])["spec"]["triggers"]
+        (trigger,) = yaml.safe_load(re.search(r"```yaml\n(apiVersion: keda.*?)```", KEDA_GUIDE, re.S)[1])["spec"]["triggers"]
         planner = self.install(INSTALL, QUICK)
         url = f"{self.start_prometheus(planner.listen)}/api/v1/query?query={urllib.parse.quote(trigger['metadata']['query'])}"
 

@@ -17,10 +17,10 @@ class PodCase(ClusterCase):
             return len(pods) == count and pods
         return until(found, f"{count} planner pods exist")
 
-    def run_pod(self, pod: dict, settings: dict | None = None, **options) -> Planner:
+    def run_pod(self, pod: dict, settings: dict | None = None, ports: dict | None = None, **options) -> Planner:
         """Maps mount paths to temporary folders and container ports to free ones. The token is passed in a kubeconfig."""
         container, root = pod["spec"]["containers"][0], self.folder / pod["metadata"]["name"]
-        ports = {port["name"]: self.port() for port in container["ports"]}
+        ports = ports or {port["name"]: self.port() for port in container["ports"]}
         mounts = {mount["name"]: mount["mountPath"] for mount in container.get("volumeMounts", [])}
         mapping = {str(port["containerPort"]): str(ports[port["name"]]) for port in container["ports"]}
         mapping |= {path: str(root / name) for name, path in mounts.items()}
@@ -28,8 +28,11 @@ class PodCase(ClusterCase):
         def localize(text: str) -> str:
             return re.sub(rf"(?<!\w)({'|'.join(map(re.escape, mapping))})\b", lambda match: mapping[match[0]], text)
 
-        for volume in pod["spec"].get("volumes", []):
-            self.mount(volume, root / volume["name"], localize)
+        def sync_volumes() -> None:
+            for volume in pod["spec"].get("volumes", []):
+                self.mount(volume, root / volume["name"], localize)
+
+        sync_volumes()
         env = {"KUBECONFIG": self.kubeconfig({"token": self.token(pod["spec"]["serviceAccountName"])})}
         for variable in container["env"]:
             field = variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
@@ -39,6 +42,8 @@ class PodCase(ClusterCase):
         program, *arguments = container.get("command", ["dynaplan"]) + container["args"]
         self.assertEqual(program, "dynaplan")
         planner = self.launch([*map(localize, arguments), *set_flags(settings or {})], env, **options)
+        planner.ports = ports
+        planner.sync_volumes = sync_volumes  # as the kubelet does after a ConfigMap has changed
         probes = [container[name]["httpGet"] for name in ("startupProbe", "livenessProbe", "readinessProbe")]
         for target in [*probes, {"port": "metrics", "path": "/metrics"}]:
             # The kubelet and Prometheus name the pod's address in the Host header.
@@ -48,7 +53,11 @@ class PodCase(ClusterCase):
         return planner
 
     def mount(self, volume: dict, folder, localize) -> None:
-        folder.mkdir(parents=True, exist_ok=True)
+        folder.parent.mkdir(parents=True, exist_ok=True)
+        if "persistentVolumeClaim" in volume and not folder.exists():  # All pods with this claim share it.
+            (claim := self.folder / "claims" / volume["persistentVolumeClaim"]["claimName"]).mkdir(parents=True, exist_ok=True)
+            folder.symlink_to(claim)
+        folder.mkdir(exist_ok=True)
         if "configMap" in volume:
             for name, text in self.api.get("configmaps", volume["configMap"]["name"])["data"].items():
                 (folder / name).write_text(localize(text))
