@@ -53,7 +53,8 @@ class Schedules(LiveCase):
         listed = self.control(planner, "--add-schedule", "launch", f"begin={begin.isoformat()}", "duration_s=600", "min_endpoint=12")
         self.assertRegex(listed, r"^launch: source=api state=upcoming begin=\S+Z end=\S+Z decode_min_endpoint=12\n$")
         self.assertEqual([planner.decision(0)[key] for key in ("decode", "reason")], [12, "schedule_applied"])
-        self.assertRegex(self.control(planner, "--explain", "--stages"), r"\n  Schedule: launch asks for 12 replicas, and begins in \d+ s\.")
+        self.assertRegex(self.control(planner, "--explain", "--stages"),
+                         r"\n  Schedule: launch asks for 12 replicas, and begins in \d+ s\.")
         self.assertEqual(planner.metric('dynaplan_scheduled_replicas{role="decode"}'), 12)
         self.assertEqual(self.control(planner, "--remove-schedule", "launch"), "no schedules\n")
         self.assertIn("no one-off event", self.control(planner, "--remove-schedule", "launch", code=1))

@@ -98,5 +98,5 @@ class Models(contextlib.ExitStack):
         return {row["name"]: row for row in self.planner.call("GET", "/v1/status")[1]["deployments"]}
 
     def wait_measured(self) -> None:
-        until(lambda: all(row["attainment"] is not None and row["roles"]["decode"]["load"] and row["leader"] for row in self.rows().values()),
-              "every model is measured")
+        until(lambda: all(row["attainment"] is not None and row["roles"]["decode"]["load"] and row["leader"]
+                          for row in self.rows().values()), "every model is measured")

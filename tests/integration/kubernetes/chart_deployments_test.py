@@ -102,7 +102,8 @@ class ChartDeployments(PodCase):
         self.assertNotEqual(template([model("chat")], COMMON | {"log": {"level": "error"}}), first)
         single = COMMON | {"pools": pooled("", "deploy/spot")["pools"]}
         alone = template([], single)
-        self.assertEqual(template([], single | {"ttft": 1, "advisory": True, "price": 2, "pools": [single["pools"][0] | {"price": 1}]}), alone)
+        changed = {"ttft": 1, "advisory": True, "price": 2, "pools": [single["pools"][0] | {"price": 1}]}
+        self.assertEqual(template([], single | changed), alone)
         self.assertNotEqual(template([], single | {"mode": "decode"}), alone)
         self.assertNotEqual(template([], graph="my-graph"), template([{"name": "chat"}], graph="my-graph"))
         self.assertIn({"name": "config", "mountPath": "/etc/dynaplan", "readOnly": True}, first["spec"]["containers"][0]["volumeMounts"])

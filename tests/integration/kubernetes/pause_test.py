@@ -14,7 +14,8 @@ from harness.support import ROOT, until
 from harness.workloads import WorkloadCase, workload_rules
 
 GUIDE = (ROOT / "docs/guides/incidents.md").read_text().replace("deployment chat", "deployment vllm")
-PAUSE_ALL, RESUME_ALL, PAUSE_ONE, SCALE, PIN, ANNOTATE, ANNOTATE_PIN, RESUME = "".join(re.findall(r"```sh\n(.*?)```", GUIDE, re.S)).splitlines()
+COMMANDS = "".join(re.findall(r"```sh\n(.*?)```", GUIDE, re.S)).splitlines()
+PAUSE_ALL, RESUME_ALL, PAUSE_ONE, SCALE, PIN, ANNOTATE, ANNOTATE_PIN, RESUME = COMMANDS
 
 
 def wait_paused(planner, ticks: int = 4) -> None:

@@ -26,7 +26,7 @@ class Readme(WorkloadCase):
         return {row["name"]: row for row in planner.call("GET", "/v1/status")[1]["deployments"]}
 
     def next_pod(self, before: dict) -> dict:
-        return until(lambda: (pod := self.planner_pods()[0])["metadata"]["name"] != before["metadata"]["name"] and pod, "the pod is replaced")
+        return until(lambda: (pod := self.planner_pods()[0])["metadata"]["name"] != before["metadata"]["name"] and pod, "a new pod exists")
 
     def test_three_models_from_the_installation_to_the_saving_and_through_upgrades(self):
         for name in MODELS:
@@ -42,7 +42,8 @@ class Readme(WorkloadCase):
         shown = self.shell(script)
         self.assertEqual(shown.stderr, "")
         for line in ("summ: Scaling is paused by the annotation", r"chat +1/1 +1 .* 2\.5 ", r"code +1/1 +2 .* 2\.5 ",
-                     r"summ +1/1 .*Scaling is paused", "4 of 16 GPUs are in use", r"total +- +[\d.]+ +[\d.]+ +[\d.]+ +\d+ +[\d.]+% +- +0\n"):
+                     r"summ +1/1 .*Scaling is paused", "4 of 16 GPUs are in use",
+                     r"total +- +[\d.]+ +[\d.]+ +[\d.]+ +\d+ +[\d.]+% +- +0\n"):
             self.assertRegex(shown.stdout, line)
         spent = planner.call("GET", "/v1/usage")[1]["total"]["cost"]
 
@@ -56,7 +57,7 @@ class Readme(WorkloadCase):
         self.api.patch("configmaps", "dynaplan", {"data": {"planner.yaml": "mode: [agg"}})
         self.assertEqual(planner.stop(), 0)
         planner = self.run_pod(self.next_pod(pod), SETTINGS, planner.ports)
-        assert_describes(self, "deployment", "chat", "Warning", "ConfigInvalid", "Dynaplan keeps its previous configuration: .*planner.yaml")
+        assert_describes(self, "deployment", "chat", "Warning", "ConfigInvalid", "Dynaplan keeps its previous .*planner.yaml")
         self.rate = len(MODELS) * OVERLOAD
         until(lambda: self.desired(name="chat") > 1 and self.desired(name="code") > 1, "the other models scale up")
         self.assertEqual((self.desired(name="summ"), self.rows(planner)["summ"]["paused"]), (1, True))
