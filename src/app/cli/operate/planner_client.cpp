@@ -74,12 +74,11 @@ PlannerAnswer call_planner(const ModelOptions& options, const std::string& metho
     if (!name) return send_to(*place, method, target, body);
     PlannerAnswer status = send_to(*place, "GET", "/v1/status", {});
     if (!status) return status;
+    const std::string own_target = status->contains("budget") ? "/deployments/" + *name + target : target;
     std::string choices;
     for (const auto& row : status->at("deployments")) {
         const std::string own = row.value("name", "");
-        if (own == *name)
-            return send_to(*place, method, (status->contains("budget") ? "/deployments/" + own : "") + target,
-                           body);
+        if (own == *name) return send_to(*place, method, own_target, body);
         choices += (choices.empty() ? "" : ", ") + wire::printable_ascii(own);
     }
     return tl::unexpected{CommandFailure{
