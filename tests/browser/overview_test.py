@@ -15,7 +15,7 @@ import ledger_records  # noqa: E402
 from browser import NAMES, Browser, find_browser  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
 
-DYNAPLAN, PICTURES = sys.argv[1], pathlib.Path(sys.argv[2])
+DYNAPLAN, PICTURES = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2])
 del sys.argv[1:3]
 
 

@@ -139,6 +139,7 @@ class Contract(LiveCase):
             self.expect(401, planner, "PATCH", "/v1/min-endpoints", {"decode_min_endpoint": 2}, headers)
             for method in ("PUT", "DELETE"):
                 self.expect(401, planner, method, "/v1/schedules/a", headers=headers)
+                self.expect(401, planner, method, "/v1/pause", headers=headers)
         self.expect(204, planner, "PUT", "/v1/inventory", {"decode": {"ready": 1}}, {"Authorization": "Bearer s3cret"})
         self.expect(200, planner, "GET", "/v1/state")
 
@@ -330,6 +331,7 @@ class Contract(LiveCase):
         source = "".join(path.read_text() for folder in ("edge/runtime", "app") for path in (ROOT / "src" / folder).rglob("*.cpp"))
         routes = re.findall(r'\brouter_?\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)
         shared = re.findall(r'\ball_\.add\(\s*"([A-Z]+)",\s*"([^"]+)"', source)  # at the root of several deployments
+        shared += re.findall(r'^ +add\("([A-Z]+)", "([^"]+)"', source, re.M)  # of one deployment or all
         self.assertEqual({*routes, *shared}, self.document.operations())
         self.assertEqual(len(re.findall(r"\brouter_?\.add\(", source)), len(routes), "a route that this test cannot read")
         planner = self.planner(NOWHERE, *RECONFIGURABLE)

@@ -171,11 +171,11 @@ void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
         [scope, waiting = std::make_shared<int>(0)](const auto& request, const auto&, net::Reply reply) {
             answer_usage(scope, waiting, request, std::move(reply));
         });
-    for (const char* method : {"PUT", "DELETE"}) {
-        add(method, "/v1/pause", [scope](const auto& request, const auto&, net::Reply reply) {
-            answer_pause(scope, request, std::move(reply));
-        });
-    }
+    const auto pause = [scope](const auto& request, const auto&, net::Reply reply) {
+        answer_pause(scope, request, std::move(reply));
+    };
+    add("PUT", "/v1/pause", pause);
+    add("DELETE", "/v1/pause", pause);
 }
 
 }  // namespace dynaplan::app

@@ -95,13 +95,11 @@ void add_pause_commands(CLI::App& app, int& exit_code) {
         ->check(CLI::Range(std::int64_t{0}, most_replicas));
     pause->add_option("--for", options->duration, "Resume after this time, such as 30m or 2h")
         ->type_name("DURATION");
-    pause->footer(
-        "The pause outlasts restarts, failovers and upgrades. On Kubernetes it is the annotation "
-        "dynaplan/pause.\n" +
-        exit_codes +
-        "Examples:\n"
-        "  dynaplan pause                             stop all scaling\n"
-        "  dynaplan pause chat --replicas 6 --for 2h  pin one model");
+    pause->footer("It outlasts restarts and upgrades. On Kubernetes it is the annotation dynaplan/pause.\n" +
+                  exit_codes +
+                  "Examples:\n"
+                  "  dynaplan pause                             stop all scaling\n"
+                  "  dynaplan pause chat --replicas 6 --for 2h  pin one model");
     pause->callback([options, &exit_code] { exit_code = run_pause(*options); });
 
     const auto target = std::make_shared<ModelOptions>();

@@ -101,8 +101,7 @@ void add_status_command(CLI::App& app, int& exit_code) {
     command->add_flag("--json", options->json, "Print the answer of /v1/status as one line");
     command->add_flag("--watch", options->watch, "Print it again every 2 s");
     command->footer(
-        "READY is ready/desired replicas, and LOAD the replicas that the work fills; both are prefill + "
-        "decode.\n"
+        "READY is ready/desired replicas, and LOAD the replicas that the work fills, as prefill + decode.\n"
         "A ~ marks an estimated attainment.\n"
         "Exit codes: 0 done, 1 unreachable, 2 invalid usage or unknown model, 130 interrupted.\n"
         "Examples:\n"

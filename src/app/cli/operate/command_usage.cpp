@@ -165,8 +165,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
     command->add_flag("--csv", options->csv, "Print CSV")->excludes("--json");
     command->add_flag("--hourly", options->hourly, "With --csv or --json, list each hour");
     command->footer(
-        "HOURS is the time with data. Costs need the setting price; (part) means that only some hours had "
-        "one.\n"
+        "HOURS is the time with data. Costs need the setting price; (part): only some hours had one.\n"
         "Exit codes: 0 done, 1 unreachable or no ledger, 2 invalid usage or unknown model.\n"
         "Examples:\n"
         "  dynaplan usage --last 7d\n"
