@@ -88,6 +88,18 @@ class Live(UsageCase):
         planner.err.until("ledger: it is written again")
         self.assertGreaterEqual(3600 * self.stored()["hours"], 5)
 
+    def test_a_ledger_within_the_journal_is_not_read_as_a_segment(self) -> None:
+        hour = this_hour() - 2
+        ledger_records.write(self.folder / "journal" / ".ledger", {hour: record(hour, 2, 1.5)})
+        planner = self.models({"": 3}).serve()
+        self.wait_ticks(planner, 2)
+        self.assertEqual(planner.stop(), 0)
+        self.assertFalse((self.folder / "journal.ledger").exists())
+        for command in ("replay", "report"):
+            done = self.offline(command, "journal")
+            self.assertNotRegex(done.stdout + done.stderr, r"\.ledger|warning")
+        self.assertRegex((self.folder / "report.html").read_text(), r'"usage":.*"gpu_hours":2[.,]')
+
     def test_a_report_covers_all_deployments_or_one(self) -> None:
         models = self.models({"chat": 3, "code": 3})
         planner = models.serve()
