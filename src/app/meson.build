@@ -40,7 +40,7 @@ app_serve_lib = static_library('app_serve', app_serve_units, kwargs: app_setting
 
 app_cli_src = files(
   'cli/command_config.cpp', 'cli/config_flags.cpp', 'cli/help.cpp', 'cli/usage_error.cpp',
-  'cli/decisions/command_control.cpp', 'cli/decisions/command_decisions.cpp', 'cli/decisions/command_decisions_etcd.cpp',
+  'cli/operate/command_control.cpp', 'cli/decisions/command_decisions.cpp', 'cli/decisions/command_decisions_etcd.cpp',
   'cli/decisions/command_decisions_follow.cpp', 'cli/decisions/command_decisions_http.cpp',
   'cli/decisions/command_decisions_once.cpp', 'cli/decisions/command_decisions_place.cpp',
   'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',

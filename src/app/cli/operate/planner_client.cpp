@@ -15,6 +15,11 @@ namespace dynaplan::app {
 
 namespace {
 
+std::string wrong_address(const std::string& url, unsigned status) {
+    return url + " returned HTTP " + std::to_string(status) +
+           "; check that --url is the http.listen address of a planner of this version";
+}
+
 PlannerAnswer judge_answer(const std::string& url, const Result<net::HttpResponse>& response) {
     if (!response) {
         return tl::unexpected{CommandFailure{
@@ -22,22 +27,31 @@ PlannerAnswer judge_answer(const std::string& url, const Result<net::HttpRespons
                                    ": is `dynaplan serve` running there? Use --url, or forward its port"}};
     }
     auto body = nlohmann::ordered_json::parse(response->body, nullptr, false);
-    if (response->status == net::http_status::ok && body.contains("deployments") &&
-        body["deployments"].is_array())
-        return body;
-    std::string message = url + " returned HTTP " + std::to_string(response->status) +
-                          "; check that --url is the http.listen address of a planner of this version";
-    if (response->status != net::http_status::not_found && body.contains("error") &&
-        body["error"].is_string())
-        message = body["error"].get<std::string>();
+    if (response->status == net::http_status::ok && body.is_object()) return body;
+    std::string message = body.contains("error") && body["error"].is_string()
+                              ? body["error"].get<std::string>()
+                              : wrong_address(url, response->status);
     if (response->status == net::http_status::unauthorized) message += "; use --token-file";
-    return tl::unexpected{CommandFailure{exit_code::failed, message, std::move(body)}};
+    return tl::unexpected{CommandFailure{exit_code::failed, message, std::move(body), response->status}};
 }
 
+// Every planner of this version has these routes.
 PlannerAnswer send_to(const HttpPlace& place, const std::string& method, const std::string& target,
                       const std::string& body) {
-    constexpr std::size_t longest_answer = std::size_t{64} << 20U;
     constexpr std::chrono::seconds patience{120};  // for an API server that is slow
+    PlannerAnswer answer = send_to_planner(place, method, target, body, patience);
+    const unsigned status = answer ? net::http_status::ok : answer.error().status;
+    const bool foreign = answer ? !answer->contains("deployments") || !answer->at("deployments").is_array()
+                                : status == net::http_status::not_found;
+    if (!foreign) return answer;
+    return tl::unexpected{CommandFailure{exit_code::failed, wrong_address(place.url + target, status)}};
+}
+
+}  // namespace
+
+PlannerAnswer send_to_planner(const HttpPlace& place, const std::string& method, const std::string& target,
+                              const std::string& body, std::optional<std::chrono::milliseconds> timeout) {
+    constexpr std::size_t longest_answer = std::size_t{64} << 20U;
     boost::asio::io_context loop{1};
     net::HttpClientOptions options;
     options.base_url = place.url;
@@ -49,7 +63,7 @@ PlannerAnswer send_to(const HttpPlace& place, const std::string& method, const s
     request.method = method;
     request.target = target;
     request.body = body;
-    request.timeout = patience;
+    request.timeout = timeout;
     PlannerAnswer answer;
     client->request(std::move(request), [&](const Result<net::HttpResponse>& response) {
         loop.stop();
@@ -58,8 +72,6 @@ PlannerAnswer send_to(const HttpPlace& place, const std::string& method, const s
     loop.run();
     return answer;
 }
-
-}  // namespace
 
 void ModelOptions::add_to(CLI::App& app) {
     place.add_planner_to(app);

@@ -1,6 +1,7 @@
-// Blocking calls of the commands status, usage, pause and resume. Internal to .cpp files.
+// Blocking calls of the commands control, status, usage, pause and resume. Internal to .cpp files.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
@@ -14,8 +15,13 @@ struct CommandFailure {
     int exit_code = 1;
     std::string message;
     nlohmann::ordered_json body{};  // of the answer, if there was one
+    unsigned status = 0;
 };
 using PlannerAnswer = tl::expected<nlohmann::ordered_json, CommandFailure>;
+
+// The answer is an object. Without a timeout, the client's default applies.
+PlannerAnswer send_to_planner(const HttpPlace&, const std::string& method, const std::string& target,
+                              const std::string& body, std::optional<std::chrono::milliseconds> timeout = {});
 
 // The planner's address, and the model that the command is for. Without a model, it covers all.
 struct ModelOptions {

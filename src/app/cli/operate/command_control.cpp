@@ -6,15 +6,12 @@
 #include <string>
 #include <vector>
 
-#include <boost/asio/io_context.hpp>
 #include <nlohmann/json.hpp>
 
 #include "app/cli/commands.hpp"
-#include "app/cli/decisions/command_decisions_http.hpp"
-#include "app/cli/decisions/command_decisions_place.hpp"
+#include "app/cli/operate/planner_client.hpp"
 #include "app/config/config_value.hpp"
 #include "core/fields/config_field.hpp"
-#include "net/http/http_client.hpp"
 #include "wire/base/percent.hpp"
 
 namespace dynaplan::app {
@@ -104,47 +101,22 @@ int run(const Options& options) {
     }
     const auto place = planner_place(options.place);
     if (!place) return refuse(exit_code::usage, place.error().message);
-    boost::asio::io_context loop{1};
-    net::HttpClientOptions http;
-    http.base_url = place->url;
-    auto client = net::HttpClient::create(loop, std::move(http));
-    if (!client) return refuse(exit_code::usage, "--url: " + client.error().message);
-    if (place->token) client->set_bearer(place->token());
-
-    net::ClientRequest request;
     const auto& event = options.add_schedule ? options.add_schedule : options.remove_schedule;
     const bool schedules = event || options.list_schedules;
-    request.target = options.explain ? "/v1/explain" : schedules ? "/v1/schedules" : "/v1/config";
-    if (event) request.target += "/" + wire::percent_encoded(*event, wire::Kept::url_unreserved);
-    if (options.remove_schedule) request.method = "DELETE";
+    std::string target = options.explain ? "/v1/explain" : schedules ? "/v1/schedules" : "/v1/config";
+    if (event) target += "/" + wire::percent_encoded(*event, wire::Kept::url_unreserved);
+    std::string method = options.remove_schedule ? "DELETE" : "GET";
+    std::string body;
     if (options.add_schedule || !changes.empty()) {
-        request.method = event ? "PUT" : "PATCH";
-        request.body = changes.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+        method = event ? "PUT" : "PATCH";
+        body = changes.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
     }
-    const std::string url = place->url + request.target;
-    int code = exit_code::failed;
-    client->request(std::move(request), [&](const Result<net::HttpResponse>& answer) {
-        loop.stop();
-        if (!answer) {
-            code = refuse(exit_code::failed, answer.error().message + ": is `dynaplan serve` running there?");
-            return;
-        }
-        const ordered_json body = ordered_json::parse(answer->body, nullptr, false);
-        if (answer->status != 200 || !body.is_object()) {
-            const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
-                                        ? body["error"].get<std::string>()
-                                        : url + " returned HTTP " + std::to_string(answer->status) +
-                                              "; check that --url is the planner's http.listen address";
-            code = refuse(exit_code::failed, why + (answer->status == 401 ? "; use --token-file" : ""));
-            return;
-        }
-        print_output(options.explain ? explanation_text(body, options.stages)
-                     : schedules     ? schedules_text(body)
-                                     : settings_text(body));
-        code = exit_code::done;
-    });
-    loop.run();
-    return code;
+    const PlannerAnswer answer = send_to_planner(*place, method, target, body);
+    if (!answer) return refuse(answer.error().exit_code, answer.error().message);
+    print_output(options.explain ? explanation_text(*answer, options.stages)
+                 : schedules     ? schedules_text(*answer)
+                                 : settings_text(*answer));
+    return exit_code::done;
 }
 
 }  // namespace
