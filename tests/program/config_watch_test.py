@@ -50,6 +50,14 @@ class BrokenFile(OperateCase):
         planner.err.until("reload failed")
         self.assertEqual((planner.metric(GAUGE), planner.metric("dynaplan_deployments_refused")), (0, 1))
 
+    def test_others_can_never_read_the_copy(self) -> None:
+        models = self.models({"": 0})
+        (unfinished := self.folder / "last-good.yaml.new").touch(0o644)  # as a crash leaves it
+        with unfinished.open() as opened_earlier:
+            self.serve(models)
+            self.wait_kept(models)
+            self.assertEqual((opened_earlier.read(), self.copy.stat().st_mode & 0o137), ("", 0))
+
     def test_a_change_that_needs_a_restart_is_not_in_force(self) -> None:
         models = self.models({"": 0})
         planner = self.serve(models)

@@ -156,12 +156,15 @@ Result<std::string> InputFile::read_all(std::uint64_t limit) {
     }
 }
 
-Result<OutputFile> OutputFile::create(const std::string& path) {
+Result<OutputFile> OutputFile::create(const std::string& path, unsigned mode) {
     OutputFile output;
     output.path_ = path;
-    output.file_.reset(std::fopen(path.c_str(), "wb"));
-    if (!output.file_) return failure(path + ": failed to write: " + reason_of(errno));
-    return output;
+    const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    if (descriptor >= 0) output.file_.reset(::fdopen(descriptor, "wb"));
+    if (output.file_) return output;
+    const int error = errno;
+    if (descriptor >= 0) ::close(descriptor);
+    return failure(path + ": failed to write: " + reason_of(error));
 }
 
 Result<void> OutputFile::write(std::string_view bytes) {
@@ -180,14 +183,15 @@ Result<void> write_in_place(const std::string& path, std::string_view text) {
     return file->write(text).and_then([&] { return file->close(); });
 }
 
-Result<void> write_whole(const std::string& path, std::string_view text) {
+Result<void> write_whole(const std::string& path, std::string_view text, unsigned mode) {
     std::error_code ignored;
     const auto status = std::filesystem::status(path, ignored);
     // A pipe or a terminal stays what it is.
     if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status))
         return write_in_place(path, text);
     const std::string unfinished = path + ".new";
-    auto file = OutputFile::create(unfinished);
+    ::unlink(unfinished.c_str());  // what a crash has left would keep its mode and its readers
+    auto file = OutputFile::create(unfinished, mode);
     if (!file) return tl::unexpected{file.error()};
     Result<void> done = file->write(text).and_then([&] { return file->close(); });
     if (done && std::rename(unfinished.c_str(), path.c_str()) != 0)

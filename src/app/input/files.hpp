@@ -75,7 +75,9 @@ private:
 // Writes a whole file, or says why not.
 class OutputFile {
 public:
-    static Result<OutputFile> create(const std::string& path);
+    static constexpr unsigned open_to_all = 0666;  // less the umask
+    // `mode` is for a file that does not exist yet.
+    static Result<OutputFile> create(const std::string& path, unsigned mode = open_to_all);
     Result<void> write(std::string_view bytes);
     Result<void> close();
 
@@ -86,7 +88,9 @@ private:
 
 Result<void> write_in_place(const std::string& path, std::string_view text);
 // Writes a whole file, under another name first: who reads it never sees half of it.
-Result<void> write_whole(const std::string& path, std::string_view text);
+// It has `mode` from the first byte on.
+Result<void> write_whole(const std::string& path, std::string_view text,
+                         unsigned mode = OutputFile::open_to_all);
 
 // What is damaged in a trace file, where, and what became of the rest, in one line.
 std::string damage_line(const std::string& path, const wire::TraceDamage& damage);

@@ -25,10 +25,9 @@ ConfigCopy::ConfigCopy(const ConfigRequest& request, std::optional<std::string> 
 
 void ConfigCopy::keep() const {
     if (!path_ || !content_ || content_at(source_) != content_ || content_at(path_) == content_) return;
-    if (const auto written = write_whole(*path_, *content_); !written)
-        return spdlog::warn("--last-good-config: {}; a start with a broken file will fail",
-                            written.error().message);
-    ::chmod(path_->c_str(), S_IRUSR | S_IWUSR | S_IRGRP);  // it may have secrets
+    constexpr unsigned mode = S_IRUSR | S_IWUSR | S_IRGRP;  // it may have secrets
+    if (const auto written = write_whole(*path_, *content_, mode); !written)
+        spdlog::warn("--last-good-config: {}; a start with a broken file will fail", written.error().message);
 }
 
 }  // namespace dynaplan::app
