@@ -44,6 +44,8 @@ class Overview(unittest.TestCase):
                 self.assertEqual((chat[0], chat[1], chat[6], code[7]), ("chat", "2 / 2", "4", "Scaling is paused by an operator."))
                 layers = browser.until("document.querySelector('#shared-gpus .chart').data?.map((t) => [t.name, t.stackgroup, t.y.at(-1)])")
                 self.assertEqual(layers, [["chat", "gpus", 2], ["code", "gpus", 2], ["budget", None, 8]])
+                titles = browser.ask("['xtitle', 'ytitle'].map((axis) => document.querySelector(`#shared-gpus .${axis}`)?.textContent)")
+                self.assertEqual(titles, [None, "GPUs"])
                 chat, code, total = browser.until(rows("usage"))
                 self.assertRegex(" | ".join((chat[7], code[7], total[0])), r"^12\S* \(3\d%\) \| Loss of 12\S* \(\d+%\) \| Total$")
                 self.assertIn("smallest fixed fleet", browser.text("#usage"))

@@ -18,10 +18,10 @@ const look = {
   },
 
   layout(height) {
-    const axis = {
+    const axis = () => ({
       gridcolor: this.color('grid'), linecolor: this.color('line'), zeroline: false, fixedrange: true,
       tickfont: {color: this.color('quiet'), size: 11}, title: {font: {color: this.color('quiet'), size: 11}, standoff: 8},
-    };
+    });
     return {
       height,
       // Fixed: margins that follow their labels cost a second drawing of every panel.
@@ -37,8 +37,8 @@ const look = {
         orientation: 'h', x: 0, xanchor: 'left', y: 1, yanchor: 'bottom', font: {size: 12, color: this.color('quiet')},
         bgcolor: 'rgba(0, 0, 0, 0)', itemwidth: 30,
       },
-      xaxis: {...axis, fixedrange: false},
-      yaxis: {...axis, rangemode: 'tozero'},
+      xaxis: {...axis(), fixedrange: false},
+      yaxis: {...axis(), rangemode: 'tozero'},
       dragmode: 'zoom',
     };
   },
