@@ -39,8 +39,12 @@ void PoolLog::update_availability(const PoolResult& pool, TimePoint now, std::ve
             {true, fmt::format("pool {} is unavailable: {} of {} ready; check its stock and pods", pool.name,
                                pool.ready.count(), pluralized(pool.replicas.count(), "replica"))});
     } else if (const auto ended = unavailable_since_.extract(pool.name)) {
-        lines.push_back({false, fmt::format("pool {} is no longer unavailable, after {:.0f} s", pool.name,
-                                            (now - ended.mapped()).count())});
+        // The wait also ends when the pool is no longer wanted, which says nothing about its stock.
+        lines.push_back(
+            {false,
+             fmt::format("no longer waiting for pool {}, after {:.0f} s; it is set to {}, with {} ready",
+                         pool.name, (now - ended.mapped()).count(),
+                         pluralized(pool.replicas.count(), "replica"), pool.ready.count())});
     }
 }
 

@@ -27,7 +27,8 @@ TEST_CASE_FIXTURE(PoolLogRig, "pool log: one line when a pool becomes unavailabl
     CHECK(tick(5) == "warning: pool spot is unavailable: 1 of 3 replicas ready; check its stock and pods\n");
     CHECK(tick(10) == "");
     stages.pools[0].unavailable_since.reset();
-    CHECK(tick(65) == "pool spot is no longer unavailable, after 60 s\n");
+    stages.pools[0].replicas = stages.pools[0].ready = Replicas{0};
+    CHECK(tick(65) == "no longer waiting for pool spot, after 60 s; it is set to 0 replicas, with 0 ready\n");
     CHECK(tick(70) == "");
 }
 

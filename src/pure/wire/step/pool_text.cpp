@@ -23,7 +23,8 @@ std::string pool_line(const PoolResult& pool) {
     if (pool.startup) out += " It starts in " + brief(pool.startup->count()) + " s.";
     constexpr double least_losses_per_day = 0.05;
     if (pool.losses_per_day >= least_losses_per_day)
-        out += " It loses replicas " + brief(*pool.losses_per_day) + " times a day.";
+        out += " It has lost replicas lately, and the plan assumes " + brief(*pool.losses_per_day) +
+               " losses a day.";
     return out;
 }
 
