@@ -82,6 +82,35 @@ class Pauses(OperateCase):
         models.run("pause", "chat", "--replicas", "7")
         self.wait_replicas(models, "chat", 7)
 
+    def test_a_minimum_that_is_refused_during_a_pause_does_not_apply_later(self) -> None:
+        models = self.models({"chat": CALM, "code": CALM}, {"max_gpu_budget": 8})
+        planner = models.serve()
+        models.wait_measured()
+        config = "/deployments/chat/v1/config"
+        for pin, minimum in (([], 2), (["--replicas", "1"], 3)):
+            models.run("pause", "chat", *pin)
+            self.assertEqual(planner.call("PATCH", config, {"min_endpoint": minimum})[0], 200)
+            self.assertEqual(planner.call("PATCH", config, {"min_endpoint": 8, "max_endpoint": 9})[0], 422)
+            self.assertEqual(models.run("resume", "chat").stdout, "chat: Scaling is not paused.\n")
+            settings = planner.call("GET", config)[1]
+            self.assertEqual((settings["min_endpoint"], settings["max_endpoint"]), (minimum, None))
+
+    def test_a_restart_does_not_log_a_pause_as_changed_settings(self) -> None:
+        models = self.models({"chat": CALM, "code": CALM}, {"max_gpu_budget": 8})
+        first = models.serve()
+        models.wait_measured()
+        models.run("pause", "chat")
+        models.run("pause", "code", "--replicas", "2")
+        first.stop()
+        models.configure({"itl": 45})
+        second = models.serve()
+        for name in models.fleets:
+            second.err.until(f"{name}: Scaling is paused")
+            self.assertRegex(second.err.text, f"{name}: configuration: .*itl: 50.0 -> 45.0")
+        self.assertNotRegex(second.err.text, "(pause_decode|_endpoint): ")
+        models.run("resume")
+        self.assertEqual(second.call("GET", "/deployments/code/v1/config")[1]["min_endpoint"], 1)
+
     def test_a_damaged_pause_in_the_store_pauses(self) -> None:
         models = self.models({"": CALM}, {"journal.dir": None})
         first = models.serve()

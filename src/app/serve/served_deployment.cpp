@@ -193,7 +193,8 @@ void ServedDeployment::start() {
         kubernetes_->start(
             *service_, [this](const std::vector<std::string>& names) { sources_->set_namespaces(names); },
             [this](const std::optional<wire::Pause>& pause) { api_->pauses().annotate(pause); });
-    if (!changes_between(service_->planner().config(), config_.planner).empty())
+    api_->pauses().start(config_.planner, facts_ ? facts_->pause : std::nullopt);
+    if (!changes_between(api_->pauses().configured(), config_.planner).empty())
         (void)reconfigure(config_.planner);
     set_schedules(config_.schedules);
     api_->pauses().refresh();
@@ -372,6 +373,7 @@ void ServedDeployment::set_schedules(const std::vector<schedule::Entry>& entries
 
 void ServedDeployment::quiet() {
     stopping_ = true;
+    fail_pause_calls();
     wake_.cancel();
     schedule_ticker_.reset();
     if (running_) measure_usage();

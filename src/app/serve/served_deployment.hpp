@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -74,9 +75,10 @@ public:
 
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
     Result<void> reload(LoadedConfig);
-    // Begins a pause, or ends it. `done` gets a warning, which may be empty.
-    void set_pause(const std::optional<wire::Pause>&,
-                   const std::function<void(const Result<std::string>&)>& done);
+    // Begins a pause, or ends it. `done` gets a warning, which may be empty. It runs by quiet() at the
+    // latest.
+    using PauseDone = std::function<void(const Result<std::string>&)>;
+    void set_pause(const std::optional<wire::Pause>&, PauseDone done);
     [[nodiscard]] bool paused();
     // Its share of the journals' space follows the number of deployments.
     void resize_journal(const JournalConfig&);
@@ -132,7 +134,10 @@ private:
     Result<void> reconfigure(const PlannerConfig& wanted);
     void each_second();
     void measure_usage();
-    Result<std::string> store_pause(const std::optional<wire::Pause>&);
+    Result<void> store_pause(const std::optional<wire::Pause>&);
+    Result<std::string> settle_pause(const std::optional<wire::Pause>&, const Result<void>& annotated);
+    [[nodiscard]] std::string remaining_pause();
+    void fail_pause_calls();
     [[nodiscard]] std::vector<std::string> own_warnings();
     void announce_changes();
     void set_schedules(const std::vector<schedule::Entry>&);
@@ -161,6 +166,7 @@ private:
     std::optional<runtime::Api> api_;
     std::optional<UsageMeter> meter_;
     std::future<void> ledger_written_;  // from quiet() on
+    std::list<PauseDone> pause_calls_;  // that wait for the API server
     std::optional<wire::Pause> told_pause_;
     std::string told_config_problem_;
     runtime::StepTimes scrapes_;

@@ -1,6 +1,8 @@
 // Where a deployment's pause is written, and how a pause and a broken configuration are made known.
 #include <utility>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include "app/serve/served_deployment.hpp"
 #include "wire/base/json_nearest.hpp"
 
@@ -11,32 +13,61 @@ bool ServedDeployment::paused() {
     return api_->pauses().current() || planner.paused(Role::prefill) || planner.paused(Role::decode);
 }
 
-Result<std::string> ServedDeployment::store_pause(const std::optional<wire::Pause>& pause) {
+Result<void> ServedDeployment::store_pause(const std::optional<wire::Pause>& pause) {
     runtime::Schedules& schedules = api_->schedules();
     if (!schedules.leads())
         return failure("this planner is not the leader, or is still starting; retry on the leader");
     schedules.set_pause(pause);
     api_->pauses().refresh();
-    if (!pause && paused()) return "the setting pause_prefill or pause_decode is still true";
-    return "";
+    return {};
 }
 
-// Without the right to annotate, an operator must still be able to stop the planner.
-void ServedDeployment::set_pause(const std::optional<wire::Pause>& pause,
-                                 const std::function<void(const Result<std::string>&)>& done) {
-    if (!kubernetes_) return done(store_pause(pause));
-    kubernetes_->write_pause(pause, [this, pause, done](const Result<void>& annotated) {
-        if (stopping_) return done(failure("its planner is restarting; retry"));
-        const bool stored = api_->schedules().pause().has_value();
-        if (annotated) return done(stored || (!pause && paused()) ? store_pause(std::nullopt) : "");
-        const std::string problem =
-            "the annotation dynaplan/pause was not changed: " + annotated.error().message;
-        if (!pause || (api_->pauses().current() && !stored))
-            return done(failure(problem + "; use kubectl annotate"));
-        const Result<std::string> kept = store_pause(pause);
-        done(kept ? Result<std::string>{problem + "; the pause is in the decision store instead"}
-                  : failure(problem + ", and " + kept.error().message));
+// The warning for an operator who has ended a pause.
+std::string ServedDeployment::remaining_pause() {
+    const PerRole<bool> paused = api_->pauses().configured().paused;
+    return paused.prefill || paused.decode ? "the setting pause_prefill or pause_decode is still true" : "";
+}
+
+// The call succeeds if what was asked for is in force, whichever writes have failed.
+Result<std::string> ServedDeployment::settle_pause(const std::optional<wire::Pause>& pause,
+                                                   const Result<void>& annotated) {
+    std::vector<std::string> warnings;
+    if (!annotated) {
+        const std::string& problem = annotated.error().message;
+        const std::optional<wire::Pause>& found = api_->pauses().annotated();
+        if (pause && !found) {  // without the right to annotate, an operator must still be able to pause
+            if (const auto kept = store_pause(pause); !kept)
+                return failure(problem + ", and " + kept.error().message);
+            return problem + "; the pause is in the decision store instead";
+        }
+        if (!pause || wire::pause_text(*found) != wire::pause_text(*pause))
+            return failure(problem + "; use kubectl annotate");
+        warnings.push_back(problem + "; the pause is in force nevertheless");
+    }
+    if (const auto removed = api_->schedules().pause() ? store_pause(std::nullopt) : Result<void>{};
+        !removed) {
+        warnings.push_back("an earlier pause stays in the decision store: " + removed.error().message);
+        if (!pause) return failure(warnings.back());
+    }
+    return pause ? boost::algorithm::join(warnings, "; ") : remaining_pause();
+}
+
+void ServedDeployment::set_pause(const std::optional<wire::Pause>& pause, PauseDone done) {
+    if (!kubernetes_) return done(store_pause(pause).map([&] { return pause ? "" : remaining_pause(); }));
+    const auto call = pause_calls_.insert(pause_calls_.end(), std::move(done));
+    if (stopping_) return fail_pause_calls();
+    kubernetes_->write_pause(pause, [this, pause, call](const Result<void>& annotated) {
+        if (stopping_) return;
+        const PauseDone answer = std::move(*call);
+        pause_calls_.erase(call);
+        answer(settle_pause(pause, annotated));
     });
+}
+
+// The API server may answer after this object is gone.
+void ServedDeployment::fail_pause_calls() {
+    for (const PauseDone& done : std::exchange(pause_calls_, {}))
+        done(failure("its planner is stopping or restarting; check dynaplan status, and retry"));
 }
 
 std::vector<std::string> ServedDeployment::own_warnings() {

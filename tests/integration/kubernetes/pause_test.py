@@ -9,9 +9,11 @@ from events_test import assert_describes
 from graph_case import GraphCase
 from harness.api import GRAPHS
 from harness.case import GRAPH, eras
-from harness.nodes import NodeCase, pool
+from harness.nodes import POOL_SETTINGS, NodeCase, pool
+from harness.proxy import Fault
 from harness.support import ROOT, until
 from harness.workloads import WorkloadCase, workload_rules
+from reload_test import RULES
 
 GUIDE = (ROOT / "docs/guides/incidents.md").read_text().replace("deployment chat", "deployment vllm")
 COMMANDS = "".join(re.findall(r"```sh\n(.*?)```", GUIDE, re.S)).splitlines()
@@ -72,6 +74,42 @@ class Workloads(WorkloadCase):
         self.command(second, RESUME_ALL)
         until(lambda: self.desired() == 1, "the planner scales down")
 
+    def test_a_standby_reports_the_annotation_that_it_wrote_and_what_still_pauses(self):
+        self.create_workload()
+        leader = self.serve({"pause_decode": True})
+        until(lambda: leader.state()["leader"], "the first planner leads")
+        standby = self.serve({"pause_decode": True})
+        self.command(standby, PAUSE_ALL)
+        self.assertRegex(self.command(standby, RESUME_ALL).stderr, r"\Awarning: .*pause_decode is still true\n\Z")
+        self.assertEqual(self.annotations(), {})
+
+    def test_a_standby_annotates_over_a_pause_in_the_lease(self):
+        self.create_workload()
+        leader = self.serve()
+        leader.wait_ready()
+        standby = self.serve()
+        self.proxy.choose = lambda method, path: Fault(status=403) if method == "PATCH" and path.endswith("/vllm") else None
+        self.assertIn("in the decision store instead", self.command(leader, PAUSE_ALL).stderr)
+        self.proxy.choose = lambda method, path: None
+        until(lambda: standby.metric("dynaplan_paused") == 1, "the standby has read the Lease")
+        self.assertRegex(self.command(standby, PAUSE_ALL + " --replicas 2").stderr, r"\Awarning: .*stays in the decision store")
+        until(lambda: self.desired() == 2, "the pin is applied")
+        status, answer = standby.call("DELETE", "/v1/pause")
+        self.assertEqual((status, self.annotations()), (503, {}))
+        self.assertRegex(answer["error"], "earlier pause stays in the decision store.*retry on the leader")
+        self.assertRegex(self.command(leader, RESUME_ALL).stdout, "Scaling is not paused")
+
+    def test_a_restart_does_not_log_the_annotation_as_a_changed_setting(self):
+        self.create_workload()
+        first = self.serve()
+        first.wait_ready()
+        self.command(first, PAUSE_ALL)
+        self.assertEqual(first.stop(), 0)
+        second = self.serve(folder=first.folder)
+        second.err.until("resuming from")
+        second.err.until("Scaling is paused")
+        self.assertNotIn("pause_decode", second.err.text)
+
     def test_a_count_set_by_hand_lasts_through_a_crash_and_a_failover(self):
         self.create_workload()
         settings = {"max_gpu_budget": 8, "kubernetes.lease_duration_s": 3}
@@ -108,6 +146,18 @@ class Pools(NodeCase):
         self.api.patch("deployments", "backup", {"metadata": {"annotations": {"dynaplan/pause": "true"}}})
         wait_paused(self.serve_pools([pool("spot", 1, min_replicas=2), pool("backup", 9)]))
         self.assertEqual(self.desired(name="spot"), 1)
+
+    def test_a_patch_that_fails_for_one_pool_is_told_as_such(self):
+        for name in ("spot", "backup"):
+            self.create_pool(name, 1, room=4)
+        annotate_backup = {"apiGroups": ["apps"], "resources": ["deployments"], "resourceNames": ["backup"], "verbs": ["patch"]}
+        planner = self.serve(POOL_SETTINGS | {"pools": [pool("spot", 1), pool("backup", 9)]}, [*RULES, annotate_backup])
+        planner.wait_ready()
+        status, answer = planner.call("PUT", "/v1/pause", {})
+        self.assertEqual((status, self.api.get("deployments", "backup")["metadata"]["annotations"]["dynaplan/pause"]), (200, "true"))
+        self.assertRegex(answer["deployments"][0]["warning"], "changed on only 1 of 2 workloads: .*spot.*the pause is in force")
+        status, answer = planner.call("DELETE", "/v1/pause")
+        self.assertEqual((status, answer["deployments"][0]["pause"]), (200, None))
 
 
 class Graph(GraphCase):

@@ -1,8 +1,10 @@
 // What a configuration scales on Kubernetes, in the connector's terms.
 #pragma once
 
+#include <chrono>
 #include <vector>
 
+#include "app/adapters/kube/kube_start.hpp"
 #include "app/config/config_app.hpp"
 #include "connector/kube/pool_source.hpp"
 
@@ -23,5 +25,12 @@ inline std::vector<connector::WorkloadName> workload_names(const AppConfig& c) {
 
 // For wire::find_by_key().
 inline std::string pool_key(const PoolPlace& pool) { return pool.component.value_or(pool.name); }
+
+// Adds what the annotations say at this moment.
+inline DeploymentRead with_pause(DeploymentRead read, const wire::WorkerGraph& graph) {
+    const Seconds unix_time{std::chrono::system_clock::now().time_since_epoch()};
+    if (read.facts) read.facts->pause = wire::find_pause(graph, TimePoint{} + unix_time);
+    return read;
+}
 
 }  // namespace dynaplan::app

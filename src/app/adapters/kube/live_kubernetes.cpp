@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
@@ -66,6 +67,21 @@ Result<std::shared_ptr<connector::NodeWatch>> node_watch(boost::asio::io_context
     return watch;
 }
 
+struct PauseWrite {
+    std::vector<wire::KubeCall> patches{};
+    std::function<void(Result<void>)> done{};
+    std::size_t sent = 0;
+    std::size_t changed = 0;
+    std::string error{};  // the first one
+};
+
+Result<void> pause_failure(const PauseWrite& write, const std::string& cause) {
+    const std::string extent =
+        write.changed == 0 ? "not changed"
+                           : fmt::format("changed on only {} of {} workloads", write.changed, write.sent);
+    return failure(fmt::format("the annotation {} was {}: {}", wire::pause_annotation, extent, cause));
+}
+
 class Live final : public LiveKubernetes {
 public:
     Live(boost::asio::io_context& io, const AppConfig& config, const DeploymentFacts& facts,
@@ -111,12 +127,8 @@ public:
     void write_pause(const std::optional<wire::Pause>& pause,
                      std::function<void(Result<void>)> done) override {
         fleet_.read([this, pause, done = std::move(done)](const net::KubeResult<wire::WorkerGraph>& graph) {
-            if (!graph) return done(failure(graph.error().message));
-            const auto annotated = [](const wire::GraphPool& pool) {
-                return pool.pause || !pool.misspelt_pause.empty();
-            };
-            if (!pause && std::ranges::none_of(graph->pools, annotated)) return done({});
-            patch_pause(fleet_.pause_patches(pause), done);
+            if (!graph) return done(pause_failure({}, graph.error().message));
+            patch_pause(std::make_shared<PauseWrite>(PauseWrite{fleet_.pause_patches(pause), done}));
         });
     }
     void announce(std::string_view reason, bool warning, const std::string& message) override {
@@ -169,14 +181,21 @@ private:
         return callbacks;
     }
 
-    void patch_pause(std::vector<wire::KubeCall> patches, const std::function<void(Result<void>)>& done) {
-        if (patches.empty()) return fleet_.read([done](const auto&) { done({}); });
-        wire::KubeCall next = std::move(patches.back());
-        patches.pop_back();
-        pause_client_.call(std::move(next), [this, rest = std::move(patches), done](const auto& answer) {
-            if (answer) return patch_pause(rest, done);
-            done(failure(answer.error().message));
-        });
+    // One failure does not stop the others, since the annotation of any workload pauses the model.
+    void patch_pause(const std::shared_ptr<PauseWrite>& write) {
+        if (write->sent < write->patches.size()) {
+            pause_client_.call(write->patches[write->sent++], [this, write](const auto& answer) {
+                if (answer) ++write->changed;
+                if (!answer && write->error.empty()) write->error = answer.error().message;
+                patch_pause(write);
+            });
+            return;
+        }
+        const auto finish = [write] {
+            write->done(write->changed == write->sent ? Result<void>{} : pause_failure(*write, write->error));
+        };
+        if (write->changed == 0) return finish();
+        fleet_.read([finish](const auto&) { finish(); });
     }
 
     // Once on each object: the components of a graph share one.

@@ -41,6 +41,7 @@ public:
     using OnPause = std::function<void(const std::optional<wire::Pause>&)>;
     virtual void start(runtime::Service&, OnNamespaces, OnPause) = 0;
     // Sets or removes the pause annotation, also as a standby, and reads the workloads again.
+    // An error says on how many of them it was changed.
     virtual void write_pause(const std::optional<wire::Pause>&, std::function<void(Result<void>)> done) = 0;
     // Records an Event on every workload, unless the planner is advisory.
     virtual void announce(std::string_view reason, bool warning, const std::string& message) = 0;

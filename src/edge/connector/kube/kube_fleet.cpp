@@ -236,6 +236,7 @@ std::vector<wire::KubeCall> KubeFleet::pause_patches(const std::optional<wire::P
     std::vector<wire::KubeCall> patches;
     if (!last_) return patches;
     for (const wire::GraphPool& pool : last_->pools) {
+        if (!pause && !pool.pause && pool.misspelt_pause.empty()) continue;
         wire::KubeCall& call = patches.emplace_back(wire::read_graph(address()));
         if (options_.workloads.any()) {
             const wire::WorkloadAddress workload = source_->scale_target(pool.name);

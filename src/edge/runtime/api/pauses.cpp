@@ -53,6 +53,13 @@ PlannerConfig Pauses::configured() const {
     return config;
 }
 
+Result<std::vector<NamedValue>> Pauses::fitted_changes(const PlannerConfig& wanted) const {
+    std::vector<NamedValue> set = changes_between(service_.planner().config(), wanted);
+    if (auto fits = service_.fit_to_budget ? service_.fit_to_budget(set) : Result<void>{}; !fits)
+        return tl::unexpected{fits.error()};
+    return set;
+}
+
 Result<PlannerConfig> Pauses::overridden(PlannerConfig config, const wire::Pause& pause) const {
     config = plainly_paused(std::move(config));
     if (!pause.pins()) return config;
@@ -66,12 +73,11 @@ Result<PlannerConfig> Pauses::overridden(PlannerConfig config, const wire::Pause
             return failure(fmt::format("{} is above the maximum of {}", count->count(), most->count()));
         pin(config, role, *count);
     }
+    const auto set = fitted_changes(config);
+    if (!set) return tl::unexpected{set.error()};
     PlannerConfig trial = service_.planner().config();
-    std::vector<NamedValue> set = changes_between(trial, config);
-    if (auto fits = service_.fit_to_budget ? service_.fit_to_budget(set) : Result<void>{}; !fits)
-        return tl::unexpected{fits.error()};
     trial.policy.infeasible_budget = InfeasibleBudget::refuse;
-    if (const auto problems = set_fields(trial, set, true); !problems.empty()) return failure_of(problems);
+    if (const auto problems = set_fields(trial, *set, true); !problems.empty()) return failure_of(problems);
     return config;
 }
 
@@ -79,16 +85,21 @@ Result<void> Pauses::check(const wire::Pause& pause) const {
     return overridden(configured(), pause).map([](const PlannerConfig&) {});
 }
 
+void Pauses::start(const PlannerConfig& configured, std::optional<wire::Pause> annotated) {
+    if (annotated || schedules_.pause()) before_ = configured;
+    annotate(std::move(annotated));
+}
+
 void Pauses::annotate(std::optional<wire::Pause> pause) {
     annotated_ = std::move(pause);
     refresh();
 }
 
-bool Pauses::move_to(const PlannerConfig& wanted) {
+Result<void> Pauses::move_to(const PlannerConfig& wanted) {
     std::vector<NamedValue> set = changes_between(service_.planner().config(), wanted);
-    if (set.empty()) return true;
+    if (set.empty()) return {};
     moving_ = true;
-    const bool taken = service_.reconfigure(std::move(set)).has_value();
+    Result<void> taken = service_.reconfigure(std::move(set));
     moving_ = false;
     return taken;
 }
@@ -115,6 +126,7 @@ void Pauses::refresh() {
     if (!config || !move_to(*config)) static_cast<void>(move_to(plainly_paused(base)));
 }
 
+// Applies the change itself, so that `before_` takes only what the planner has accepted.
 // The arbiter's limits pass unchanged: it learns of a pin with the next tick.
 Result<void> Pauses::rewrite(std::vector<NamedValue>& set) {
     const bool is_limit =
@@ -125,9 +137,15 @@ Result<void> Pauses::rewrite(std::vector<NamedValue>& set) {
     if (control_.budget_shared()) base.max_gpu_budget = -1;
     if (const auto problems = set_fields(base, set, true); !problems.empty()) return failure_of(problems);
     if (control_.budget_shared() && base.max_gpu_budget < 0) base.max_gpu_budget = limit;
+    // A pin hides a new minimum from the shared budget, which must have room for it when the pause ends.
+    PlannerConfig unchanged = base;
+    copy_overridden(configured(), unchanged);
+    if (const auto fitted = fitted_changes(base); !fitted && !changes_between(unchanged, base).empty())
+        return tl::unexpected{fitted.error()};
+    if (auto moved = move_to(overridden(base, *current_).value_or(plainly_paused(base))); !moved)
+        return moved;
     before_ = base;
-    set = changes_between(service_.planner().config(),
-                          overridden(base, *current_).value_or(plainly_paused(base)));
+    set.clear();
     return {};
 }
 

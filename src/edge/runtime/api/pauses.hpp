@@ -23,6 +23,8 @@ public:
     Pauses(const Pauses&) = delete;
     Pauses& operator=(const Pauses&) = delete;
 
+    // A planner that is restored during a pause has the overridden settings. `configured` has the real ones.
+    void start(const PlannerConfig& configured, std::optional<wire::Pause> annotated);
     // What the workloads' annotations say. It takes precedence over the store.
     void annotate(std::optional<wire::Pause>);
     // Call about once a second, and when the store's pause has changed.
@@ -30,6 +32,7 @@ public:
 
     // The pause in force.
     [[nodiscard]] const std::optional<wire::Pause>& current() const { return current_; }
+    [[nodiscard]] const std::optional<wire::Pause>& annotated() const { return annotated_; }
     // Why the pinned counts cannot be applied now.
     [[nodiscard]] Result<void> check(const wire::Pause&) const;
     // The configuration without the pause.
@@ -38,7 +41,8 @@ public:
 private:
     [[nodiscard]] Result<PlannerConfig> overridden(PlannerConfig, const wire::Pause&) const;
     [[nodiscard]] Result<void> rewrite(std::vector<NamedValue>&);
-    [[nodiscard]] bool move_to(const PlannerConfig&);
+    [[nodiscard]] Result<std::vector<NamedValue>> fitted_changes(const PlannerConfig&) const;
+    [[nodiscard]] Result<void> move_to(const PlannerConfig&);
 
     Service& service_;
     const Control& control_;
