@@ -25,6 +25,23 @@ TEST_CASE("fleet events: a warning comes once for each episode, and again before
     CHECK(warnings.update(why, at_seconds(2805.0)).size() == 1);
 }
 
+TEST_CASE("fleet events: TargetsMissed warns when most requests are measured to be late") {
+    const auto events = [](double attainment, AttainmentSource source) {
+        Why why;
+        CapacityResult& capacity = why.role.decode.emplace().stages.emplace().capacity;
+        capacity.attainment = attainment;
+        capacity.attainment_source = source;
+        return FleetWarnings{}.update(why, at_seconds(0.0));
+    };
+    const std::vector<FleetEvent> missed = events(0.2, AttainmentSource::measured);
+    REQUIRE(missed.size() == 1);
+    CHECK(missed[0].reason == "TargetsMissed");
+    CHECK(missed[0].warning);
+    CHECK(missed[0].message.starts_with("decode: Only 20% of the requests meet the latency targets."));
+    CHECK(events(0.5, AttainmentSource::measured).empty());
+    CHECK(events(0.2, AttainmentSource::estimated).empty());
+}
+
 TEST_CASE("fleet events: only a leader that scales warns of an unreachable target") {
     const auto warnings = [](bool leads, bool advisory) {
         PlannerConfig config = decode_config();
