@@ -161,6 +161,13 @@ def put_request_traces():
     put("request_trace", "failed", b'{"time": 1, "status": 503}\n{"time": 2, "usage": {"input": 5, "output": 6}}\n{"usage": null}\n')
     put("request_trace", "usage_totals", b"end_time,period_start,requests,tokens_in,tokens_out\n1776758400,1776758340,,,\n" + b"".join(
         b"%d,%d,%d,%d,%d\n" % (1776758460 + 60 * i, 1776758400 + 60 * i, 2 + i, 900 * (2 + i), 9 * (2 + i)) for i in range(6)))
+    put("request_trace", "aibrix", b'{"timestamp": 0, "requests": []}\n{"timestamp": 21, "requests": [{"Prompt Length": 9, "Output Length": 2}]}\n'
+                                   b'{"timestamp": 70, "requests": [{"Prompt Length": 8, "Output Length": null}, {"Prompt Length": 7}]}\n')
+    put("request_trace", "aibrix_of_prompts", b'[\n{"timestamp": 21, "requests": [{"prompt": "a"}]},\n{"timestamp": 70, "requests": []}]')
+    dated = b"".join(b"2026-04-21 08:00:%02d,2026/04/21 08:01,%d,900,20\n" % (7 * i, 1 + i % 3) for i in range(6))
+    put("request_trace", "dates_beside_durations", b"gmt_create,gmt_modified,exec_time_seconds,isl,osl\n" + dated)
+    put("request_trace", "dates_without_a_name", b"gmt_create,gmt_modified,id,isl,osl\n" + dated)
+    put("request_trace", "without_lengths", b"Log by time\ngmt_create,gmt_modified,exec_time_seconds,a,b\n" + dated)
     put("request_trace", "access_log", b'192.0.2.1 - - [21/Apr/2026:08:00:00 +0000] "POST / HTTP/1.1" 200 9\n')
     put("target_file", "pasted", b'```yaml\r- targets: ["a:1"]\r  labels: {Role: "Decode "}\r```\r')
     put("request_trace", "compressed", member + gzip.compress(b"", mtime=0) + member)

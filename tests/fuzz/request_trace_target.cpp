@@ -23,10 +23,10 @@ struct Told {
     bool bomb = false;  // where exactly it is stopped depends on how much is unpacked at a time
 };
 
-Told told(std::string_view bytes, std::size_t piece) {
+Told told(std::string_view bytes, std::size_t piece, const RequestTraceOptions& options) {
     Told all;
     RequestTraceReader reader{
-        {}, [&all](const Arrivals& row, std::uint64_t) { all.arrivals.push_back(row); }, limits};
+        options, [&all](const Arrivals& row, std::uint64_t) { all.arrivals.push_back(row); }, limits};
     for (std::size_t at = 0; at < bytes.size(); at += piece) reader.feed(bytes.substr(at, piece));
     all.info = reader.finish();
     all.bomb = std::ranges::count(all.info.damage, TraceDamageKind::expansion_limit, &TraceDamage::kind) > 0;
@@ -72,12 +72,9 @@ std::string check_windows(std::vector<Arrivals> all) {
     return windows_of(all).windows.size() == traffic.windows.size() ? "" : "the order of requests matters";
 }
 
-}  // namespace
-
-std::string try_request_trace(std::string_view bytes) {
-    const Told whole = told(bytes, bytes.size() + 1);
+std::string check_reading(std::string_view bytes, const RequestTraceOptions& options, const Told& whole) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{97}}) {
-        const Told in_pieces = told(bytes, piece);
+        const Told in_pieces = told(bytes, piece, options);
         if (whole.bomb || in_pieces.bomb) continue;
         if (in_pieces.arrivals != whole.arrivals || in_pieces.info != whole.info)
             return "the result differs in pieces of " + std::to_string(piece);
@@ -86,6 +83,17 @@ std::string try_request_trace(std::string_view bytes) {
         return "a time, a count or a length is beyond its bounds";
     if (!extent_counts_every_row(whole.arrivals)) return "a row is neither kept nor an outlier";
     return check_windows(whole.arrivals);
+}
+
+}  // namespace
+
+std::string try_request_trace(std::string_view bytes) {
+    const Told whole = told(bytes, bytes.size() + 1, {});
+    std::string wrong = check_reading(bytes, {}, whole);
+    if (!wrong.empty() || !whole.arrivals.empty()) return wrong;
+    // A log without lengths is read only if flags supply them.
+    const RequestTraceOptions options{.supplied = SuppliedLengths{true, true}};
+    return check_reading(bytes, options, told(bytes, bytes.size() + 1, options));
 }
 
 }  // namespace dynaplan::fuzz

@@ -129,8 +129,8 @@ void add_workload_options(CLI::App& simulate, WorkloadOptions& w) {
         1e6);
     add("--rate", w.rate, "Base requests/s of a shape (default: 10)", 0.0, 1e5);
     add("--peak", w.peak, "Peak requests/s of a shape (default: 3 times --rate)", 0.0, 1e5);
-    add("--isl", w.isl, "Mean input length of a shape, in tokens (default: 3000)", 1.0, 1e6);
-    add("--osl", w.osl, "Mean output length of a shape, in tokens (default: 300)", 1.0, 1e5);
+    add("--isl", w.isl, "Mean input tokens of a shape (default: 3000), or of a trace without them", 1.0, 1e6);
+    add("--osl", w.osl, "Mean output tokens of a shape (default: 300), or of a trace without them", 1.0, 1e5);
     add("--scale", w.scale, "Request count multiplier for a trace", 1e-6, 1e6);
     add("--speed", w.speed, "Speed multiplier for a trace", 1e-3, 1e6)->group(advanced);
     add("--spread", w.spread, "Log-normal sigma of lengths when only means are known (default: 0.5)", 0.0,

@@ -267,14 +267,14 @@ private:
         const auto note_flag = [&](const std::string& name, double value) {
             choose_input(remarks_.inputs, name, "--" + name, {sources_.flag("--" + name, value)});
         };
-        if (traffic.trace.empty()) {
-            note_flag("isl", traffic.isl.mean);
-            note_flag("osl", traffic.osl.mean);
-        }
+        const bool draws_isl = traffic.trace.empty() || workload.supplied.isl;
+        const bool draws_osl = traffic.trace.empty() || workload.supplied.osl;
+        if (draws_isl) note_flag("isl", traffic.isl.mean);
+        if (draws_osl) note_flag("osl", traffic.osl.mean);
         const auto has_means = [](const sim::ListedRequests& r) {
             return r.length > Seconds{0.0} || r.requests > 1.0;
         };
-        if (traffic.trace.empty() || std::ranges::any_of(traffic.trace.entries, has_means))
+        if (draws_isl || draws_osl || std::ranges::any_of(traffic.trace.entries, has_means))
             note_flag("spread", traffic.isl.sigma);
         std::vector<std::string>& notes = remarks_.notes;
         if (const double every_s = request_.fleet.fleet.scrape_interval.count(); every_s > 0.0)

@@ -69,6 +69,16 @@ trial::Measurements measurements_of(const traffic::HistoryFleet& fleet) {
     return m;
 }
 
+// Applies --isl and --osl to a trace that has been read.
+void supply_lengths(const WorkloadOptions& o, TraceTotals& totals, Workload& workload) {
+    workload.supplied = {totals.input_tokens == 0.0, totals.output_tokens == 0.0};
+    if (workload.supplied.isl) totals.input_tokens = o.isl.value_or(0.0) * totals.requests;
+    if (workload.supplied.osl) totals.output_tokens = o.osl.value_or(0.0) * totals.requests;
+    if ((o.isl && !workload.supplied.isl) || (o.osl && !workload.supplied.osl))
+        workload.warnings.emplace_back(
+            "--isl and --osl do not change the lengths of a trace; they only replace lengths of 0");
+}
+
 Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o, const AppConfig& config) {
     const bool is_url = is_http_url(source);
     const auto files = is_url ? std::vector<std::string>{} : find_trace_files(source);
@@ -77,15 +87,14 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
                                    files.error().message, workload_shapes));
     }
     if (o.rate || o.peak) return failure(only_for_shapes);
+    wire::RequestTraceOptions reader = o.reader;
+    reader.supplied = {o.isl.has_value(), o.osl.has_value()};
     const auto trace =
         is_url ? read_prometheus_history({source, o.history, o.reader, std::nullopt, true}, config)
-               : scan_request_files(*files, o.reader);
+               : scan_request_files(*files, reader);
     if (!trace) return failure(trace.error().message);
     Workload workload = empty_workload(o);
     workload.warnings = trace->warnings;
-    if (o.isl || o.osl)
-        workload.warnings.emplace_back(
-            "--isl and --osl do not change the lengths of a trace; they only replace lengths of 0");
     workload.assumptions = trace->assumptions;
     workload.measured = measurements_of(trace->fleet);
     workload.about = fmt::format("{} ({})", source, trace->origin);
@@ -124,6 +133,7 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
         }
     });
     if (!read) return tl::unexpected{read.error()};
+    supply_lengths(o, totals, workload);
     if (next) entries.push_back({.at = *next, .requests = 0.0});
     return workload;
 }
@@ -142,6 +152,7 @@ Result<Workload> make_workload(const WorkloadOptions& o, const ReadRecording& re
     TraceTotals& totals = workload.totals.emplace(TraceTotals{recording.learnt.length()});
     for (const sim::ListedRequests& row : workload.traffic.trace.entries)
         totals.add(row.requests, row.isl, row.osl);
+    supply_lengths(o, totals, workload);
     workload.length = recording.learnt.length() / o.speed;
     if (o.minutes) workload.length = std::min(workload.length, Seconds{60.0 * *o.minutes});
     workload.about = "journal " + recording.source;

@@ -23,7 +23,7 @@ struct WorkloadOptions {
     // Of shapes.
     std::optional<double> rate;  // requests/s; not given: 10
     std::optional<double> peak;  // at the top; not given: three times the rate
-    // Of shapes, and of traces that do not tell of single requests.
+    // Of shapes, and of traces without lengths.
     std::optional<double> isl;  // mean tokens; not given: 3000
     std::optional<double> osl;  // not given: 300
     double spread = 0.5;        // deviation of the logarithm of lengths
@@ -45,6 +45,7 @@ struct Workload {
     Seconds omitted{0.0};               // of the trace, after the end of the run
     std::optional<TimePoint> start;     // Unix time, if the trace has one
     std::optional<TraceTotals> totals;  // of the whole trace, before --scale, --speed and --minutes
+    wire::SuppliedLengths supplied;     // that the trace lacks altogether
     trial::Measurements measured;       // by Prometheus
 };
 

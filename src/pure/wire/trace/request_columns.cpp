@@ -214,8 +214,9 @@ void add_other_columns(RequestLayout& layout) {
     constexpr std::string_view uncached = "input_tokens";
     std::vector<std::string>& names = layout.names;
     for (std::size_t i = 0; i < names.size() && layout.unused.size() < unused_max; ++i) {
-        if (i == layout.index[date_column] || std::ranges::count(layout.index, std::optional{i}) == 0)
-            layout.unused.push_back(i);
+        const bool spare =
+            i == layout.index[date_column] || (layout.time_unnamed && i == layout.index[time_column]);
+        if (spare || std::ranges::count(layout.index, std::optional{i}) == 0) layout.unused.push_back(i);
     }
     const ColumnChoice& isl = layout.columns[isl_column];
     if (isl.chosen || !isl.name.ends_with(uncached)) return;
@@ -228,7 +229,45 @@ void add_other_columns(RequestLayout& layout) {
     }
 }
 
+// Makes the first unused column the time column, if there is one.
+bool reserve_time_column(RequestLayout& layout, const std::vector<std::string>& names) {
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        if (std::ranges::count(layout.index, std::optional{i}) > 0) continue;
+        layout.index[time_column] = i;
+        layout.columns[time_column] = {.name = names[i], .unsure = true};
+        layout.time_unnamed = true;
+        return true;
+    }
+    return false;
+}
+
+// Whether the layout can do without the columns that it lacks. A column that an option names must exist.
+bool complete_partial(RequestLayout& layout, const std::vector<std::string>& names,
+                      const ColumnChoices& choices, const RequestTraceOptions& options) {
+    for (const TraceColumn c : trace_columns) {
+        if (layout.index[c]) continue;
+        if (choices[c].has_value() && !choices[c].value_or(ColumnChoice{}).name.empty()) return false;
+        if (is_length(c) && !is_supplied(c, options)) return false;
+        if (is_length(c)) layout.columns[c] = {};
+    }
+    return layout.index[time_column] || reserve_time_column(layout, names);
+}
+
+std::string advise_supplying(const RequestLayout& layout, const RequestTraceOptions& options) {
+    std::string flags;
+    for (const TraceColumn c : {isl_column, osl_column}) {
+        if (options.supplied && !layout.index[c] && !is_supplied(c, options))
+            flags.append(flags.empty() ? "" : " and ").append(options.name(column_roles[c]));
+    }
+    return flags.empty() ? "" : "; if it has no such counts, give their mean with " + flags;
+}
+
 }  // namespace
+
+bool is_supplied(TraceColumn column, const RequestTraceOptions& options) {
+    const SuppliedLengths supplied = options.supplied.value_or(SuppliedLengths{});
+    return (column == isl_column && supplied.isl) || (column == osl_column && supplied.osl);
+}
 
 bool is_time_name(std::string_view name) {
     if (match_name(time_column, name).rank != std::string_view::npos) return true;
@@ -355,7 +394,8 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                 (folded[*index].find("tok") != std::string::npos || folded[*index].starts_with("usage"));
         if (std::ranges::count(names, name) > 1) layout.duplicate = name;
     }
-    if (!missing.empty()) {
+    const bool partial = options.partial_score && score >= *options.partial_score;
+    if (!missing.empty() && !(partial && complete_partial(layout, names, choices, options))) {
         if (!json && score == 1 &&
             std::ranges::any_of(names, [](const auto& n) { return parse_cell_number(n, '.').has_value(); }) &&
             options.header_line != 0)
@@ -365,7 +405,7 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
             score, "found " + list_names(names) +
                        "; a trace needs a time and token counts of the input (isl) and output (osl); "
                        "if the file has them, name them with " +
-                       options.name("columns") + " " + missing}};
+                       options.name("columns") + " " + missing + advise_supplying(layout, options)}};
     }
     if (!aggregate.empty()) {
         return tl::unexpected{

@@ -56,11 +56,13 @@ struct RequestLayout {
     std::string duplicate{};         // a selected name that occurs twice
     bool count_unknown = false;      // neither a column, the format nor an option says what a row counts
     bool published = false;          // the names are those of a known format
-    bool hour_of_day = false;        // the time column has the hour of the date column
+    bool time_unnamed = false;  // no name suggests a time; the time column is a placeholder until values do
+    bool hour_of_day = false;   // the time column has the hour of the date column
     PerCachedColumn<std::optional<std::size_t>> cached{};  // columns to add to the ISL
     std::vector<std::size_t> unused{};  // the first few columns that are no time, count or length
 
     [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
+    [[nodiscard]] bool has_lengths() const { return index[isl_column] || index[osl_column]; }
     // "time=ts,isl=in,osl=out", as the `columns` option takes it.
     [[nodiscard]] std::string mapping() const;
 };
@@ -75,6 +77,9 @@ using LayoutMatch = tl::expected<RequestLayout, LayoutMismatch>;
 // Nested JSON fields are named "outer.inner".
 LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
                           const RequestTraceOptions& options);
+
+// Whether the command has a length of its own for rows without one.
+bool is_supplied(TraceColumn column, const RequestTraceOptions& options);
 
 // Whether the column may hold times, as "finish_time" or "sent_at" does.
 bool is_time_name(std::string_view name);

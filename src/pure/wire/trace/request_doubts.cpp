@@ -49,6 +49,56 @@ bool is_earlier_time(const RequestValues::Sample& sample, std::size_t position, 
     return 2 * earlier > rows && others.size() > 1 && 10 * others.size() >= 9 * times.size();
 }
 
+// How long before another time of the same row its arrival can be.
+double lead_max_s(const RequestLayout& layout) { return layout.has_count() ? 86'400.0 : 3600.0; }
+
+// Whether most rows have a date in an unused column, and these could be arrivals. The date of an export or of
+// a model's version does not vary, and single requests have a time of day.
+bool has_arrival_dates(const RequestValues::Sample& sample, std::size_t position,
+                       const RequestLayout& layout) {
+    std::vector<double> dates;
+    for (const RawRow& row : sample) {
+        if (const auto date = parse_any_cell_date(unused_cell(row, position).text)) dates.push_back(*date);
+    }
+    return 2 * dates.size() > sample.size() &&
+           std::ranges::adjacent_find(dates, std::not_equal_to{}) != dates.end() &&
+           (layout.has_count() || !std::ranges::all_of(dates, is_midnight));
+}
+
+// Whether in nearly all rows, one unused column is at most `lead_max` seconds before another, and not after
+// it.
+bool mostly_leads(const RequestValues::Sample& sample, std::size_t one, std::size_t other, double lead_max) {
+    std::size_t rows = 0;
+    std::size_t leads = 0;
+    for (const RawRow& row : sample) {
+        const auto first = absolute_time(unused_cell(row, one));
+        const auto second = absolute_time(unused_cell(row, other));
+        if (!first || !second) continue;
+        ++rows;
+        if (*first <= *second && *second - *first <= lead_max) ++leads;
+    }
+    return 10 * leads >= 9 * rows;
+}
+
+// The unused columns in which most rows have a date, or a number that could be a Unix time.
+std::vector<std::string> columns_with_times(const RequestValues::Sample& sample,
+                                            const RequestLayout& layout) {
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < layout.unused.size(); ++i) {
+        const auto has_time = [i](const RawRow& row) {
+            return absolute_time(unused_cell(row, i)).has_value();
+        };
+        if (2 * std::ranges::count_if(sample, has_time) > std::ssize(sample))
+            names.push_back(layout.names[layout.unused[i]]);
+    }
+    return names;
+}
+
+std::string describe_times(const std::vector<std::string>& columns) {
+    return columns.empty() ? "no column has dates or Unix times"
+                           : "there are dates or Unix times in " + list_names(columns);
+}
+
 // The texts that tell the series of an export apart, such as model and project.
 std::string series_of(const RawRow& row) {
     std::string labels;
@@ -202,24 +252,55 @@ RequestValues::Inferred RequestValues::assume_default_unit(const RawRow& first, 
     return {};
 }
 
+void RequestValues::use_time_column(Sample& sample, std::size_t position) {
+    layout_.columns[time_column].name = layout_.names[layout_.unused[position]];
+    layout_.index[time_column] = layout_.unused[position];
+    layout_.unit = nullptr;  // the magnitude gives it
+    layout_.hour_of_day = layout_.time_unnamed = false;
+    for (RawRow& row : sample) row.cells[time_column] = unused_cell(row, position);
+}
+
 // Of several times of a request, the earliest is its arrival. Times in other JSON objects are about something
 // else.
-void RequestValues::choose_time_column(Sample& sample) {
-    ColumnChoice& time = layout_.columns[time_column];
-    if (time.chosen || layout_.published || joined_dates_) return;
+RequestValues::Inferred RequestValues::choose_time_column(Sample& sample) {
+    const ColumnChoice& time = layout_.columns[time_column];
+    if (time.chosen || layout_.published || joined_dates_) return {};
     const auto object_of = [](const std::string& name) { return name.substr(0, name.rfind('.') + 1); };
-    const double lead_max = layout_.has_count() ? 86'400.0 : 3600.0;
-    for (std::size_t i = 0; i < layout_.unused.size(); ++i) {
+    for (std::size_t i = 0; i < layout_.unused.size() && !layout_.time_unnamed; ++i) {
         const std::string& name = layout_.names[layout_.unused[i]];
-        if (!is_time_name(name) || object_of(name) != object_of(time.name) ||
-            !is_earlier_time(sample, i, lead_max, time.unsure))
-            continue;
-        time.name = name;
-        layout_.index[time_column] = layout_.unused[i];
-        layout_.unit = nullptr;  // the magnitude gives it
-        layout_.hour_of_day = false;
-        for (RawRow& row : sample) row.cells[time_column] = unused_cell(row, i);
+        const bool named = is_time_name(name);
+        if ((named || has_arrival_dates(sample, i, layout_)) && object_of(name) == object_of(time.name) &&
+            is_earlier_time(sample, i, lead_max_s(layout_), named && time.unsure))
+            use_time_column(sample, i);
     }
+    const auto is_absolute = [](const RawRow& row) {
+        return absolute_time(row.cells[time_column]).has_value();
+    };
+    const bool may_be_duration =
+        time.unsure && !is_instant_name(time.name) && std::ranges::none_of(sample, is_absolute);
+    return layout_.time_unnamed || may_be_duration ? choose_unnamed_time(sample) : Inferred{};
+}
+
+// Dates are times under any name. Several such columns must be about the same requests.
+RequestValues::Inferred RequestValues::choose_unnamed_time(Sample& sample) {
+    std::vector<std::size_t> dated;
+    for (std::size_t i = 0; i < layout_.unused.size(); ++i) {
+        if (has_arrival_dates(sample, i, layout_)) dated.push_back(i);
+    }
+    const auto first = std::ranges::find_if(dated, [&](std::size_t one) {
+        return std::ranges::all_of(
+            dated, [&](std::size_t other) { return mostly_leads(sample, one, other, lead_max_s(layout_)); });
+    });
+    if (first != dated.end()) {
+        use_time_column(sample, *first);
+        return {};
+    }
+    if (!layout_.time_unnamed) return {};
+    const std::vector<std::string> names = columns_with_times(sample, layout_);
+    layout_.time_unnamed = names.empty();
+    return tl::unexpected{RowProblem{sample.front().line, "no column is clearly the arrival time, but " +
+                                                              describe_times(names) + "; set " +
+                                                              options_.name("columns") + " time=NAME"}};
 }
 
 // Beside a count, a column such as "prompt_tokens" has totals if it grows in proportion to the count. If the
@@ -301,8 +382,8 @@ RequestValues::Inferred RequestValues::check_time_column(const Sample& sample) {
         }
         if (!is_instant_name(own) || !mostly_rises(times))
             return problem(sample.front(), time_column,
-                           "may be a duration, and no column has dates or Unix times" + set +
-                               "time=NAME to name the arrival time");
+                           "may be a duration, and " + describe_times(columns_with_times(sample, layout_)) +
+                               set + "time=NAME to name the arrival time");
     }
     bool only_days = info_.clock == TraceClock::dates && !layout_.has_count();
     for (const RawRow& row : sample) only_days = only_days && is_midnight(seconds(row).value_or(0.0));

@@ -199,6 +199,15 @@ std::optional<RequestFormat> fixed_format(dom::element record, std::vector<KeyPa
     return RequestFormat::aiperf;
 }
 
+// AIBrix's client sends the `requests` of a line `timestamp` milliseconds after its start.
+bool is_aibrix_request(dom::element record, MaybeElement holder) {
+    const auto is_prompt = [](const auto& member) {
+        return member.first == "prompt" || fold_name(member.first) == "promptlength";
+    };
+    const MaybeElement requests = member_at(holder, "requests");
+    return requests && requests->is_array() && std::ranges::any_of(members_of(record), is_prompt);
+}
+
 // With `holder`, its times count as fields of the record. Usage APIs list results inside a period.
 ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestTraceOptions& options) {
     RecordShape shape;
@@ -221,10 +230,16 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
     LayoutMatch match = match_columns(names, true, options);
     if (!match) return tl::unexpected{match.error()};
     RequestLayout& layout = shape.layout = std::move(*match);
+    // An object that lists requests is not one itself.
+    if (const MaybeElement listed = member_at(record, "requests");
+        !layout.has_lengths() && listed && listed->is_array() &&
+        std::ranges::all_of(array_items(listed), [](dom::element item) { return item.is_object(); }))
+        return tl::unexpected{LayoutMismatch{}};
     const MaybeElement time = shape.field(layout.index[time_column], record, holder);
     shape.parallel_arrays = time && time->is_array();
     shape.may_be_summary =
-        !shape.parallel_arrays && (layout.has_count() || layout.columns[isl_column].derived);
+        !shape.parallel_arrays &&
+        (layout.has_count() || layout.columns[isl_column].derived || !layout.has_lengths());
     shape.lacks_lengths = std::ranges::all_of(std::array{isl_column, osl_column}, [&](TraceColumn c) {
         const MaybeElement tokens = shape.field(layout.index[c], record, holder);
         return !tokens || tokens->is_null();
@@ -250,6 +265,11 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
         layout.format =
             parse_cell_number(raw_cell(time).text, '.') ? RequestFormat::ragpulse : RequestFormat::json;
     layout.format = fixed.value_or(layout.format);
+    if (shape.inherited > 0 && layout.columns[time_column].name == "timestamp" && !layout.has_count() &&
+        is_aibrix_request(record, holder)) {
+        layout.format = RequestFormat::aibrix;
+        layout.count_unknown = false;
+    }
     if (is_inference_perf_record(record)) {
         layout.format = RequestFormat::inference_perf;
         layout.count_unknown = false;

@@ -10,6 +10,13 @@
 
 namespace dynaplan::wire {
 
+// The lengths that a command takes from --isl and --osl if a trace has none. They are read as 0.
+struct SuppliedLengths {
+    bool isl = false;
+    bool osl = false;
+    bool operator==(const SuppliedLengths&) const = default;
+};
+
 struct RequestTraceOptions {
     std::optional<std::string> columns{};       // "time=ts,isl=in,osl=out"
     std::optional<std::string> time_unit{};     // s, ms, us, ns, min, h or days
@@ -20,7 +27,11 @@ struct RequestTraceOptions {
     std::optional<double> row_seconds{};
     bool keep_outliers = false;
     bool skip_bad_rows = false;
-    bool from_config = false;  // messages name configuration fields instead of flags
+    bool from_config = false;                   // messages name configuration fields instead of flags
+    std::optional<SuppliedLengths> supplied{};  // empty: the command has no such flags
+    // Set by the reader when no line has all columns. Names that reach this LayoutMismatch::score may lack
+    // the supplied lengths, and a name for the time.
+    std::optional<int> partial_score{};
 
     bool operator==(const RequestTraceOptions&) const = default;
     // "time-unit" becomes "--time-unit" or "warmup.time_unit".

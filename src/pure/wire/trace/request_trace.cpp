@@ -19,6 +19,7 @@ std::string_view to_string(RequestFormat format) {
         case RequestFormat::otlp: return "OTLP JSON";
         case RequestFormat::guidellm: return "GuideLLM JSON";
         case RequestFormat::inference_perf: return "inference-perf JSON";
+        case RequestFormat::aibrix: return "AIBrix workload";
     }
     return "unknown";
 }

@@ -33,6 +33,7 @@ enum class RequestFormat : std::uint8_t {
     otlp,            // OpenTelemetry spans with token counts as attributes
     guidellm,        // benchmarks.json
     inference_perf,  // per_request_lifecycle_metrics.json; the times are seconds of a monotonic clock
+    aibrix,          // JSON: timestamp in ms, and a list of requests with prompt and output lengths
 };
 std::string_view to_string(RequestFormat format);  // as it is shown: "Mooncake JSONL"
 

@@ -65,11 +65,12 @@ public:
     RequestTraceInfo finish() {
         lines_.finish();
         read_lines();
-        table_.flush();
         if (!info_.failure && splitter_.held_bytes() > 0)
             reject(lines_.number(), "the JSON document is truncated, or has an unclosed quote or bracket");
-        if (!info_.failure && !values_ && closest_line_ > 0) reject();
+        if (!info_.failure && !values_ && closest_line_ > 0 && !open_partial()) reject();
+        table_.flush();
         if (!info_.failure && !sample_.empty()) settle();
+        if (!info_.failure && values_ && values_->lacks_time()) reject();
         if (!info_.failure) check_sampling();
         if (!json_.arrays_read().empty())
             info_.assumptions.push_back("records in " + list_names(json_.arrays_read()));
@@ -166,7 +167,7 @@ private:
         bool shortened = false;
         for (const auto& [line, earlier] : std::exchange(preamble_, {})) {
             if (!json_.has_arrays()) {
-                add_json_line(earlier, line);
+                add_json_line(trim_cell(earlier), line);
             } else if (json_.has_list() && json_.parse(earlier)) {
                 json_.emit(line);
             } else {
@@ -183,11 +184,51 @@ private:
     void skip_preamble(std::string_view text, std::uint64_t number, bool is_json) {
         preamble_bytes_ += text.size();
         const bool fits = preamble_bytes_ <= bytes_max_;
-        preamble_.emplace_back(number, fits ? text : text.substr(0, preamble_line_bytes));
         if (!(fits && is_json && json_.may_be_failed_request())) ++other_lines_;
-        if (other_lines_ == preamble_lines_max || preamble_.size() == failed_first_max ||
-            options_.header_line)
-            reject();
+        preamble_.emplace_back(number, text);
+        const bool last = other_lines_ == preamble_lines_max || preamble_.size() == failed_first_max ||
+                          options_.header_line;
+        // A log that needs supplied lengths must be opened before any of it is dropped.
+        const bool supplied = is_supplied(isl_column, options_) || is_supplied(osl_column, options_);
+        if ((last || (supplied && !fits)) && open_partial()) return;
+        if (!fits) {
+            preamble_.back().second = std::string{text.substr(0, preamble_line_bytes)};
+            preamble_whole_ = false;
+        }
+        if (last) reject();
+    }
+
+    // No line has all columns. The closest miss will do if flags supply its lengths, or values show its time.
+    bool open_partial() {
+        const auto at = std::ranges::find(preamble_, closest_line_, &Preamble::value_type::first);
+        if (!preamble_whole_ || at == preamble_.end()) return false;
+        const auto start = static_cast<std::size_t>(at - preamble_.begin());
+        const bool is_json = starts_json(at->second) && json_.parse(at->second);
+        options_.partial_score = closest_.score;
+        const bool usable = (is_json ? json_.open(options_) : table_.open(at->second, options_)).has_value();
+        if (usable) read_again(start, is_json);
+        options_.partial_score.reset();
+        return usable;
+    }
+
+    // Reads the preamble, whose item `start` is the header or the first record.
+    void read_again(std::size_t start, bool is_json) {
+        const Preamble lines = preamble_;
+        preamble_.resize(start);
+        const auto& [number, first] = lines[start];
+        if (is_json) {
+            open_json(first, number);
+        } else {
+            accept(table_.open(first, options_), number);
+        }
+        const bool first_is_row = !is_json && options_.header_line == 0;
+        for (std::size_t i = first_is_row ? start : start + 1; i < lines.size(); ++i) {
+            if (is_json) {
+                add_json_line(trim_cell(lines[i].second), lines[i].first);
+            } else {
+                table_.add_line(lines[i].second, lines[i].first);
+            }
+        }
     }
 
     // Whether the line before `text` began a document. It may also be a torn record of JSON lines.
@@ -237,7 +278,7 @@ private:
             accept(bracket ? tl::unexpected{LayoutMismatch{1, "invalid JSON: " + quote_cell(text)}} : header,
                    number);
         }
-        skip_preamble(text, number, is_json);
+        skip_preamble(bracket ? text : line, number, is_json);
     }
 
     bool accept(LayoutMatch layout, std::uint64_t line) {
@@ -269,7 +310,11 @@ private:
     void reject(std::uint64_t line, const std::string& why) {
         info_.failure = {line, "unrecognized trace format: " + why};
     }
-    void reject() { reject(closest_line_, closest_.message); }
+    void reject() {
+        info_.format.reset();
+        info_.numbered_by_record = false;
+        reject(closest_line_, closest_.message);
+    }
     void reject_size() {
         reject(lines_.number(), "the line or JSON document exceeds " + std::to_string(bytes_max_ >> 20U) +
                                     " MiB, and has no long array of records; write one request per line");
@@ -291,6 +336,7 @@ private:
         settled_ = true;
         RequestValues::Sample sample = std::exchange(sample_, {});
         if (const auto inferred = values_->infer(sample); !inferred) info_.failure = inferred.error();
+        if (values_->lacks_time()) reject();
         if (info_.failure) return;
         for (const RawRow& row : sample) convert(row);
     }
@@ -316,8 +362,9 @@ private:
     JsonSplitter splitter_;
     RequestTraceInfo info_;
 
-    std::vector<std::pair<std::uint64_t, std::string>>
-        preamble_;  // rows, if the file turns out to be JSON lines
+    using Preamble = std::vector<std::pair<std::uint64_t, std::string>>;  // by line number
+    Preamble preamble_;  // rows, if the file turns out to be JSON lines or to lack columns
+    bool preamble_whole_ = true;
     std::size_t preamble_bytes_ = 0;
     std::size_t other_lines_ = 0;  // of the preamble, which are no failed requests
     LayoutMismatch closest_{-1, {}};

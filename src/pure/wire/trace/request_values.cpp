@@ -106,8 +106,8 @@ void RequestValues::normalize(RawRow& row) {
 RequestValues::Inferred RequestValues::infer(Sample& sample) {
     Inferred done;
     if (quiet_.empty()) {
-        choose_time_column(sample);
-        done = infer_layout(sample);
+        done = choose_time_column(sample);
+        if (done) done = infer_layout(sample);
         info_.assumptions.emplace(info_.assumptions.begin());
     } else {
         infer_late_totals(sample);
@@ -287,6 +287,8 @@ RequestValues::Inferred RequestValues::infer_unit(const Sample& sample) {
         }
     } else if (format == bailian || format == vllm_bench || format == burstgpt || format == inference_perf) {
         unit_ = find_time_unit("s");
+    } else if (format == aibrix) {
+        unit_ = find_time_unit("ms");
     } else if (in_serial_range && times.fractional && times.gap > 0.0 && times.gap < over_an_hour &&
                !counted_seconds) {
         if (format != azure && !aggregated && times.high - times.low > 0.25)
@@ -425,6 +427,28 @@ tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceC
     return value;
 }
 
+tl::expected<double, RowProblem> RequestValues::any_length(const RawRow& row, TraceColumn column,
+                                                           double count, std::optional<RowProblem>& carried) {
+    KnownLengths& known = known_lengths_[column];
+    auto value = length(row, column, count);
+    if (value) known.add(*value, layout_.has_count());
+    const RawCell& cell = row.cells[column];
+    const bool optional = row.lengths_optional || !layout_.index[column];
+    if (value || cell.number || !is_missing_value(cell.text) || !optional) return value;
+    if (!known.empty()) {
+        carried = value.error();
+        return known.borrow();
+    }
+    const std::string role = column == isl_column ? "isl" : "osl";
+    if (!is_supplied(column, options_)) {
+        if (options_.supplied) value.error().message += "; give a mean with " + options_.name(role);
+        return value;
+    }
+    if (!std::exchange(saw_supplied_[column], true))
+        info_.assumptions.push_back(role + " from " + options_.name(role));
+    return 0.0;
+}
+
 tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     if (!row.error.empty()) return tl::unexpected{RowProblem{row.line, row.error}};
     const auto at = seconds(row);
@@ -446,14 +470,9 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
     if (*count != 1.0) note_aggregates();
     std::optional<RowProblem> carried;
     for (const TraceColumn c : {isl_column, osl_column}) {
-        const auto value = length(row, c, *count);
-        if (!value) {
-            if (!missing(c) || !row.lengths_optional || known_lengths_[c].empty())
-                return tl::unexpected{value.error()};
-            carried = value.error();
-        }
-        if (value) known_lengths_[c].add(*value, layout_.has_count());
-        (c == isl_column ? out.isl : out.osl) = value ? *value : known_lengths_[c].borrow();
+        const auto value = any_length(row, c, *count, carried);
+        if (!value) return tl::unexpected{value.error()};
+        (c == isl_column ? out.isl : out.osl) = *value;
     }
     if (!saw_cached_ && cached_tokens(row) > 0.0) {
         saw_cached_ = true;

@@ -46,6 +46,8 @@ public:
     // look the same while no row has several requests.
     [[nodiscard]] bool must_wait(const RawRow& row) const { return !quiet_.empty() && is_aggregate(row); }
     tl::expected<Arrivals, RowProblem> convert(const RawRow& row);
+    // Whether neither the names nor the values so far show a time.
+    [[nodiscard]] bool lacks_time() const { return layout_.time_unnamed; }
 
 private:
     // Joins a date and a time of day, and removes the unit of a rate.
@@ -63,7 +65,9 @@ private:
 
     // In request_doubts.cpp.
     Inferred assume_default_unit(const RawRow& first, const SampleSpacing& times);
-    void choose_time_column(Sample& sample);
+    void use_time_column(Sample& sample, std::size_t position);
+    Inferred choose_time_column(Sample& sample);
+    Inferred choose_unnamed_time(Sample& sample);
     Inferred choose_totals(const Sample& sample);
     Inferred check_time_column(const Sample& sample);
     void check_counters(const Sample& sample);
@@ -76,6 +80,9 @@ private:
     [[nodiscard]] double cached_tokens(const RawRow& row) const;
     [[nodiscard]] tl::expected<double, RowProblem> length(const RawRow& row, TraceColumn column,
                                                           double count) const;
+    // 0 if the command supplies the length. Notes a length that is taken from another row in `carried`.
+    tl::expected<double, RowProblem> any_length(const RawRow& row, TraceColumn column, double count,
+                                                std::optional<RowProblem>& carried);
     [[nodiscard]] tl::unexpected<RowProblem> problem(const RawRow& row, TraceColumn column,
                                                      const std::string& what, bool outlier = false) const;
 
@@ -92,6 +99,7 @@ private:
     bool serial_dates_ = false;
     bool saw_cached_ = false;
     bool saw_aggregate_ = false;
+    PerColumn<bool> saw_supplied_{};
     Sample quiet_;  // the first sample, while it is open whether lengths are totals
     PerColumn<KnownLengths> known_lengths_{};
 };
