@@ -60,8 +60,9 @@ std::vector<std::string> problems(const FleetConfig& c) {
         if (!probability(c.router_skew[role].share) || !duration(c.router_skew[role].from))
             found.emplace_back("router skew: the share must be between 0 and 1, and the start at least 0 s");
     }
-    for (const Seconds s : {c.handover, c.inventory_interval, c.traffic_delay, c.crash_noticed,
-                            c.acknowledge.delay, c.channel.lateness, c.clients.timeout, c.scrape_interval}) {
+    for (const Seconds s :
+         {c.handover, c.ttft_overhead, c.inventory_interval, c.traffic_delay, c.crash_noticed,
+          c.acknowledge.delay, c.channel.lateness, c.clients.timeout, c.scrape_interval}) {
         if (!duration(s)) found.emplace_back("fleet: delays must be finite and not negative");
     }
     if (!(c.heartbeat.count() > 0.0)) found.emplace_back("fleet: heartbeat must be above 0 s");

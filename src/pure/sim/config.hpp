@@ -144,6 +144,7 @@ struct FleetConfig {
     PerRole<RouterSkew> router_skew;
     Dialect dialect;
     Seconds handover{0.01};           // KV transfer from prefill to decode
+    Seconds ttft_overhead{0.0};       // of each request outside passes and queues, such as tokenizing
     Seconds heartbeat{1.0};           // idle for so long, and again every so often (event plane 1.5)
     Seconds inventory_interval{5.0};  // beside every change; 0 = on change only
     Seconds traffic_delay{0.05};      // from question to answer

@@ -247,7 +247,7 @@ void Fleet::for_each_held(const std::function<void(const Request&)>& look) const
 std::vector<TimePoint> Fleet::overdue() const {
     std::vector<TimePoint> arrived;
     const auto look = [&](const Request& r) {
-        const bool no_token = r.generated == 0 && now_ - r.arrived > config_.ttft;
+        const bool no_token = r.generated == 0 && now_ - r.arrived + config_.ttft_overhead > config_.ttft;
         const bool slow = r.generated > 0 && now_ - r.first_token > config_.itl * static_cast<double>(r.osl);
         if (no_token || slow) arrived.push_back(r.arrived);
     };

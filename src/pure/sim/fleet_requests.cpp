@@ -65,7 +65,7 @@ void Fleet::enter(Request r) {
         r.generated = 1;
         r.first_token = now_;
         r.last_token = now_;
-        frontend_.first_token(now_ - r.arrived);
+        frontend_.first_token(now_ - r.arrived + config_.ttft_overhead);
         if (r.osl < 2) {
             finish(r);
             return;
@@ -165,7 +165,8 @@ void Fleet::complete_pass(std::uint32_t engine) {
 }
 
 void Fleet::measure_tokens(const Slot& slot, const ForwardPass& pass) {
-    for (const TimePoint arrived : slot.engine.first_answered()) frontend_.first_token(now_ - arrived);
+    for (const TimePoint arrived : slot.engine.first_answered())
+        frontend_.first_token(now_ - arrived + config_.ttft_overhead);
     const Replica& replica = replicas_[slot.replica];
     const double tokens = pools_[replica.pool].config.engine.accept_length;  // of each request
     frontend_.next_tokens(tokens * static_cast<double>(pass.scheduled.num_decode_requests),
@@ -211,8 +212,12 @@ void Fleet::on_heartbeat_timer(std::uint32_t engine) {
 void Fleet::finish(const Request& r) {
     --inside_;
     retries_.erase(r.id);
-    log_.finished(r);
-    book_.finished(r);
+    // The overhead occupies no engine, and delays all tokens alike.
+    Request received = r;
+    received.first_token += config_.ttft_overhead;
+    received.last_token += config_.ttft_overhead;
+    log_.finished(received);
+    book_.finished(received);
 }
 
 void Fleet::report(Slot& slot, ForwardPass pass) {

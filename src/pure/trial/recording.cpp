@@ -1,6 +1,7 @@
 #include "trial/recording.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <variant>
 
 namespace dynaplan::trial {
@@ -24,6 +25,7 @@ void Recording::take(const Event& event) {
     if (!begun_) first_ = told_until_ = event.at;
     begun_ = true;
     last_ = std::max(last_, event.at);
+    overhead_.take(event, event.at - first_);
     if (const auto* fpm = std::get_if<FpmArrived>(&event.body)) {
         take(*fpm, event.at);
     } else if (const auto* joined = std::get_if<EngineJoined>(&event.body)) {
@@ -97,6 +99,7 @@ Measurements Recording::measurements(Mode mode) const {
         m.startup_s[role] = median_s(startups.empty() ? startups_ : startups);
         if (learned && learnt.passes.passes() > 0) {
             m.pass_time[role] = sim::PassTime{{}, {}, {}, *learned};
+            m.linear_pass_time[role] = learnt.passes.solve();
         } else if (auto fit = learnt.passes.solve()) {
             if (const auto prefill = learnt_.prefill.passes.solve())
                 fit->per_prefill_token = prefill->per_prefill_token;
@@ -104,7 +107,33 @@ Measurements Recording::measurements(Mode mode) const {
         }
     }
     for (const auto& [name, startups] : pool_startups_) m.pools[name].startup_s = median_s(startups);
+    m.ttft_overhead = ttft_overhead(mode, m);
     return m;
+}
+
+std::optional<Seconds> Recording::ttft_overhead(Mode mode, const Measurements& m) const {
+    // A recording has only mean lengths. These are the defaults of `simulate`.
+    constexpr double length_spread = 0.5;
+    constexpr double hit_rate_most = 0.95;
+    constexpr std::int64_t context_length = 131'072;
+    const Role role = has_prefill(mode) ? Role::prefill : Role::decode;
+    const auto& pass_time = m.pass_time[role];
+    if (!pass_time) return std::nullopt;
+    const Capabilities& limits = m.capabilities[role];
+    sim::EngineConfig engine{.pass_time = *pass_time};
+    engine.max_num_batched_tokens = limits.max_num_batched_tokens.value_or(engine.max_num_batched_tokens);
+    engine.max_num_seqs = limits.max_num_seqs.value_or(engine.max_num_seqs);
+    engine.context_length = limits.context_length.value_or(context_length);
+    engine.max_kv_tokens = limits.max_kv_tokens.value_or(engine.max_kv_tokens);
+    engine.num_gpu = engine.dp_ranks = m.dp_ranks[role].value_or(1);
+    engine.accept_length = std::max(m.accept_length.value_or(1.0), 1.0);
+    engine.speculative_nextn = std::llround(std::ceil(engine.accept_length - 1.0));
+    sim::TrafficConfig traffic;
+    traffic.trace.entries = requests(mode);
+    traffic.isl = {traffic.isl.mean, length_spread};
+    traffic.osl = {traffic.osl.mean, length_spread};
+    traffic.kv_hit_rate = std::min(m.hit_rate.value_or(0.0), hit_rate_most);
+    return overhead_.estimate(mode, engine, traffic, pass_time->recorded && pass_time->recorded->in_step);
 }
 
 }  // namespace dynaplan::trial

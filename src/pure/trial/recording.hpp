@@ -17,6 +17,7 @@
 #include "sim/recorded_passes.hpp"
 #include "trial/pass_fit.hpp"
 #include "trial/reported_requests.hpp"
+#include "trial/ttft_overhead.hpp"
 
 namespace dynaplan::trial {
 
@@ -34,6 +35,9 @@ struct Measurements {
     PerRole<Capabilities> capabilities{};
     PerRole<std::optional<std::int64_t>> dp_ranks{};
     std::map<std::string, Pool> pools{};  // by name
+    // The best linear description of `pass_time`, where that is not linear itself.
+    PerRole<std::optional<sim::AffineTime>> linear_pass_time{};
+    std::optional<Seconds> ttft_overhead{};  // outside passes and queues
 };
 
 class Recording {
@@ -78,12 +82,14 @@ private:
     };
     void take(const FpmArrived&, TimePoint at);
     void take(const TrafficObserved&, TimePoint at);
+    [[nodiscard]] std::optional<Seconds> ttft_overhead(Mode, const Measurements&) const;
 
     PerRole<Learnt> learnt_;
     sim::PassLearner learner_;
     std::vector<Seconds> startups_;
     std::map<std::string, std::vector<Seconds>> pool_startups_;
     ReportedRequests reported_;
+    TtftOverhead overhead_;
     std::vector<sim::ListedRequests> requests_;  // as they were read
     Ratio hit_rate_;                             // by prompt tokens
     Ratio accept_length_;                        // by output tokens

@@ -85,6 +85,8 @@ void FleetFlags::add_to(CLI::App& simulate) {
         ->expected(4)
         ->check(CLI::Range(0.0, 1e6))
         ->group(group);
+    add_between(simulate, "--ttft-overhead", said_.ttft_overhead_ms,
+                "Milliseconds of each TTFT outside passes and queues (default: as measured, or 0)", 0.0, 1e5);
     add_between(simulate, "--prefill", said_.replicas.prefill,
                 "Initial prefill replicas (default: sized for the first minute)", std::int64_t{0},
                 std::int64_t{10'000});

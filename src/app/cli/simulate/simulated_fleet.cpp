@@ -28,6 +28,12 @@ Result<std::optional<EngineSpeed>> profiled(const std::string& name,
     return speed;
 }
 
+// As --pass-time takes it.
+std::string pass_time_text(const sim::AffineTime& t) {
+    return fmt::format("{:.4g},{:.4g},{:.4g},{:.4g}", 1e3 * t.base.count(), 1e6 * t.per_prefill_token.count(),
+                       1e6 * t.per_decode_request.count(), 1e6 * t.per_kv_token.count());
+}
+
 class FleetMaker {
 public:
     FleetMaker(trial::Setup& setup, const FleetOptions& options, const InputSources& sources,
@@ -88,6 +94,7 @@ private:
         }
         fleet_.traffic.kv_hit_rate = choose<double>("kv_hit_rate", "--kv-hit-rate",
                                                     {{o_.kv_hit_rate, InputOrigin::flag}, hit_rate, {0.0}});
+        choose_ttft_overhead();
         if (note_flag("router", o_.router) != "least-backlog")
             fleet_.routing =
                 o_.router == "round-robin" ? sim::Routing::round_robin : sim::Routing::least_requests;
@@ -102,6 +109,41 @@ private:
         fleet_.dialect.unreported_queues = o_.fleet.dialect.unreported_queues;
         fleet_.traffic_source = !o_.fpm_only;
         return {};
+    }
+
+    void choose_ttft_overhead() {
+        // More is a queue that nothing reports, or answers that are not streamed.
+        constexpr double plausible_ms = 1000.0;
+        auto measured = from_.measured<double>([](const Measurements& m) {
+            return m.ttft_overhead ? std::optional{std::round(Millis{*m.ttft_overhead}.count())}
+                                   : std::nullopt;
+        });
+        if (const double ms = measured.value.value_or(0.0); ms > plausible_ms && !o_.ttft_overhead_ms) {
+            remarks_.warnings.push_back(fmt::format(
+                "the journal's TTFT is {:g} ms longer than its passes and queues explain, which is "
+                "not simulated; if it does not depend on the load, set --ttft-overhead {:g}",
+                ms, ms));
+            measured = {};
+        }
+        fleet_.ttft_overhead =
+            Millis{choose<double>("ttft_overhead_ms", "--ttft-overhead",
+                                  {{o_.ttft_overhead_ms, InputOrigin::flag}, measured, {0.0}})};
+    }
+
+    // Shows the coefficients of the engine that was just chosen, if it was fitted to measurements.
+    void show_fit(Role role, const EngineSpeed& speed) {
+        const Input engine = remarks_.inputs.back();
+        if (engine.origin != InputOrigin::measured) return;
+        const std::string name{to_string(role)};
+        const auto linear =
+            from_.measured<sim::AffineTime>([&](const Measurements& m) { return m.linear_pass_time[role]; });
+        if (!speed.time.recorded) {
+            choose<std::string>(name + ".pass_time", "--pass-time",
+                                {{pass_time_text(speed.time.affine), InputOrigin::measured, engine.from}});
+        } else if (linear.value) {
+            remarks_.notes.push_back(fmt::format("a linear fit of the recorded {} passes is --pass-time {}",
+                                                 name, pass_time_text(*linear.value)));
+        }
     }
 
     void choose_for_role(Role role, const std::optional<EngineSpeed>& given,
@@ -122,6 +164,7 @@ private:
                                  recorded_first ? profile : recorded,
                                  {EngineSpeed{"default engines (8B model on one large GPU)"}}});
         r.engine.pass_time = speed.time;
+        show_fit(role, speed);
         const auto traced_ranks =
             speed.time.recorded ? std::optional{speed.time.recorded->ranks} : std::nullopt;
         r.engine.dp_ranks = choose<std::int64_t>(

@@ -21,6 +21,7 @@ struct FleetOptions {
     std::optional<double> startup_s;
     std::optional<double> kv_hit_rate;
     std::optional<double> accept_length;
+    std::optional<double> ttft_overhead_ms;
     std::optional<std::string> profile;             // whose pass times the engines have
     std::optional<sim::AffineTime> pass_time;       // without a profile
     std::vector<std::string> engine_traces;         // FPM traces whose pass times the engines have
