@@ -125,6 +125,6 @@ pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include
   sources: files('bench/fleet.cpp', 'bench/fleet_run.cpp', 'bench/measure.cpp', 'bench/samples.cpp', 'bench/pool_tick_bench.cpp'))
 # Only tools/test --long builds these. A test names them by path, because Meson builds the dependencies of all tests by default.
 foreach program : [bench, bus_bench]
-  test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long'], timeout: 300)
+  test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, decision_table, production_table, rule_table, sizing_table)

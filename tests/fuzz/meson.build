@@ -43,7 +43,7 @@ fuzz_lib = static_library('fuzz_targets', fuzz_target_units, include_directories
 fuzz_test = executable('fuzz_test', 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc, link_with: fuzz_lib,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')], dependencies: [fuzz_uses, test_dep])
 test('fuzz corpus', fuzz_test, suite: 'fuzz', timeout: 300)
-test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long'],
+test('fuzz corpus, many rounds', fuzz_test, args: ['-tc=fuzz corpus*'], env: {'FUZZ_ROUNDS': '3000'}, suite: ['fuzz', 'long', 'long-models'],
   timeout: 1200)
 if get_option('fuzzers')
   executable('fuzzer', 'libfuzzer.cpp', include_directories: fuzz_inc, link_with: fuzz_lib, link_args: '-fsanitize=fuzzer',

@@ -5,6 +5,6 @@ test('install contents', find_program('python3'), args: files('contents_test.py'
   env: install_env, depends: [dynaplan, command_help])
 # Each makes a release build. They run one at a time, so that ccache serves the second.
 foreach name : ['debian', 'prefix']
-  test('install ' + name, find_program('python3'), args: files(name + '_test.py'), suite: 'long', timeout: 5400, is_parallel: false,
-    env: install_env, depends: make_recording)
+  test('install ' + name, find_program('python3'), args: files(name + '_test.py'), suite: ['long', 'long-install'], timeout: 5400,
+    is_parallel: false, env: install_env, depends: make_recording)
 endforeach

@@ -93,7 +93,7 @@ def select(suite: Suite, options: argparse.Namespace) -> list[Job]:
     for version in [options.version] if options.version else suite.long if options.long else [None]:
         for name in options.names or (suite.long[version] if options.long else suite.quick):
             jobs.append(Job(name, install(suite.product, version or suite.versions.get(name)), options))
-    return jobs
+    return jobs[options.half - 1::2] if options.half else jobs
 
 
 def parse(suite: Suite) -> argparse.Namespace:
@@ -102,6 +102,7 @@ def parse(suite: Suite) -> argparse.Namespace:
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only these checks: " + ", ".join(suite.checks))
     parser.add_argument("--long", action="store_true", help="run the slow checks instead of the quick ones")
     parser.add_argument(f"--{suite.product}", dest="version", choices=suite.long, help="use only this version")
+    parser.add_argument("--half", type=int, choices=(1, 2), help="run only every other check, from the first or the second")
     parser.add_argument("--seed", type=int, default=1, help="for arrivals and prompts (default: 1)")
     parser.add_argument("--jobs", type=int, default=2, help="checks that run at the same time (default: 2)")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build" / suite.product,

@@ -14,7 +14,7 @@ live_servers = {
 foreach name, how : live_servers
   test(name, live_python, args: [files(how[0])] + live_args + how[1] + how[2], depends: [dynaplan, live_load], suite: 'live', timeout: 120)
   test(name + ' long', live_python, args: [files(how[0])] + live_args + how[1] + how[3], depends: [dynaplan, live_load],
-    suite: 'long', timeout: 1800, is_parallel: false)
+    suite: ['long', 'long-faults'], timeout: 1800, is_parallel: false)
 endforeach
 foreach name : ['disk_test', 'kill_test', 'two_planners']
   test(name, live_python, args: [files(name + '.py')] + live_args, depends: [dynaplan, live_load], suite: 'live', timeout: 120)
@@ -22,33 +22,33 @@ endforeach
 test('client certificate', live_python, args: [files('client_certificate_test.py'), dynaplan.full_path()], depends: [dynaplan],
   suite: 'live', timeout: 120)
 test('disk_test long', live_python, args: [files('disk_test.py')] + live_args, env: {'DYNAPLAN_LONG': '1'},
-  depends: [dynaplan, live_load], suite: 'long', timeout: 300, is_parallel: false)
+  depends: [dynaplan, live_load], suite: ['long', 'long-faults'], timeout: 300, is_parallel: false)
 test('kill_test long', live_python, args: [files('kill_test.py')] + live_args + ['--kills', '200', '--seed', '2'],
-  depends: [dynaplan, live_load], suite: 'long', timeout: 900, is_parallel: false)
+  depends: [dynaplan, live_load], suite: ['long', 'long-faults'], timeout: 900, is_parallel: false)
 test('two_planners long', live_python, args: [files('two_planners.py')] + live_args + ['--kills', '40', '--freezes', '20', '--seed', '2'],
-  depends: [dynaplan, live_load], suite: 'long', timeout: 900, is_parallel: false)
+  depends: [dynaplan, live_load], suite: ['long', 'long-faults'], timeout: 900, is_parallel: false)
 # Neighbours and sanitizers would be measured along with it, and make it lose what it is to keep.
 if get_option('b_sanitize') == 'none'
   # By default Meson makes malloc fill every block, which costs time and makes reserved memory resident.
   plain_malloc = {'MALLOC_PERTURB_': '0'}
   test('reaction etcd long', live_python, args: [files('reaction.py')] + live_args + ['--store', 'etcd', '--breaches', '500'],
-    depends: [dynaplan, live_load], env: plain_malloc, suite: 'long', timeout: 600, is_parallel: false)
+    depends: [dynaplan, live_load], env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
   test('pause', live_python, args: [files('pause.py')] + live_args + ['--rounds', '1'], depends: [dynaplan, live_load],
     suite: 'live', timeout: 180, is_parallel: false)
   backlog_args = [files('backlog.py')] + live_args + [bare_drain.full_path()]
   test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load, bare_drain],
-    env: plain_malloc, suite: 'long', timeout: 900, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 900, is_parallel: false)
   test('serve cost long', live_python, args: [files('serve_cost.py'), meson.current_build_dir() / '..', dynaplan.full_path(), '--rounds', '1'],
-    depends: [dynaplan, live_load, bare_reader, bare_drain], env: plain_malloc, suite: 'long', timeout: 600, is_parallel: false)
+    depends: [dynaplan, live_load, bare_reader, bare_drain], env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
   soak_args = [files('soak.py')] + live_args + [bare_reader.full_path()]
   test('many deployments long', live_python, args: [files('many_deployments.py')] + live_args, depends: [dynaplan, live_load],
-    env: plain_malloc, suite: 'long', timeout: 300, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('scrape load', live_python, args: [files('scrape_load.py'), dynaplan.full_path(), '--seconds', '10'], depends: [dynaplan],
-    env: plain_malloc, suite: 'long', timeout: 300, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('reload load', live_python, args: [files('reload_load.py'), dynaplan.full_path()], depends: [dynaplan],
-    env: plain_malloc, suite: 'long', timeout: 300, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('reaction long', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '500'], depends: [dynaplan, live_load],
-    env: plain_malloc, suite: 'long', timeout: 600, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
   test('soak long', live_python, args: soak_args + ['--seconds', '600'], depends: [dynaplan, live_load, bare_reader],
-    env: plain_malloc, suite: 'long', timeout: 900, is_parallel: false)
+    env: plain_malloc, suite: ['long', 'long-load'], timeout: 900, is_parallel: false)
 endif

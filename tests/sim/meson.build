@@ -12,7 +12,7 @@ foreach loops : [['default preset', default_preset_test, '*never start*,*a crash
                  ['pipeline', pipeline_test, '*long passes*,*no queue*,*slots*,*hot engine*'],
                  ['field', field_test, '*equal replicas*,*90-second peak*'],
                  ['rules', rules_test, '*longer passes*,*decision_step_max*']]
-  test(loops[0], loops[1], suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 600)
+  test(loops[0], loops[1], suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
   if sanitized
     test(loops[0] + ', sample', loops[1], args: '--test-case=' + loops[2], suite: 'sim', timeout: 120)
   endif
@@ -25,13 +25,17 @@ test('make_recording', recording_test, suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})
 shared_budget_test = executable('shared_budget_test', 'shared_budget_test.cpp', dependencies: [budget_dep, sim_dep, test_dep])
 test('shared budget', shared_budget_test, suite: 'sim', timeout: 120)
-test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long'], timeout: 900)
+test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long', 'long-models'], timeout: 900)
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [runtime_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)
 test('liveness, even arrivals', liveness_test, env: {'LIVENESS_FIRST': '169', 'LIVENESS_SEEDS': '1'}, suite: 'sim', timeout: 300)
-test('liveness, many seeds', liveness_test, env: {'LIVENESS_SEEDS': '10000'}, suite: ['sim', 'long'], timeout: 7200)
+# In halves, so that two cores share them.
+foreach first : ['0', '5000']
+  test('liveness, many seeds from ' + first, liveness_test, env: {'LIVENESS_FIRST': first, 'LIVENESS_SEEDS': '5000'},
+    suite: ['sim', 'long', 'long-liveness'], timeout: 7200)
+endforeach
 unattended_lib_units = custom_target(command: unify, output: units.format('unattended_lib').split(),
   input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
     'unattended/fleet.cpp', 'unattended/pools.cpp', 'unattended/recurring_case.cpp', 'unattended/recurring_rules.cpp',
@@ -47,22 +51,22 @@ unattended_others = '-tce=pools*,recurring*,incident*,shared*'
 test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
-  suite: ['sim', 'long'], timeout: 7200)
+  suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '2' : '30'},
   suite: 'sim', timeout: 600)
 test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
-  suite: ['sim', 'long'], timeout: 7200)
+  suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended recurring', unattended_test, args: sanitized ? '-tc=recurring sym*,recurring: a limit*' : '-tc=recurring*',
   env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '60'},
   suite: 'sim', timeout: 600)
 test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
-  suite: ['sim', 'long'], timeout: 7200)
+  suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended shared', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '1' : '20'},
   suite: 'sim', timeout: 600)
 test('unattended shared, many seeds', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '20' : '1000'},
-  suite: ['sim', 'long'], timeout: 7200)
-test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 1200)
+  suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
+test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 1200)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
   dependencies: [unattended_dep, cli_dep])
 test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],
-  suite: sanitized ? ['sim', 'long'] : 'sim', timeout: 600)
+  suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 600)

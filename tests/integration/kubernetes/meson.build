@@ -1,9 +1,9 @@
 # run.py discovers the modules that need a cluster, and starts one control plane for them all.
 foreach era : ['april', 'august', 'plain', 'controllers']
-  test('kubernetes ' + era, find_program('python3'), suite: era == 'august' ? 'integration' : ['integration', 'long'],
+  test('kubernetes ' + era, find_program('python3'), suite: era == 'august' ? 'integration' : ['integration', 'long', 'long-kubernetes'],
     timeout: era == 'controllers' ? 3600 : 1500, priority: 200, depends: [dynaplan],
     args: [files('run.py'), dynaplan, '--era', era])
 endforeach
 # image_test makes a release build.
-test('kubernetes long', find_program('python3'), suite: 'long', timeout: 5400, depends: [dynaplan],
+test('kubernetes long', find_program('python3'), suite: ['long', 'long-kubernetes-slow'], timeout: 5400, depends: [dynaplan],
   args: [files('run.py'), dynaplan, '--long'])

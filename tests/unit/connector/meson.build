@@ -14,5 +14,7 @@ connector_test = executable('connector_test', connector_test_units,
     '-DDYNAPLAN_PROTO_DIR="@0@"'.format(meson.project_source_root() / 'proto')],
   dependencies: [connector_dep, json_dep, test_dep])
 test('connector', connector_test, depends: decision_writer, suite: 'unit', timeout: 60)
+test('connector, many kills', connector_test, args: '-tc=file store: killed at random*', env: {'DYNAPLAN_LONG': '1'},
+  depends: decision_writer, suite: ['long', 'long-faults'], timeout: 300)
 test('decision pools', executable('decision_pools_test', 'decision_pools_test.cpp',
   dependencies: [connector_dep, json_dep, test_dep]), suite: 'unit')

@@ -6,4 +6,4 @@ model_test_units = custom_target(command: unify, output: units.format('model_tes
 model_test = executable('model_test', model_test_units, include_directories: include_directories('../..'),
   dependencies: [model_dep, test_dep])
 test('model', model_test, suite: 'unit')
-test('model, whole grid', model_test, args: ['--no-skip', '-tc=*whole grid*'], suite: 'long', timeout: 900)
+test('model, whole grid', model_test, args: ['--no-skip', '-tc=*whole grid*'], suite: ['long', 'long-models'], timeout: 900)

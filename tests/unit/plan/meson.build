@@ -15,4 +15,4 @@ test('plan pools', executable('pools_test', 'pipeline/breach_test.cpp', 'pipelin
 pool_changes_test = executable('pool_changes_test', 'pipeline/pool_changes_test.cpp', dependencies: [plan_dep, test_dep])
 test('plan pool changes', pool_changes_test, suite: 'unit', timeout: 300)
 test('plan pool changes, many seeds', pool_changes_test, env: {'POOL_CHANGE_SEEDS': get_option('b_sanitize') == 'none' ? '1000' : '20'},
-  suite: ['sim', 'long'], timeout: 7200)
+  suite: ['sim', 'long', 'long-models'], timeout: 7200)
