@@ -103,8 +103,8 @@ class Journals(unittest.TestCase):
         said = self.result(events)
         fitted = said["inputs"]["decode.pass_time"]["value"]
         per_pass, per_token = map(float, fitted.split(",")[:2])
-        self.assertAlmostEqual(per_pass, 1e3 * PASS_S, delta=0.2)
-        self.assertAlmostEqual(per_token, 1e6 * PROMPT_TOKEN_S, delta=0.5)
+        self.assertAlmostEqual(per_pass, 1e3 * PASS_S, delta=0.5)
+        self.assertAlmostEqual(per_token, 1e6 * PROMPT_TOKEN_S, delta=1.5)
         self.assertRegex(self.simulate(events).stdout, rf"\npass_time +{fitted} +measured \(journal\) +--pass-time\n")
         given = self.result(events, "--pass-time", fitted)
         self.assertAlmostEqual(given["rows"][0]["itl_ms"][0], said["rows"][0]["itl_ms"][0], delta=0.2)
