@@ -4,34 +4,24 @@
 Each row has its own deployment. The script does not judge the figures."""
 
 import argparse
-import math
 import pathlib
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
+from base_rig.figures import table_header, table_row  # noqa: E402
 from base_rig.installation import Unavailable, install  # noqa: E402
 from base_rig.isolation import map_isolated  # noqa: E402
 from vllm_rig.deployment import Deployment  # noqa: E402
-from vllm_rig.figures import SCENARIOS, Pair, measure  # noqa: E402
-
-HEADER = """\
-| Scenario | Seed | Requests/s | Capacity, requests/s | TTFT, ms | ITL, ms | In time |
-|---|---|---|---|---|---|---|"""
-
-
-def cell(pair: Pair, form: str) -> str:
-    return " / ".join(format(value, form) if math.isfinite(value) else "none" for value in (pair.stated, pair.measured))
+from vllm_rig.figures import SCENARIOS, measure  # noqa: E402
 
 
 def row(job) -> str:
     name, seed, vllm, options = job
     with Deployment(options.dynaplan, vllm, options.out / f"{name}-{seed}", seed) as deployment:
         figures = measure(deployment, SCENARIOS[name])
-    cells = [cell(figures.rate, ".2f"), cell(figures.capacity, ".2f"), cell(figures.ttft_ms, ".0f"), cell(figures.itl_ms, ".0f"),
-             cell(figures.attainment, ".0%")]
-    return f"| `{name}` | {seed} | {' | '.join(cells)} |"
+    return table_row(f"`{name}`", seed, *figures.cells())
 
 
 def main() -> None:
@@ -50,7 +40,7 @@ def main() -> None:
     try:
         vllm = install("vllm", options.vllm)
         jobs = [(name, seed, vllm, options) for name in dict.fromkeys(options.names or SCENARIOS) for seed in dict.fromkeys(options.seeds)]
-        print(f"vLLM {vllm.version}. Each cell is stated / measured.\n\n{HEADER}", flush=True)
+        print(f"vLLM {vllm.version}. Each cell is stated / measured.\n\n{table_header('Scenario', 'Seed')}", flush=True)
         for line in map_isolated(row, jobs, options.jobs):
             print(line, flush=True)
     except Unavailable as error:

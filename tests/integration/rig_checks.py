@@ -1,4 +1,4 @@
-"""Runs checks against real Dynamo or vLLM, each in a network namespace of its own."""
+"""Runs checks against real Dynamo, vLLM or SGLang, each in a network namespace of its own."""
 
 import argparse
 import os
@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from base_rig.figures import table_header, table_row
 from base_rig.installation import Installation, Unavailable, install, require_programs
 from base_rig.isolation import map_isolated
 
@@ -23,6 +24,7 @@ class Verdicts:
     def __init__(self, *arguments) -> None:
         super().__init__(*arguments)
         self.verdicts: list[bool] = []
+        self.cells: list[str] = []  # the check's row in the table of figures, if it has one
 
     def expect(self, claim: str, holds: object, figures: object) -> None:
         self.verdicts.append(bool(holds))
@@ -37,6 +39,16 @@ class Verdicts:
     def expect_in_time(self, claim: str, seconds: float = 30) -> None:
         recent = self.load.recent(seconds)
         self.expect(claim, recent.attainment >= 0.9, f"{recent}; decisions {self.scheduler.decisions}")
+
+    def expect_good_demo(self, outcome) -> None:
+        sizes, once_ready = outcome.sizes, outcome.once_ready
+        self.expect("goes from zero to several replicas and back", sizes[0] == sizes[-1] == 0 and max(sizes) > 1, sizes)
+        self.expect("90% of requests are in time once scale-ups are ready", once_ready.attainment >= 0.9, once_ready)
+        self.expect_agreement(outcome.agreement)
+
+    def expect_agreement(self, agreement) -> None:
+        self.expect("the measured attainment is within 5 points of what the client knew",
+                    agreement and agreement.known_gap <= 0.05, agreement)
 
     def expect_clean_end(self) -> None:
         status = self.planner.stop()
@@ -71,7 +83,8 @@ def time_out(*_):
     raise TimeoutError(f"the check took more than {CHECK_LIMIT_S} s")
 
 
-def run_check(job: Job) -> bool:
+def run_check(job: Job) -> tuple[bool, list[str]]:
+    """Returns whether the check passed, and its cells."""
     signal.signal(signal.SIGALRM, time_out)
     folder = job.options.out / f"{job.name}-{job.installation.version}"
     with running_suite.rig(job.options.dynaplan, job.installation, folder, job.options.seed) as rig:
@@ -85,7 +98,12 @@ def run_check(job: Job) -> bool:
     if not passed:
         for log in (*rig.folder.glob("nursery.log"), *rig.folder.glob("dynaplan.log"), *rig.folder.glob("*.explain.txt")):
             print(f"{log}:", *log.read_text().splitlines()[-15:], sep="\n    ", flush=True)
-    return passed
+    return passed, rig.cells
+
+
+def print_table(jobs: Sequence[Job], cells: Sequence[list[str]]) -> None:
+    if rows := [table_row(f"`{job.name}`", *row) for job, row in zip(jobs, cells) if row]:
+        print("\nEach cell is stated / measured.\n", table_header("Scenario"), *rows, "", sep="\n")
 
 
 def select(suite: Suite, options: argparse.Namespace) -> list[Job]:
@@ -97,7 +115,7 @@ def select(suite: Suite, options: argparse.Namespace) -> list[Job]:
 
 
 def parse(suite: Suite) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=f"{__doc__} Without names, it runs the quick closed loop.")
+    parser = argparse.ArgumentParser(description=f"{__doc__} Without names, it runs: {', '.join(suite.quick)}.")
     parser.add_argument("dynaplan", type=pathlib.Path, help="the program to test")
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only these checks: " + ", ".join(suite.checks))
     parser.add_argument("--long", action="store_true", help="run the slow checks instead of the quick ones")
@@ -124,10 +142,11 @@ def main(suite: Suite) -> int:
     try:
         require_programs(*suite.programs, *(suite.long_programs if options.long else ()))
         jobs = select(suite, options)
-        results = list(map_isolated(run_check, jobs, options.jobs))
+        results, cells = zip(*map_isolated(run_check, jobs, options.jobs))
     except Unavailable as error:
         print(error)
         return 1 if os.environ.get("CI") == "true" else SKIPPED
+    print_table(jobs, cells)
     for job, passed in zip(jobs, results):
         if not passed:
             print(f"failed: {job.name} --{suite.product} {job.installation.version} --seed {options.seed}; the logs are in {options.out}")

@@ -1,1 +1,1 @@
-"""What the rigs for real Dynamo and real vLLM share: a network namespace, processes, a client, Dynaplan, and the demo."""
+"""What the rigs for real Dynamo, vLLM and SGLang share: a network namespace, processes, a client, Dynaplan, and the demo."""

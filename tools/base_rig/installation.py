@@ -31,7 +31,7 @@ class Installation:
 
 
 def install(product: str, version: str | None = None) -> Installation:
-    """Installs that version of `dynamo` or `vllm`, or the default one, unless it is there. This needs the machine's network."""
+    """Installs that version of `dynamo`, `vllm` or `sglang`, or the default one, unless it is there. This needs the machine's network."""
     command = [str(Path(__file__).resolve().parents[1] / "setup"), f"--{product}", *([version] if version else [])]
     result = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     if result.returncode:

@@ -1,4 +1,4 @@
-"""Network namespaces that have only a loopback interface. Dynamo and vLLM listen on all addresses, and the rigs use fixed ports."""
+"""Network namespaces that have only a loopback interface. The engines listen on all addresses, and the rigs use fixed ports."""
 
 import ctypes
 import fcntl

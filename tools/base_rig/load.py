@@ -18,6 +18,7 @@ from .probe import wait_for
 ENTRY_PORT = 8000  # of the frontend or router
 MODEL = "smol"
 VOCABULARY = 40000
+WORDS = 512  # of the rigs' own tokenizer. A real one would take most of a replica's start-up time.
 TTFT_MS = 2000
 ITL_MS = 200
 REQUEST_LIMIT_S = 120
@@ -34,6 +35,7 @@ class Shape:
     spread: float = 0  # The OSL and the rest of the ISL are uniform within this share of their mean.
     samples: int = 1  # The client times the first one.
     patience_s: float = REQUEST_LIMIT_S  # The client leaves if its first token takes longer.
+    stream: bool = True  # Without it, the client sees neither TTFT nor ITL.
 
     def draw(self, source: random.Random) -> tuple[int, int]:
         """The ISL without the shared prefix, and the OSL."""
@@ -49,6 +51,7 @@ class Request:
     ttft_ms: float = math.inf
     itl_ms: float = math.inf  # the mean, so far
     ended: float = math.inf
+    tokens: int = 0  # streamed so far
 
 
 @dataclass(frozen=True)
@@ -74,10 +77,12 @@ class Summary:
 
 
 class Load:
-    def __init__(self, seed: int, ttft_target_ms: float = TTFT_MS, itl_target_ms: float = ITL_MS) -> None:
+    def __init__(self, seed: int, ttft_target_ms: float = TTFT_MS, itl_target_ms: float = ITL_MS, *, as_text: bool = False) -> None:
+        """`as_text` sends words of the rigs' own tokenizer, for a router that refuses token IDs."""
         self.requests: list[Request] = []
         self.ttft_target_ms = ttft_target_ms
         self.itl_target_ms = itl_target_ms
+        self._as_text = as_text
         self._random = random.Random(seed)
 
     def run(self, rate: float, seconds: float, shape: Shape = Shape(), *, even: bool = False) -> None:
@@ -109,9 +114,10 @@ class Load:
         """Waits for the requests in flight."""
         wait_for(lambda: all(request.status is not None for request in self.requests), REQUEST_LIMIT_S)
 
-    def _draw(self, shape: Shape) -> tuple[list[int], int]:
+    def _draw(self, shape: Shape) -> tuple[list[int] | str, int]:
         own, osl = shape.draw(self._random)
-        return [100] * shape.shared_prefix + self._random.choices(range(200, VOCABULARY), k=own), osl
+        tokens = [100] * shape.shared_prefix + self._random.choices(range(200, WORDS if self._as_text else VOCABULARY), k=own)
+        return " ".join(f"t{token}" for token in tokens) if self._as_text else tokens, osl
 
     def sent(self, start: float, end: float = math.inf) -> Summary:
         return self.summary([request for request in self.requests if start <= request.sent < end])
@@ -130,8 +136,8 @@ class Load:
         return Summary(requests, self.ttft_target_ms, self.itl_target_ms)
 
 
-def send(request: Request, prompt: list[int], shape: Shape) -> None:
-    body = {"model": MODEL, "prompt": prompt, "max_tokens": request.osl, "ignore_eos": True, "stream": True}
+def send(request: Request, prompt: list[int] | str, shape: Shape) -> None:
+    body = {"model": MODEL, "prompt": prompt, "max_tokens": request.osl, "ignore_eos": True, "stream": shape.stream}
     if shape.samples > 1:
         body["n"] = shape.samples
     connection = HTTPConnection("127.0.0.1", ENTRY_PORT, timeout=shape.patience_s)
@@ -139,11 +145,12 @@ def send(request: Request, prompt: list[int], shape: Shape) -> None:
         connection.request("POST", "/v1/completions", json.dumps(body), {"Content-Type": "application/json"})
         socket = connection.sock
         with connection.getresponse() as response:
-            if response.status == 200:
+            if response.status == 200 and shape.stream:
                 first = response.readline()
                 socket.settimeout(REQUEST_LIMIT_S)
                 request.status = read_stream(request, itertools.chain([first], response))
             else:
+                response.read()
                 request.status = response.status
     except (OSError, HTTPException):
         request.status = 0
@@ -164,6 +171,7 @@ def read_stream(request: Request, lines: Iterable[bytes]) -> int:
         tokens += 1
         if b'"finish_reason":"length"' in line:
             status, tokens = 200, request.osl
+        request.tokens = tokens
         request.ttft_ms = min(request.ttft_ms, elapsed_ms)
         request.itl_ms = (elapsed_ms - request.ttft_ms) / max(1, tokens - 1)
     return status

@@ -4,25 +4,11 @@ import math
 import random
 import statistics
 from collections import deque
-from dataclasses import dataclass
 
+from base_rig.capacity import ENDLESS_QUEUE, SIMULATED_S, Sequence, give_tokens, highest_rate
 from base_rig.load import Shape
 
 from .engine import BLOCK_TOKENS, Engine
-
-SIMULATED_S = 4000
-RATES = (0.05, 10.0)  # requests/s; the search begins with this range
-HALVINGS = 9  # The range then spans 1%.
-ENDLESS_QUEUE = 50  # requests
-
-
-@dataclass
-class Sequence:
-    unread: int  # prompt tokens
-    context: int
-    osl: int
-    generated: int = 0
-    first_token_at: float = math.nan
 
 
 def slots(engine: Engine, shape: Shape) -> int:
@@ -55,21 +41,11 @@ def mean_itl_ms(engine: Engine, shape: Shape, rate: float) -> float:
             sequence.unread -= chunk
             room -= chunk
         now += engine.device.pass_ms(budget - room, len(contexts), sum(contexts)) / 1000
-        for sequence in running:
-            if not sequence.unread:
-                sequence.first_token_at = sequence.first_token_at if sequence.generated else now
-                sequence.generated += 1
-                sequence.context += 1
-                if sequence.generated == sequence.osl:
-                    itls.append(1000 * (now - sequence.first_token_at) / max(1, sequence.osl - 1))
+        itls += give_tokens(running, now)
         running = [sequence for sequence in running if sequence.generated < sequence.osl]
     return statistics.fmean(itls) if len(waiting) < ENDLESS_QUEUE * shape.samples else math.inf
 
 
 def true_capacity(engine: Engine, shape: Shape, itl_target_ms: float) -> float:
     """The requests/s at which the mean ITL reaches the target, or the queue grows without end."""
-    low, high = RATES
-    for _ in range(HALVINGS):
-        rate = math.sqrt(low * high)
-        low, high = (rate, high) if mean_itl_ms(engine, shape, rate) <= itl_target_ms else (low, rate)
-    return math.sqrt(low * high)
+    return highest_rate(lambda rate: mean_itl_ms(engine, shape, rate) <= itl_target_ms)

@@ -8,15 +8,16 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from base_rig.demo import cell, main
+from base_rig.device import Device
+from base_rig.figures import PLAIN, Pair
+from base_rig.fleet import FIRST_PORT
 from base_rig.load import Summary
+from base_rig.routed import ITL_MS, TTFT_MS
+from base_rig.scheduler import Pool
 
 from .capacity import true_capacity
-from .deployment import ITL_MS, TTFT_MS, Deployment
-from .device import Device
+from .deployment import Deployment
 from .engine import Engine
-from .figures import PLAIN, Pair
-from .fleet import FIRST_PORT
-from .scheduler import Pool
 
 RATE = 3.6  # requests/s
 # Dynaplan is told the prices, and measures the speeds.
@@ -128,7 +129,7 @@ class PoolDemo:
 
 def run(deployment: Deployment) -> Outcome:
     print(f"1. Starting vllm-router and {FIRST_REPLICAS} replicas on demand. A plug-in that waits for each batch replaces the GPU.")
-    deployment.start_vllm(FIRST_REPLICAS, ENGINES["on-demand"])
+    deployment.start_fleet(FIRST_REPLICAS, ENGINES["on-demand"])
     spot, on_demand = deployment.pools = [Pool(name, engine, deployment.folder / f"{name}.txt") for name, engine in ENGINES.items()]
     on_demand.wanted = FIRST_REPLICAS
     on_demand.ports = set(range(FIRST_PORT, FIRST_PORT + FIRST_REPLICAS))

@@ -2,7 +2,7 @@
 
 import time
 
-from base_rig.probe import require, wait_for
+from base_rig.probe import wait_for
 from rig import Rig
 from vllm_rig.deployment import FROM_ZERO
 from vllm_rig.figures import LARGE_PREFIX, PREFIX_FILLS_CACHE
@@ -16,9 +16,9 @@ LEVEL_S = 30
 
 
 def from_zero_and_back(rig: Rig) -> None:
-    rig.start_vllm(0, PREFIX_FILLS_CACHE)
+    rig.start_fleet(0, PREFIX_FILLS_CACHE)
     rig.start_dynaplan(max_gpu_budget=BUDGET, scale_down_window_s=10, **FROM_ZERO)
-    require("Dynaplan to read the router", lambda: rig.planner.state()["gateway"]["state"] == "ok")
+    rig.await_router()
 
     def send_until(condition, rate: float, limit_s: float = LIMIT_S) -> bool:
         return rig.load.run_until(condition, rate, limit_s, LARGE_PREFIX, even=True)

@@ -3,6 +3,7 @@
 import functools
 from dataclasses import replace
 
+from base_rig.figures import PLAIN
 from base_rig.load import Shape
 from rig import Rig
 from vllm_rig import demo, figures, pools
@@ -10,17 +11,17 @@ from vllm_rig.engine import Engine
 
 # The rate before and after a step, the most replicas at the end, the requests, and the engine.
 STEPS = {
-    "scale": (1.2, 4.8, 4, figures.PLAIN, Engine()),
+    "scale": (1.2, 4.8, 4, PLAIN, Engine()),
     "scale-prefix": (1.2, 3.6, 3, figures.LARGE_PREFIX, figures.CHEAP_CONTEXT),
     "scale-prefix-fills-cache": (1.2, 3.6, 3, figures.LARGE_PREFIX, figures.PREFIX_FILLS_CACHE),
-    "scale-prefix-control": (1.2, 3.6, 3, replace(figures.PLAIN, isl=260), figures.CHEAP_CONTEXT),  # the same work without a prefix
+    "scale-prefix-control": (1.2, 3.6, 3, replace(PLAIN, isl=260), figures.CHEAP_CONTEXT),  # the same work without a prefix
     "scale-small-cache": (0.25, 1, 5, figures.LONG_OUTPUT, figures.SMALL_CACHE),
-    "scale-impatient": (0.6, 2.4, 5, replace(figures.PLAIN, patience_s=2.5), figures.SMALL_BATCH),
+    "scale-impatient": (0.6, 2.4, 5, replace(PLAIN, patience_s=2.5), figures.SMALL_BATCH),
 }
 
 
 def step_up(low: float, high: float, most: int, shape: Shape, engine: Engine, rig: Rig) -> None:
-    rig.start_vllm(1, engine)
+    rig.start_fleet(1, engine)
     rig.start_dynaplan()
     rig.load.run(low, 60, shape)
     rig.load.run(high, 180, shape)
@@ -30,11 +31,7 @@ def step_up(low: float, high: float, most: int, shape: Shape, engine: Engine, ri
 
 
 def run_demo(rig: Rig) -> None:
-    outcome = demo.run(rig)
-    sizes, agreement = outcome.sizes, outcome.agreement
-    rig.expect("goes from zero to several replicas and back", sizes[0] == sizes[-1] == 0 and max(sizes) > 1, sizes)
-    rig.expect("90% of requests are in time once scale-ups are ready", outcome.once_ready.attainment >= 0.9, outcome.once_ready)
-    rig.expect("the measured attainment is within 5 points of what the client knew", agreement and agreement.known_gap <= 0.05, agreement)
+    rig.expect_good_demo(demo.run(rig))
 
 
 def run_pools(rig: Rig) -> None:

@@ -7,10 +7,10 @@ import time
 from typing import Any
 
 import torch  # type: ignore
+from base_rig.device import Device
 from vllm.v1.kv_cache_interface import FullAttentionSpec  # type: ignore
 from vllm.v1.outputs import AsyncModelRunnerOutput, ModelRunnerOutput  # type: ignore
 from vllm.v1.worker.worker_base import CompilationTimes, WorkerBase  # type: ignore
-from vllm_rig.device import Device
 
 TOKEN = 260  # Any word of the tokenizer will do.
 

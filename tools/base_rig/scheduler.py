@@ -9,12 +9,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from base_rig.deployment import Decision
-from base_rig.planner import API_PORT
-from base_rig.probe import call, get
-
-from .engine import Engine
-from .fleet import FIRST_PORT, Fleet, url
+from .deployment import Decision
+from .engine import BaseEngine
+from .fleet import FIRST_PORT, BaseFleet, url
+from .planner import API_PORT
+from .probe import call, get
 
 POLL_S = 0.5
 TRANSIT_S = 2  # Requests that the router has just sent need this long to show on a replica's page.
@@ -23,11 +22,12 @@ DRAIN_LIMIT_S = 60
 
 @dataclass
 class Pool:
-    """Like replicas. A deployment without `pools` has one, which has no name."""
+    """Like replicas. A deployment without `pools` has one for each role, which has no name."""
 
     name: str = ""
-    engine: Engine | None = None  # None: that of the fleet
+    engine: BaseEngine | None = None  # None: that of the fleet
     file: Path | None = None  # gets the URL of each replica
+    role: str = "decode"
     wanted: int = 0
     in_stock: bool = True  # If it is cleared, the replicas are killed, and no others start.
     ports: set[int] = field(default_factory=set)  # starting, routed and draining
@@ -40,7 +40,7 @@ class Pool:
 
 
 class Scheduler:
-    def __init__(self, fleet: Fleet, startup_s: float, note: Callable[[str], None], pools: Sequence[Pool] = ()) -> None:
+    def __init__(self, fleet: BaseFleet, startup_s: float, note: Callable[[str], None], pools: Sequence[Pool] = ()) -> None:
         """A new replica takes at least startup_s, like a pod that loads its model."""
         self.decisions: list[Decision] = []
         self.startups: list[float] = []  # seconds
@@ -86,12 +86,14 @@ class Scheduler:
 
     def _take(self, record: dict[str, Any]) -> list[int]:
         """Returns the ports of the replicas that the decision names for removal."""
-        decision = Decision(record["decision_id"], -1, record["decode"], time.monotonic())
+        counts = {role: -1 if record.get(role) is None else record[role] for role in ("prefill", "decode")}
+        decision = Decision(record["decision_id"], counts["prefill"], counts["decode"], time.monotonic())
         self._note(f"decision {decision}: {record['reason']} {record.get('pools', '')}".rstrip())
         self.decisions.append(decision)
         for pool in self._pools:
-            pool.wanted = record["pools"][pool.name] if pool.name else decision.decode
-        return [port_of(worker) for worker in record["remove_workers"]["decode"]]
+            if counts[pool.role] >= 0:
+                pool.wanted = record["pools"][pool.name] if pool.name else counts[pool.role]
+        return [port_of(worker) for workers in record["remove_workers"].values() for worker in workers]
 
     def _resize(self, pool: Pool, named: Sequence[int]) -> None:
         if not pool.in_stock:

@@ -1,4 +1,4 @@
-"""The time of a pass on the device that replaces the GPU. Both the rig and vLLM's worker read this."""
+"""The time of a pass on the device that replaces the GPU. Both the rig and the engines' plug-ins read this."""
 
 from dataclasses import dataclass
 
