@@ -1,0 +1,100 @@
+"""What Dynaplan states about one replica, against what the client measured and what the device can do."""
+
+import functools
+import math
+import statistics
+from dataclasses import dataclass, replace
+
+from base_rig.figures import PLAIN, Figures, Pair, Sample, figures_of, take_samples
+from base_rig.load import Load, Shape
+from base_rig.routed import TTFT_MS
+from rig import Rig
+from sglang_rig.capacity import true_capacity
+from sglang_rig.engine import Engine
+
+
+@dataclass(frozen=True)
+class Bounds:
+    """A scenario that sets one of these says why in a comment."""
+
+    capacity: tuple[float, float] = (0.8, 1.1)  # stated / true
+    attainment_points: tuple[float, float] = (-5, 5)  # stated - measured
+    rate: float = 0.15
+    ttft_ms: float = 0.3  # The client's TTFT includes the router and the HTTP server.
+    itl_ms: float = 0.15
+
+
+@dataclass(frozen=True)
+class Scenario:
+    rate: float
+    shape: Shape = PLAIN
+    engine: Engine = Engine(timer=True)
+    ttft_target_ms: float = TTFT_MS
+    always_full: bool = False  # The true capacity is then what the replica completes.
+    bounds: Bounds = Bounds()
+
+
+SMALL_BATCH = Engine(max_num_seqs=4, timer=True)
+SCENARIOS = {
+    "plain": Scenario(1.1, engine=Engine()),
+    "timer": Scenario(1.1),
+    "fpm": Scenario(1.1, engine=Engine(fpm=True)),
+    "mixed-chunk": Scenario(1.5, engine=Engine(timer=True, mixed_chunk=True)),
+    "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
+    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000),
+    "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True),
+    "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH),
+    "queue-limit": Scenario(2.4, engine=replace(SMALL_BATCH, flags=("--max-queued-requests", "1"))),
+}
+
+
+def truth(scenario: Scenario, samples: list[Sample], load: Load) -> float:
+    if not scenario.always_full:
+        return true_capacity(scenario.engine, scenario.shape, load.itl_target_ms)
+    first, last = samples[0], samples[-1]
+    return (last.tokens - first.tokens) / (last.at - first.at) / scenario.shape.osl
+
+
+def with_estimated_attainment(figures: Figures, last: Sample, load: Load) -> Figures:
+    """FPMs have no latencies, so Dynaplan estimates the attainment of the whole run."""
+    stated = last.state["attainment"]["decode"]["value"]
+    return replace(figures, attainment=Pair(stated, load.sent(0, last.at).attainment))
+
+
+def expect_total_latency(rig: Rig, figures: Figures, samples: list[Sample], tolerance: float) -> None:
+    """Without streaming, the client sees only how long a whole request takes."""
+    requests = [request for sample in samples for request in rig.load.sent(sample.at - 60, sample.at).requests]
+    stated = figures.ttft_ms.stated + figures.itl_ms.stated * statistics.fmean(request.osl - 1 for request in requests)
+    measured = 1000 * statistics.fmean(request.ended - request.sent for request in requests)
+    rig.expect_near("the request time that the TTFT and ITL imply", stated, measured, tolerance)
+    rig.expect("measures an attainment", math.isfinite(figures.attainment.stated), figures.attainment.stated)
+
+
+def compare(scenario: Scenario, rig: Rig) -> None:
+    rig.load.ttft_target_ms = scenario.ttft_target_ms
+    rig.start_fleet(1, scenario.engine)
+    rig.start_dynaplan(advisory=True)
+    samples = take_samples(rig, scenario.rate, scenario.shape)
+    figures, bounds = figures_of(samples, rig.load, truth(scenario, samples, rig.load)), scenario.bounds
+    if scenario.engine.fpm:
+        figures = with_estimated_attainment(figures, samples[-1], rig.load)
+    if not scenario.shape.stream:
+        figures = replace(figures, attainment=Pair(figures.attainment.stated, math.nan))
+    rig.cells = figures.cells()
+
+    rig.expect_near("rate", figures.rate.stated, figures.rate.measured, bounds.rate)
+    low, high = bounds.capacity
+    rig.expect(f"capacity is {low:.0%} to {high:.0%} of the truth",
+               low <= figures.capacity.stated / figures.capacity.measured <= high, figures.capacity.cell(".2f"))
+    if not scenario.shape.stream:
+        expect_total_latency(rig, figures, samples, bounds.itl_ms)
+        return
+    low, high = bounds.attainment_points
+    rig.expect(f"attainment is {low:+} to {high:+} points from the client's",
+               low <= 100 * (figures.attainment.stated - figures.attainment.measured) <= high, figures.attainment.cell(".0%"))
+    if not scenario.engine.fpm:
+        rig.expect_near("ttft_ms", figures.ttft_ms.stated, figures.ttft_ms.measured, bounds.ttft_ms)
+        rig.expect_near("itl_ms", figures.itl_ms.stated, figures.itl_ms.measured, bounds.itl_ms)
+
+
+CHECKS = {name: functools.partial(compare, scenario) for name, scenario in SCENARIOS.items()}
