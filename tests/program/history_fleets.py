@@ -26,6 +26,11 @@ def prefill(minute: int) -> tuple[int, int, int]:
     return *varying(minute)[:2], 1
 
 
+def half(minute: int) -> tuple[int, int, int]:
+    requests, isl, osl = varying(minute)
+    return requests // 2, isl, osl
+
+
 def prompt_tokens(share: float):
     """The load of a counter that holds this share of the prompt tokens of `varying`."""
     return lambda minute: (share * varying(minute)[0] * varying(minute)[1],)
@@ -64,6 +69,11 @@ class Backfill:
                 row = load(second // 60)
                 total += row[0] * scrape / 60 * (row[column] if column in (1, 2) else 1)
 
+    def sglang(self, engine_type: str = "unified", **labels) -> None:
+        """SGLang counts streamed and unstreamed requests apart."""
+        for is_streaming in ("true", "false"):
+            self.target(SGLANG, half, engine_type=engine_type, is_streaming=is_streaming, **labels)
+
     def serve(self, folder: pathlib.Path, *flags: str) -> Program:
         (folder / "samples").write_text("".join(self.lines) + "# EOF\n")
         (folder / "prometheus.yml").write_text("{}")
@@ -77,7 +87,7 @@ def all_fleets(start: int) -> Backfill:
     b = Backfill(start)
     b.fleet("long", 11_100)
     b.target(VLLM, scrape=60)
-    for name, names in (("vllm", VLLM), ("histograms", VLLM_HISTOGRAMS), ("sglang", SGLANG), ("frontend", FRONTEND),
+    for name, names in (("vllm", VLLM), ("histograms", VLLM_HISTOGRAMS), ("frontend", FRONTEND),
                         ("ray", [n.replace(":", "_") for n in VLLM]), ("gateway", [n.replace(":", "_") for n in SGLANG]),
                         ("llama.cpp", ["llamacpp:prompt_tokens_total"]), ("no lengths", VLLM[:1])):
         b.fleet(name)
@@ -93,10 +103,12 @@ def all_fleets(start: int) -> Backfill:
     b.target(VLLM[:1], finished_reason="length", instance="b")
     b.target(["unused", *VLLM[1:]], prefill, instance="b")
     b.target(VLLM)
+    b.fleet("sglang")
+    b.sglang()
     b.fleet("sglang roles and ranks")
-    for rank in "01":
-        b.target(SGLANG, engine_type="decode", tp_rank=rank)
-        b.target(SGLANG, engine_type="prefill", tp_rank=rank, instance="b")
+    for rank in "01":  # SGLang 1.0.1 has ranks only on its scheduler's series. A copy for each rank must still count once.
+        b.sglang("decode", tp_rank=rank)
+        b.sglang("prefill", tp_rank=rank, instance="b")
     b.fleet("two jobs")
     b.target(VLLM)
     b.target(VLLM, job="pods", container="vllm")
@@ -148,12 +160,15 @@ def all_fleets(start: int) -> Backfill:
     for scrape in (15, 60):
         b.fleet(f"jitter {scrape}")
         b.target(VLLM, steady, scrape=scrape, alive=(-5, 65), jitter=(-0.02, 0.02, 0.02, -0.02, 0.02))
-    for name, names, hits in (("vllm", VLLM, "vllm:prefix_cache_hits_total"), ("sglang", SGLANG, "sglang:cached_tokens_total"),
-                              ("frontend", FRONTEND, "dynamo_frontend_cached_tokens_sum")):
+    for name, names, hits in (("vllm", VLLM, "vllm:prefix_cache_hits_total"), ("frontend", FRONTEND, "dynamo_frontend_cached_tokens_sum")):
         b.fleet(name + " cache")
         b.target(names)
         b.target([hits], prompt_tokens(0.75), earlier=10**6)
         b.target(["vllm:prefix_cache_queries_total"], prompt_tokens(1), earlier=10**6)
+    b.fleet("sglang cache")
+    b.sglang()
+    for source, share in (("device", 0.5), ("host", 0.25)):
+        b.target(["sglang:cached_tokens_total"], prompt_tokens(share), earlier=10**6, engine_type="unified", cache_source=source)
     b.fleet("vllm roles cache")
     for instance, load, share in (("a", varying, 0.125), ("b", prefill, 1)):
         b.target(VLLM, load, instance=instance)
