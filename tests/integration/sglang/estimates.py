@@ -61,6 +61,13 @@ def with_estimated_attainment(figures: Figures, last: Sample, load: Load) -> Fig
     return replace(figures, attainment=Pair(stated, load.sent(0, last.at).attainment))
 
 
+def with_ttft_by_first_token(figures: Figures, samples: list[Sample], load: Load) -> Figures:
+    """Behind a growing queue, the requests that become overdue in a window wait longer than those that get their first token in it."""
+    windows = [[request for request in load.requests if 0 <= sample.at - request.sent - request.ttft_ms / 1000 < 60] for sample in samples]
+    measured = statistics.fmean(load.summary(window).mean("ttft_ms") for window in windows)
+    return replace(figures, ttft_ms=Pair(figures.ttft_ms.stated, measured))
+
+
 def expect_total_latency(rig: Rig, figures: Figures, samples: list[Sample], tolerance: float) -> None:
     """Without streaming, the client sees only how long a whole request takes."""
     requests = [request for sample in samples for request in rig.load.sent(sample.at - 60, sample.at).requests]
@@ -78,6 +85,8 @@ def compare(scenario: Scenario, rig: Rig) -> None:
     figures, bounds = figures_of(samples, rig.load, truth(scenario, samples, rig.load)), scenario.bounds
     if scenario.engine.fpm:
         figures = with_estimated_attainment(figures, samples[-1], rig.load)
+    if scenario.always_full:
+        figures = with_ttft_by_first_token(figures, samples, rig.load)
     if not scenario.shape.stream:
         figures = replace(figures, attainment=Pair(figures.attainment.stated, math.nan))
     rig.cells = figures.cells()
