@@ -21,7 +21,10 @@ public:
         if (s.num_decode_requests + s.num_prefill_requests == 0) return;
         const auto finished = static_cast<double>(first_tokens);
         const auto batch = static_cast<double>(s.num_decode_requests);
-        passes_ += batch > 0.0 || (style_ == PageStyle::vllm && finished > 0.0) ? 1.0 : 0.0;
+        // SGLang counts a mixed pass as prefill only. Its ITL histogram still has the decoded tokens.
+        const double decoded = style_ == PageStyle::sglang && s.sum_prefill_tokens > 0 ? 0.0 : batch;
+        passes_ += decoded > 0.0 || (style_ == PageStyle::vllm && finished > 0.0) ? 1.0 : 0.0;
+        decoded_ += decoded;
         prefill_passes_ += s.sum_prefill_tokens > 0 ? 1.0 : 0.0;
         itl_count_ += batch;
         itl_s_ += batch * pass.wall_time;
@@ -65,7 +68,8 @@ public:
         line(vllm ? "num_requests_waiting" : "num_queue_reqs", waiting);
         line("inter_token_latency_seconds_count", itl_count_);
         line("inter_token_latency_seconds_sum", itl_s_);
-        line("time_to_first_token_seconds_count", requests_);
+        const std::string streamed = vllm ? "" : ",is_streaming=\"true\"";
+        line("time_to_first_token_seconds_count", requests_, streamed);
         if (vllm) {
             line("iteration_tokens_total_count", passes_);
             line("prompt_tokens_total", prompt_tokens_);
@@ -77,9 +81,9 @@ public:
         }
         line("cuda_graph_passes_total", passes_, ",mode=\"decode_cuda_graph\"");
         line("cuda_graph_passes_total", prefill_passes_, ",mode=\"prefill_none\"");
-        line("realtime_tokens_total", itl_count_, ",mode=\"decode\"");
+        line("realtime_tokens_total", decoded_, ",mode=\"decode\"");
         line("realtime_tokens_total", computed_, ",mode=\"prefill_compute\"");
-        line("time_to_first_token_seconds_sum", prefill_s_);
+        line("time_to_first_token_seconds_sum", prefill_s_, streamed);
         line("num_used_tokens", kv);
         line("max_total_num_tokens", static_cast<double>(kv_capacity_));
         return out;
@@ -132,6 +136,7 @@ private:
     double passed_at_s_ = 0.0;
     double passes_ = 0.0;
     double prefill_passes_ = 0.0;
+    double decoded_ = 0.0;
     double itl_count_ = 0.0;
     double itl_s_ = 0.0;
     double requests_ = 0.0;
