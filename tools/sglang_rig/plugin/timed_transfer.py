@@ -13,7 +13,7 @@ from typing import Any
 
 from sglang.srt.disaggregation.base.conn import KVPoll, KVTransferMetric  # type: ignore
 from sglang.srt.disaggregation.fake import FakeKVManager, FakeKVReceiver, FakeKVSender  # type: ignore
-from timed_gpu.model import Event
+from timed_gpu.model import Event  # type: ignore
 
 BASE_MS = 20
 TOKEN_MS = 0.05
