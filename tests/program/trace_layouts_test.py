@@ -92,15 +92,11 @@ class Layouts(unittest.TestCase):
         for text in (log("timestamp,status", "{at},200"), log("timestamp", "{unix}"), log("id;start_time", "a;{at}"),
                      log("Requests by start time\nid\tstart_time", "\t{at}"), log("gmt_create,exec_time_seconds", "{at},{took}"),
                      log("time,isl,osl", "{at},,"), log("", '{{"start_ms": {ms}, "ttft": 0.1}}'),
-                     json.dumps({"start_time": 0, "results": [{"start_time": s, "id": "a"} for s in SECONDS]}, indent=1),
+                     json.dumps({"start_time": 0, "results": [{"start_time": s} for s in SECONDS]}, indent=1),
                      json.dumps({"start_times": SECONDS})):
             self.assert_read(text, *LENGTHS)
         self.assert_read(log("timestamp,prompt_tokens", "{at},900"), "--osl", "20", says="osl from --osl")
         self.assert_read(log("time,requests", "{at},30", [0, 60, 120, 180, 240]), *LENGTHS, span_s=300)
-
-    def test_a_limit_records_of_one_field_give_way_to_a_container_with_a_time(self) -> None:
-        text = json.dumps({"start_time": 0, "results": [{"start_time": s} for s in SECONDS]})
-        self.assertEqual(json.loads(self.simulate(text, *LENGTHS).stdout)["trace"]["requests"], 1)
 
     def test_supplied_lengths_are_simulated_and_listed(self) -> None:
         short, long = (json.loads(self.simulate(log("timestamp", "{at}"), "--isl", isl, "--osl", "2").stdout) for isl in ("100", "8000"))

@@ -359,7 +359,8 @@ LayoutMatch match_columns(const std::vector<std::string>& names, bool json,
         parse_column_choices(options.columns.value_or("")).value_or(ColumnChoices{});
     std::string missing;
     std::string aggregate;  // a length column that cannot describe a single request
-    int score = names.size() > 1 ? 1 : 0;
+    // A line with one cell may be a title, but a record needs only a time if flags supply its lengths.
+    int score = names.size() > (json && is_supplied(isl_column, options) ? 0U : 1U) ? 1 : 0;
     for (const TraceColumn c : trace_columns) {
         const auto& choice = choices[c];
         auto& index = layout.index[c];
