@@ -350,3 +350,18 @@ llm_d_epp_request_error_total{error_code="ResourceExhausted",priority="-1"} 30
     table.priorities.counted = {"-1", "0"};
     CHECK(GatewayRig{table}.between(fresh, page) == one_second(500, 30, 2));
 }
+
+TEST_CASE("gateway: requests that llm-d sheds without a priority get a warning that names the setting") {
+    const std::string fresh = "llm_d_epp_info 1\n";
+    const auto warnings_for = [&](const std::string& labels) {
+        GatewayRig rig{wire::endpoint_picker_gateway()};
+        rig.page(fresh);
+        rig.page(fresh + "inference_objective_request_error_total{" + labels + "} 300\n");
+        return rig.warnings;
+    };
+    const auto warnings = warnings_for(R"(error_code="InferencePoolResourceExhausted")");
+    REQUIRE(warnings.size() == 1);
+    CHECK(warnings.front().find("gateway.rejected") != std::string::npos);
+    CHECK(warnings_for(R"(error_code="InferencePoolResourceExhausted",priority="0")").empty());
+    CHECK(warnings_for(R"(error_code="ServiceUnavailable")").empty());
+}

@@ -177,6 +177,11 @@ void FrontendMeter::note_missing(const std::string& name, Frontend& f, const std
 }
 
 void FrontendMeter::note_low_priority(const wire::FrontendValues& now) {
+    if (now.shed_unknown && !now.number(Meaning::waiting))
+        warn_once(
+            "the gateway sheds requests without showing their priority, so each one, and each retry, counts "
+            "as demand; if they have a low priority, set gateway.rejected to the error counter with "
+            "{error_code=\"ServiceUnavailable\"}, or enable flow control");
     if (now.low_priority.empty() || std::exchange(told_low_priority_, true)) return;
     settings_.log(
         false, "requests with " + settings_.table.priorities.label + "=" + wire::in_quotes(now.low_priority) +

@@ -58,8 +58,8 @@ constexpr double no_bound = std::numeric_limits<double>::infinity();
 // Below 2^53, so that counts are exact and no sum overflows.
 bool is_plausible_amount(double value) { return value >= 0.0 && value <= 1e15; }
 
-bool fits_row(const MetricLabels& labels, const FrontendSeries& row) {
-    return std::ranges::all_of(row.labels, [&](const auto& entry) {
+bool fits_row(const MetricLabels& labels, const FrontendSeries::Labels& wanted) {
+    return std::ranges::all_of(wanted, [&](const auto& entry) {
         return std::ranges::count(entry.second, label(labels, entry.first)) > 0;
     });
 }
@@ -111,6 +111,9 @@ void add_series(const CounterSeries& series, const FrontendSeries& row, const Fr
     const bool low = row.meaning != Meaning::requests && table.priorities.is_low(priority) &&
                      !row.labels.contains(name) && !table.labels.contains(name);
     out.numbers[row.meaning] += low ? 0.0 : series.value;
+    out.shed_unknown = out.shed_unknown ||
+                       (row.meaning == Meaning::rejected && series.value > 0.0 && priority.empty() &&
+                        !table.priorities.shed.empty() && fits_row(series.labels, table.priorities.shed));
     if (!low || series.value == 0.0) return;
     out.low[row.meaning] += series.value;
     out.low_priority = priority;
@@ -250,7 +253,7 @@ FrontendValues read_frontend(const FrontendPage& page, const FrontendTable& tabl
             continue;
         const auto matches = [&](const auto& series) {
             if (series.name != row.name) return false;
-            if (!fits_row(series.labels, row) || !fits_table(series.labels, table)) return false;
+            if (!fits_row(series.labels, row.labels) || !fits_table(series.labels, table)) return false;
             if (row.model == SeriesModel::any) return true;
             const std::string_view model = label(series.labels, "model");
             return model != unknown_model &&

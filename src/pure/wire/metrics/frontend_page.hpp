@@ -60,6 +60,7 @@ struct Priorities {
     std::string label{};
     std::vector<std::string> counted{};  // empty: all
     bool negative_is_low = false;        // while that list is empty
+    FrontendSeries::Labels shed{};       // may be low, if a rejection with these labels has no priority
 
     [[nodiscard]] bool is_low(std::string_view value) const;
 };
@@ -101,6 +102,7 @@ struct FrontendValues {
     std::map<Meaning, LatencyHistogram> histograms;
     std::map<Meaning, double> low{};  // of low priorities, which are not in `numbers`
     std::string low_priority{};       // one of them whose series is above 0
+    bool shed_unknown = false;        // requests of an unknown priority count as rejected
 
     [[nodiscard]] double low_number(Meaning) const;
     void add_numbers(const FrontendValues&);

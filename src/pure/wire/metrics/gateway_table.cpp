@@ -121,7 +121,9 @@ FrontendTable endpoint_picker_gateway() {
                     gateway_row(Meaning::present, "llm_d_epp_ready_endpoints"),
                     gateway_row(Meaning::present, "inference_pool_ready_pods")},
                    {Meaning::present}, "the endpoint picker's queue or request counters");
-    table.priorities = {.label = "priority", .negative_is_low = true};
+    table.priorities = {.label = "priority",
+                        .negative_is_low = true,
+                        .shed = {{"error_code", {"ResourceExhausted", "InferencePoolResourceExhausted"}}}};
     return table;
 }
 
