@@ -21,6 +21,19 @@ class WorkloadPools(NodeCase):
         self.assertIn(self.peak.gpus, (5, 6))
         self.assertNotIn("scaled externally", planner.err.text)
 
+    def test_a_replica_that_is_removed_is_never_a_worker_in_no_pool(self) -> None:
+        self.create_pool("spot", 3, room=3)
+        self.create_pool("backup", 0, room=1)
+        self.keep_terminating = True
+        planner = self.serve_pools(POOLS, {"min_endpoint": 3})
+        self.wait_workers(planner, list(self.vllm))
+        self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 1})[0], 200)
+        until(lambda: self.desired(name="spot") == 1, "the pool scales down")
+        for self.keep_terminating in (True, False):
+            goal = planner.metric("dynaplan_load_ticks_total") + 4
+            until(lambda: planner.metric("dynaplan_load_ticks_total") >= goal, "more ticks have run")
+        self.assertNotIn("in no pool", planner.err.text)
+
     def test_a_full_node_overflows_into_the_next_pool(self) -> None:
         self.create_pool("spot", 1, room=2)
         self.create_pool("backup", 0, room=8)

@@ -147,6 +147,8 @@ void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<Poo
     for (const Role role : roles_) {
         RoleState& s = state(role);
         write_pools(stages[role], mixed[role].proposal, s.mix, s.meter, in, config_, result);
+        result.why.role[role]->stages->without_pool =
+            Replicas{std::llround(foreign_workers(stages[role].market, in, role))};
         const auto gpus = [&](Tier tier) {
             return Replicas{std::llround(std::min(mixed[role].gpus.up_to[tier], most_replicas))};
         };

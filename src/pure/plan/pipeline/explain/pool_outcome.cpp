@@ -18,7 +18,6 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
     const double tokens =
         stages.demand.isl.value_or(0.0) + (role == Role::prefill ? 0.0 : stages.demand.osl.value_or(0.0));
     why.ready = stages.limit.replicas = Replicas{0};
-    stages.without_pool = in.without_pool[role];
     if (const PoolIndex reference = meter.pools().reference())
         stages.reference_pool = config.pools[*reference].name;
     stages.pools.reserve(c.market.pools.size());
