@@ -933,6 +933,8 @@ components:
             gain: {type: number, description: "The factor on the forecast error, 0 to 6. It integrates the misses beyond the error budget."}
             learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
             extrapolated_from: {type: number, description: "The largest lasting batch, if the stated capacity needs a much larger one."}
+            rps_min: {type: number, description: "With `extrapolated_from`: the most requests/s that a replica has served in time."}
+            rps_max: {type: number, description: "With `extrapolated_from`: the capacity if the pass time keeps its measured slope."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}
@@ -1038,7 +1040,7 @@ components:
         ttft_ms: {type: number, description: The mean.}
         itl_ms: {type: number, description: The mean.}
         attainment: {type: number, description: "0 to 1. Rejected and overdue requests count as missed."}
-        attainment_min: {type: number, description: The lowest attainment that the TTFT histogram's buckets allow.}
+        attainment_min: {type: number, description: The lowest attainment that the histograms allow.}
         attainment_max: {type: number, description: The highest.}
         waiting: {type: number, minimum: 0, description: Requests that wait in front of the engines now.}
         rejected_rps: {type: number, minimum: 0, description: Requests per second that were rejected for lack of capacity.}

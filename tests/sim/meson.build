@@ -20,6 +20,9 @@ endforeach
 scraped_vllm_test = executable('scraped_vllm_test', 'scraped_vllm_test.cpp', include_directories: include_directories('..'),
   dependencies: [plan_dep, wire_dep, test_dep])
 test('scraped vLLM', scraped_vllm_test, suite: 'sim', timeout: 300)
+capacity_test = executable('capacity_test', 'capacity_test.cpp', 'scraped_sglang_test.cpp', include_directories: include_directories('..'),
+  cpp_args: '-DDYNAPLAN_SGLANG_PAGES="' + meson.current_source_dir() / 'sglang' + '"', dependencies: [plan_dep, wire_dep, test_dep])
+test('capacity and SGLang', capacity_test, suite: 'sim', timeout: 300)
 recording_test = executable('recording_test', 'recording_test.cpp', dependencies: [wire_dep, test_dep])
 test('make_recording', recording_test, suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})

@@ -12,5 +12,7 @@ test('pipeline_14_test', find_program('python3'), args: [files('pipeline_14_test
   suite: 'integration', timeout: 120)
 test('pipeline_15_test', find_program('python3'), args: [files('pipeline_15_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('pipeline_16_test', find_program('python3'), args: [files('pipeline_16_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 120)
 test('stored ledger and pause', find_program('python3'), args: [files('ledger_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)

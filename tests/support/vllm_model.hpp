@@ -18,6 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/fpm.hpp"
+
 namespace dynaplan::support {
 
 struct VllmDevice {
@@ -29,7 +31,10 @@ struct VllmDevice {
     double max_num_seqs = 16.0;
     double max_num_batched_tokens = 1024.0;
     double kv_tokens = 64'000.0;
-    double shared_prefix = 0.0;  // of every prompt; it is cached
+    double shared_prefix = 0.0;      // of every prompt; it is cached
+    double floor_s = 0.0;            // no pass is shorter
+    double crowding_s = 0.0;         // times the square of the batch
+    bool own_prompt_passes = false;  // as on SGLang: prompts go first, and nothing decodes meanwhile
 };
 
 struct VllmRequest {
@@ -72,6 +77,7 @@ public:
 
     [[nodiscard]] std::string page(double now) {
         run_until(now);
+        reports_.clear();
         std::string out;
         const auto line = [&out](const std::string& name, double value) {
             out += name + " " + std::to_string(value) + "\n";
@@ -93,6 +99,14 @@ public:
         return out;
     }
 
+    // The FPMs since the last call with their times, or a heartbeat.
+    [[nodiscard]] std::vector<std::pair<double, ForwardPass>> reports(double now) {
+        run_until(now);
+        if (reports_.empty() && passes_.empty()) reports_.emplace_back(now, ForwardPass{});
+        for (auto& report : reports_) report.second.counter_id = ++reported_;
+        return std::exchange(reports_, {});
+    }
+
     std::vector<VllmAnswer> answers;
     double work_s = 0.0;  // pass time without the base
 
@@ -112,6 +126,7 @@ private:
     struct Pass {
         double end = 0.0;
         std::vector<int> outputs;
+        ForwardPass report;
     };
 
     [[nodiscard]] double cache_in_use() const {
@@ -133,6 +148,7 @@ private:
             passes_.pop_front();
             if (!pass.outputs.empty()) counters_["iteration_tokens_total_count"] += 1.0;
             for (const int id : pass.outputs) deliver(id, pass.end);
+            reports_.emplace_back(pass.end, pass.report);
             schedule(pass.end);
         }
     }
@@ -206,8 +222,15 @@ private:
         double decodes = 0.0;
         double context = 0.0;
         const auto room = [&] { return device_.max_num_batched_tokens - prompt - decodes; };
+        ScheduledRequests& scheduled = pass.report.scheduled;
+        bool prompts_only = device_.own_prompt_passes;
         const auto add = [&](Sequence& s) {
-            if (s.planned >= s.request.output || room() <= 0.0) return;
+            if (s.planned >= s.request.output || room() <= 0.0 || (prompts_only && s.todo <= 0.0)) return;
+            if (s.todo > 0.0) {
+                ++scheduled.num_prefill_requests;
+                scheduled.sum_prefill_kv_tokens +=
+                    std::llround(device_.shared_prefix + s.request.prompt + s.planned - s.todo);
+            }
             const double chunk = std::min(s.todo, room());
             prompt += chunk;
             decodes += chunk > 0.0 ? 0.0 : 1.0;
@@ -228,12 +251,21 @@ private:
             }
             add(s);
         }
+        if (std::exchange(prompts_only, false) && prompt <= 0.0) std::ranges::for_each(running_, add);
         if (prompt + decodes <= 0.0) return false;
         const double work = device_.prompt_token_s * prompt + device_.decode_s * decodes +
-                            device_.context_token_s * context +
+                            device_.context_token_s * context + device_.crowding_s * decodes * decodes +
                             device_.experts_s * (1.0 - std::pow(7.0 / 8.0, prompt + decodes));
         work_s += work;
-        pass.end = (passes_.empty() ? now : passes_.back().end) + device_.base_s + work;
+        pass.report.wall_time = std::max(device_.floor_s, device_.base_s + work);
+        pass.end = (passes_.empty() ? now : passes_.back().end) + pass.report.wall_time;
+        scheduled.sum_prefill_tokens = std::llround(prompt);
+        scheduled.num_decode_requests = std::llround(decodes);
+        scheduled.sum_decode_kv_tokens = std::llround(context);
+        for (const Sequence& s : waiting_) {
+            ++pass.report.queued.num_prefill_requests;
+            pass.report.queued.sum_prefill_tokens += std::llround(s.todo);
+        }
         passes_.push_back(pass);
         return true;
     }
@@ -252,6 +284,8 @@ private:
                                             {"request_prefill_time_seconds_count", 0.0},
                                             {"request_prefill_time_seconds_sum", 0.0},
                                             {"prefix_cache_hits_total", 0.0}};
+    std::vector<std::pair<double, ForwardPass>> reports_;
+    std::int64_t reported_ = 0;
     double http_answers_ = 0.0;
     double stuck_ = 0.0;
     int ids_ = 0;

@@ -16,6 +16,7 @@ struct PassTotals {
     double shared_tokens = 0.0;  // of each request's KV tokens; the cache holds them once for all requests
     double sequences = 1.0;      // that `requests` counts for one request of a client
     double pass_tokens = 0.0;    // the token limit of a pass is at least this
+    double cut_tokens = 0.0;     // output that was not generated, because its clients tired of the queue
     bool operator==(const PassTotals&) const = default;
 };
 

@@ -43,6 +43,14 @@ Backlog backlog_of(const QueuedRequests& q) {
             static_cast<double>(bounded(q.num_decode_requests))};
 }
 
+// Some servers compute a token or two on an idle engine to see that it works. The rest of a prompt can be as
+// short, but it has a context or follows a pass that was full.
+bool is_health_check(const model::PassShape& shape, double context, const model::PassShape& before) {
+    constexpr double check_tokens = 8.0;  // prompt and output together; no request for a model is shorter
+    const double tokens = shape.tokens + shape.kv + context;
+    return tokens > 0.0 && tokens <= check_tokens && shape.batch <= 1.0 && before.tokens <= check_tokens;
+}
+
 bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
     return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
 }
@@ -103,6 +111,7 @@ PassFacts mean_pass(const PassTotals& t) {
     facts.cached = mean(t.cached_tokens);
     facts.shared = std::min(t.shared_tokens, facts.shape.kv / std::max(fewest_passes, facts.shape.batch));
     facts.sequences = capped(std::max(1.0, t.sequences));
+    facts.cut = mean(t.cut_tokens / t.accept_length);
     return facts;
 }
 
@@ -153,6 +162,8 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
 
     PassFacts facts;
     facts.shape = model::PassShape::of(pass.scheduled);
+    if (is_health_check(facts.shape, static_cast<double>(pass.scheduled.sum_prefill_kv_tokens), e.last))
+        facts.shape = {};
     if (facts.shape.empty()) {
         e.paused = 0.0;
         // After lost reports the old queue may well have been served.
@@ -217,6 +228,10 @@ PassFacts Dialect::read(const EngineObservation& report, const PassTotals& total
     if (elapsed > silent_after_) e.baseline = false;
     const double batch_before = e.last.batch;
     PassFacts facts = mean_pass(totals);
+    const double passes = facts.weight / std::max(1.0, totals.requests);  // of one request
+    if (is_health_check({passes * facts.shape.tokens, 0.0, facts.shape.batch, passes * facts.shape.kv},
+                        passes * facts.cached, {}))
+        facts = mean_pass({});
     facts.longest_s = std::max(elapsed.count(), usual_scrape_s) / std::max(1.0, facts.weight);
     // The load during a silence has already been inferred from the other engines.
     if (elapsed > silent_after_) facts.weight /= std::max(1.0, elapsed.count());

@@ -4,6 +4,7 @@
 // - A prompt that is computed in chunks is one request, although each of its passes counts it.
 // - A heartbeat comes from a timer beside the engine and carries zeros. It does not empty the queue.
 // - A timed pass with nothing scheduled is a rank waiting for its siblings. It is neither work nor a sample.
+// - A pass with a few tokens of one request is a health check. It is not work either.
 // - A decode worker may list waiting requests as prefill.
 // - The ranks of a worker serve one queue, whichever rank reports it.
 // - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
@@ -64,6 +65,7 @@ struct PassFacts {
     double running = 0.0;    // requests in the batch, prompts included
     double shared = 0.0;     // of each decoding request's KV tokens; the cache holds them once
     double sequences = 1.0;  // that `started` counts for one request of a client
+    double cut = 0.0;        // decodes that were saved because clients left the queue
     double longest_s = 0.0;  // the time of a pass, if the engine did nothing else since its last report
     Backlog queue_growth;
     double batch_growth = 0.0;

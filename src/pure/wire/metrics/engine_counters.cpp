@@ -23,6 +23,19 @@ void drop_probes(WindowInput& in) {
     }
 }
 
+// With mixed chunks, SGLang counts a pass with a prompt as prefill alone, and omits its decoded tokens. They
+// still have an ITL.
+void count_mixed_passes(WindowInput& in) {
+    using enum Quantity;
+    constexpr double omitted_factor = 1.02;  // otherwise, the scheduler counts more tokens than clients get
+    const double tokens = in.now[decode_tokens];
+    if (!in.now.has(decode_tokens) || in.now[itl_count] <= omitted_factor * tokens + in.now[running]) return;
+    Quantities& d = in.increase;
+    in.mixes = true;
+    d.set(passes, d[passes] + d[prefill_passes]);
+    d.set(decode_tokens, d[itl_count]);
+}
+
 // For an engine without a request counter. Without a configured length, this is a lower bound.
 double estimate_requests(const WindowInput& in) {
     using enum Quantity;
@@ -61,6 +74,7 @@ void count_from_pass_time(WindowInput& in) {
 void EngineCounters::repair(WindowInput& in) {
     using enum Quantity;
     drop_probes(in);
+    count_mixed_passes(in);
     if (!in.now.has(requests) && in.now.has(admitted)) in.increase.set(requests, in.increase[admitted]);
     if (in.now.has(pass_seconds)) count_from_pass_time(in);
     if (in.engine.digits > 0) smooth(in);

@@ -19,6 +19,7 @@ struct WindowInput {
     bool decodes = true;
     double kv_capacity = 0.0;  // 0: unknown
     std::optional<double> input_length;
+    bool mixes = false;  // its prefill passes decode too, and are included in `passes`
 
     [[nodiscard]] double mean_running() const {
         return std::max(1.0, (before[Quantity::running] + now[Quantity::running]) / 2.0);

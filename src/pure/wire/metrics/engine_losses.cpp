@@ -20,8 +20,8 @@ double answer_balance(const EnginePage& page) {
 
 // The balance once the requests in progress have ended, if each of them has had its first token.
 double highest_balance(const EnginePage& page) {
-    return answer_balance(page) + level_of(page, Quantity::running) + level_of(page, Quantity::waiting) +
-           closing_streams;
+    const double held = level_of(page, Quantity::running) + level_of(page, Quantity::waiting);
+    return answer_balance(page) + std::max(held, page.shared[Quantity::open_requests]) + closing_streams;
 }
 
 // The same if only those that surely decode have had it.
@@ -41,14 +41,15 @@ double lowest_balance(const EnginePage& before, const EnginePage& now) {
 // A page only bounds the balance, because it does not say how many requests have had their first token. Only
 // a rise of the lower bound is a loss. Requests with several prompts or samples lower the balance, and so can
 // hide losses, but never feign them.
-std::optional<double> EngineLosses::count(const EnginePage& before, const EnginePage& now) {
+std::optional<double> EngineLosses::count(const EnginePage& before, const EnginePage& now, double left) {
     using enum Quantity;
     const double stuck = count_stuck(before, now);
     if (!now.total(answers) && !now.shared.has(open_files)) return std::nullopt;
     // One page can fall between a pass and the answers that it ends, so two must agree.
-    const double lowest = lowest_balance(before, now);
+    left_ += left;
+    const double lowest = left_ + lowest_balance(before, now);
     const double low = std::min(lowest, std::exchange(lowest_, lowest));
-    const double high = std::max(highest_balance(before), highest_balance(now));
+    const double high = left_ + std::max(highest_balance(before) - left, highest_balance(now));
     const double last = balance_.value_or(high);
     balance_ = std::min(std::max(last, low), high);
     return files_ ? stuck : std::max(0.0, *balance_ - last);

@@ -19,7 +19,7 @@ constexpr double clear_excess = 3.0;
 constexpr double requests_kept = 0.95;        // per scrape with requests
 constexpr double least_streamed_share = 0.1;  // of the requests; fewer do not speak for the rest
 
-// Without buckets, the observations of one engine and scrape count at their mean.
+// The tokens of one engine and scrape have nearly the same ITL.
 LatencyCounts counts_at_mean(double count, double seconds) {
     if (count <= 0.0) return {};
     const double ms = 1e3 * seconds;
@@ -29,6 +29,11 @@ LatencyCounts counts_at_mean(double count, double seconds) {
         return std::round(100.0 * std::exp2(n / bounds_per_doubling)) / 100.0;
     };
     return {{{bound(step - 1.0), 0.0}, {bound(step), count}}, ms};
+}
+
+LatencyCounts counts_without_buckets(double count, double seconds) {
+    if (count <= 1.0) return counts_at_mean(count, seconds);
+    return {{{HUGE_VAL, count}}, 1e3 * seconds, true};
 }
 
 LatencyCounts counts_in_buckets(const PageBuckets& before, const PageBuckets& now, double seconds) {
@@ -52,6 +57,7 @@ void add_counts(std::optional<LatencyCounts>& sum, const std::optional<LatencyCo
         sum->by_bound[fits ? bound : HUGE_VAL] += count;
     }
     sum->sum_ms += more->sum_ms;
+    sum->bucketless = sum->bucketless || more->bucketless;
 }
 
 double total_count(const LatencyCounts& counts) {
@@ -63,6 +69,7 @@ double total_count(const LatencyCounts& counts) {
 std::optional<LatencyHistogram> histogram_from(const std::optional<LatencyCounts>& counts, double later_ms) {
     if (!counts) return std::nullopt;
     LatencyHistogram out{{}, {}, counts->sum_ms + later_ms * total_count(*counts)};
+    if (counts->bucketless) return LatencyHistogram{{HUGE_VAL}, {total_count(*counts)}, out.sum_ms};
     for (const auto& [bound, count] : counts->by_bound) {
         if (out.up_to_ms.empty() || out.up_to_ms.back() < bound + later_ms) {
             out.up_to_ms.push_back(bound + later_ms);
@@ -81,8 +88,8 @@ double increase_between(const EnginePage& before, const EnginePage& now, Quantit
 
 }  // namespace
 
-// Without streaming, SGLang's TTFT covers the first decode passes too, which its ITL then omits. Where a
-// label tells such requests apart, the streamed ones stand for them.
+// Without streaming, older SGLang's TTFT covers the first decode passes too, which its ITL then omits. Where
+// a label tells such requests apart, the streamed ones stand for them.
 std::optional<LatencyCounts> OutcomeReader::first_tokens(const EnginePage& before, const EnginePage& now) {
     using enum Quantity;
     const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
@@ -91,14 +98,14 @@ std::optional<LatencyCounts> OutcomeReader::first_tokens(const EnginePage& befor
         requests_ = requests_kept * requests_ + increase(requests);
         streamed_ = requests_kept * streamed_ + streamed;
     }
-    const bool mixed = !now.total(unstreamed) &&
+    const bool mixed = !now.total(unstreamed) && !now.total(request_itl_seconds) &&
                        level(now, decode_tokens) - level(now, itl_count) >
                            2.0 * (std::max(level(now, requests), level(now, admitted)) + level(now, running));
     if (!now.total(ttft_seconds) || mixed || streamed_ < least_streamed_share * requests_)
         return std::nullopt;
     LatencyCounts counts =
         now.ttft_buckets.size() < 2
-            ? counts_at_mean(streamed, increase(ttft_seconds))
+            ? counts_without_buckets(streamed, increase(ttft_seconds))
             : counts_in_buckets(before.ttft_buckets, now.ttft_buckets, increase(ttft_seconds));
     const double weight = streamed_ > 0.0 ? requests_ / streamed_ : 1.0;
     for (auto& entry : counts.by_bound) entry.second *= weight;
@@ -111,13 +118,15 @@ EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& no
     const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
     EngineOutcome out;
     if (role != Role::prefill || !now.engine->decode_has_ttft) out.ttft = first_tokens(before, now);
-    if (out.ttft && role == Role::decode) departures_.mark(before, now, out.ttft->by_bound);
+    const Departures left =
+        out.ttft && role == Role::decode ? departures_.mark(before, now, out.ttft->by_bound) : Departures{};
+    out.cut_tokens = left.cut_tokens;
     // An engine that counts first tokens when their request ends would make them look overdue.
     if (out.ttft && !now.total(pass_seconds)) out.pending = level(now, waiting);
     if (role == Role::decode && now.request_itl_buckets.size() > 1 && now.total(request_itl_seconds))
         out.request_itl = counts_in_buckets(before.request_itl_buckets, now.request_itl_buckets,
                                             increase(request_itl_seconds));
-    const double lost = losses_.count(before, now).value_or(0.0);
+    const double lost = losses_.count(before, now, left.refused).value_or(0.0);
     // A preempted request is pending too, and stops being so without a first token.
     out.abandoned = lost + increase(preemptions);
     if (role == Role::decode && now.total(itl_seconds))

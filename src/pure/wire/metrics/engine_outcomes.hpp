@@ -16,6 +16,7 @@ namespace dynaplan::wire {
 struct LatencyCounts {
     std::map<double, double> by_bound;
     double sum_ms = 0.0;
+    bool bucketless = false;  // only the count and the sum are known, so bounds of other engines do not apply
 };
 
 // What the requests of one engine got between two scrapes. An empty member is not measured.
@@ -26,6 +27,7 @@ struct EngineOutcome {
     std::optional<double> rejected;
     std::optional<LatencyCounts> request_itl{};  // the mean of each request that ended
     std::optional<double> abandoned{};           // stopped pending without a first token
+    double cut_tokens = 0.0;  // that were not generated, because their clients left the queue
 };
 
 class OutcomeReader {

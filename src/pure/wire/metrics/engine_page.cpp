@@ -24,11 +24,13 @@ struct EngineSample {
     const EngineRows* rows;
     MetricsLine line;
     double bound = 0.0;  // of a bucket, whose line has no labels
+    bool unstreamed = false;
 };
 
 bool is_bucket(Quantity q) { return q == Quantity::ttft_bucket || q == Quantity::request_itl_bucket; }
 
-// Without streaming, SGLang's first token comes with many more, so its time is no TTFT.
+// Without streaming, the first token of older SGLang comes with many more, so its time is no TTFT. Versions
+// that measure each request's ITL time it correctly.
 constexpr std::string_view streaming_label = "is_streaming";
 
 // A quote inside a value is escaped, so the text of a label cannot be part of one.
@@ -50,9 +52,8 @@ std::optional<EngineSample> bucket_sample(std::string_view line, std::string_vie
     rest.remove_prefix(std::min(rest.find_first_not_of(" \t"), rest.size()));
     const auto value = parse_metric_value(rest.substr(0, rest.find_first_of(" \t")));
     const auto bound = parse_metric_value(label_in(labels, "le"));
-    if (!value || !bound || !(*bound >= 0.0) || label_in(labels, streaming_label) == "false")
-        return std::nullopt;
-    EngineSample sample{rows, {}, *bound};
+    if (!value || !bound || !(*bound >= 0.0)) return std::nullopt;
+    EngineSample sample{rows, {}, *bound, label_in(labels, streaming_label) == "false"};
     sample.line.name = name;
     sample.line.value = *value;
     return sample;
@@ -61,7 +62,9 @@ std::optional<EngineSample> bucket_sample(std::string_view line, std::string_vie
 std::optional<EngineSample> sample_of(std::string_view line, std::string_view name, const EngineRows* rows) {
     if (is_bucket(rows->front().second->quantity)) return bucket_sample(line, name, rows);
     auto parsed = parse_metrics_line(line);
-    return parsed ? std::optional{EngineSample{rows, std::move(*parsed)}} : std::nullopt;
+    if (!parsed) return std::nullopt;
+    const bool unstreamed = label(parsed->labels, streaming_label) == "false";
+    return EngineSample{rows, std::move(*parsed), 0.0, unstreamed};
 }
 
 // Gateways and OpenMetrics escaping turn the colon into an underscore.
@@ -135,22 +138,21 @@ Result<const EngineTraits*> engine_of(const std::vector<EngineSample>& samples) 
     return prefixed != nullptr ? prefixed : plain;
 }
 
-// A failed health check is no request.
-bool is_health_check(const MetricLabels& labels) {
-    return std::ranges::any_of(std::array{"handler", "endpoint"}, [&](std::string_view name) {
-        return label(labels, name).starts_with("/health");
-    });
+bool selects(const SeriesRow& row, const MetricLabels& labels) {
+    if (!label(labels, row.label).starts_with(row.value)) return false;
+    const std::string_view handler = label(labels, "handler");
+    const std::string_view route = handler.empty() ? label(labels, "endpoint") : handler;
+    // A failed health check is no request.
+    if (row.quantity == Quantity::errors) return !route.starts_with("/health");
+    // Paths below a route, such as /v1/messages/count_tokens, generate nothing.
+    constexpr std::array<std::string_view, 5> token_routes{"/v1/completions", "/v1/chat/completions",
+                                                           "/v1/responses", "/v1/messages", "/generate"};
+    const bool post = label(labels, "method") == "POST";
+    if (row.of_token_routes) return post && std::ranges::count(token_routes, route) > 0;
+    return row.label != "handler" || (route == row.value && post && label(labels, "status").starts_with('2'));
 }
 
-bool selects(const SeriesRow& row, const MetricLabels& labels) {
-    const std::string_view value = label(labels, row.label);
-    if (!value.starts_with(row.value)) return false;
-    if (row.quantity == Quantity::errors) return !is_health_check(labels);
-    if (row.quantity == Quantity::ttft_seconds) return label(labels, streaming_label) != "false";
-    // Paths below a handler, such as /v1/messages/count_tokens, generate nothing.
-    return row.label != "handler" || (value == row.value && label(labels, "method") == "POST" &&
-                                      label(labels, "status").starts_with('2'));
-}
+bool is_first_token_time(Quantity q) { return q == Quantity::ttft_seconds || q == Quantity::ttft_bucket; }
 
 // -1 if the label is absent or not a count.
 std::int64_t count_label(const MetricLabels& labels, std::string_view name) {
@@ -176,12 +178,18 @@ struct SeriesSum {
 
 class EnginePageBuilder {
 public:
-    explicit EnginePageBuilder(const EngineTraits& engine) { page_.engine = &engine; }
+    EnginePageBuilder(const EngineTraits& engine, bool times_unstreamed)
+        : times_unstreamed_{times_unstreamed} {
+        page_.engine = &engine;
+    }
 
     Result<void> add(const SeriesRow& row, const EngineSample& sample) {
         const MetricsLine& series = sample.line;
         const MetricLabels& labels = series.labels;
         if (!selects(row, labels)) return {};
+        if (times_unstreamed_ ? row.quantity == Quantity::unstreamed
+                              : sample.unstreamed && is_first_token_time(row.quantity))
+            return {};
         if (series.value > largest_sample)
             return failure(std::string{series.name} + ": value is out of range");
         if (row.name == cache_info) {
@@ -270,6 +278,7 @@ private:
                        std::string{engine.remedy});
     }
 
+    bool times_unstreamed_;
     EnginePage page_;
     std::map<std::pair<const SeriesRow*, std::int64_t>, SeriesSum> sums_;
     MetricLabels cache_labels_;
@@ -299,7 +308,10 @@ Result<EnginePage> parse_engine_page(std::string_view text) {
     if (!samples) return tl::unexpected{samples.error()};
     const auto engine = engine_of(*samples);
     if (!engine) return tl::unexpected{engine.error()};
-    EnginePageBuilder builder{**engine};
+    EnginePageBuilder builder{**engine, std::ranges::any_of(*samples, [](const EngineSample& sample) {
+                                  return sample.rows->front().second->quantity ==
+                                         Quantity::request_itl_seconds;
+                              })};
     for (const EngineSample& sample : *samples) {
         for (const auto& [owner, row] : *sample.rows) {
             if (owner != *engine) continue;

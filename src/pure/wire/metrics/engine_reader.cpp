@@ -109,6 +109,7 @@ void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape&
                                   "minutes; restart the engine to restore it");
         }
         if (!work) continue;
+        work->totals.cut_tokens = out.outcome->cut_tokens / static_cast<double>(page.ranks.size());
         work->mean.counter_id = pages_;
         out.reports.push_back({out.role, Fpm{1, options_.worker_id, rank, work->mean}, work->totals});
     }

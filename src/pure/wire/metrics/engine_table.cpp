@@ -35,10 +35,7 @@ constexpr auto vllm_rows = std::to_array<SeriesRow>({
     {ended_tokens, optional, "request_generation_tokens_sum"},
     {preemptions, optional, "num_preemptions_total"},
     {errors, unprefixed, "http_requests_total", "status", "5"},
-    {answers, unprefixed, "http_requests_total", "handler", "/v1/completions"},
-    {answers, unprefixed, "http_requests_total", "handler", "/v1/chat/completions"},
-    {answers, unprefixed, "http_requests_total", "handler", "/v1/responses"},
-    {answers, unprefixed, "http_requests_total", "handler", "/v1/messages"},
+    {answers, unprefixed, "http_requests_total", "status", "2", true},
     {ended_answers, unprefixed, "http_response_size_bytes_count"},
     {pauses, unprefixed, "http_requests_total", "handler", "/pause"},
     {resumes, unprefixed, "http_requests_total", "handler", "/resume"},
@@ -55,7 +52,8 @@ constexpr auto vllm_rows = std::to_array<SeriesRow>({
     {kv_capacity, optional, cache_info},
 });
 
-// SGLang creates a counter with its first increase. In gRPC mode, only the scheduler's series exist.
+// SGLang creates a counter with its first increase. Without its HTTP server, only the scheduler's series
+// exist.
 constexpr auto sglang_rows = std::to_array<SeriesRow>({
     {running, required, "num_running_reqs"},
     {waiting, required, "num_queue_reqs"},
@@ -78,9 +76,18 @@ constexpr auto sglang_rows = std::to_array<SeriesRow>({
     {ttft_seconds, optional, "time_to_first_token_seconds_sum"},
     {ttft_bucket, optional, "time_to_first_token_seconds_bucket"},
     {unstreamed, optional, "time_to_first_token_seconds_count", "is_streaming", "false"},
+    {request_itl_seconds, optional, "request_time_per_output_token_seconds_sum"},
+    {request_itl_bucket, optional, "request_time_per_output_token_seconds_bucket"},
+    {completed, optional, "request_time_per_output_token_seconds_count"},
+    {ended, optional, "generation_tokens_histogram_count"},
+    {ended_tokens, optional, "generation_tokens_histogram_sum"},
     {preemptions, optional, "num_retracted_requests_total"},
     {errors, optional, "http_responses_total", "status_code", "503"},
     {errors, optional, "http_responses_total", "status_code", "429"},
+    {answers, optional, "http_responses_total", "status_code", "2", true},
+    {refusals, optional, "http_responses_total", "status_code", "400", true},
+    {aborts, optional, "num_aborted_requests_total"},
+    {open_requests, optional, "http_requests_active", "", "", true},
     {prompt_tokens, optional, "realtime_tokens_total", "mode", "prefill"},
     {prompt_tokens, fallback, "prompt_tokens_total"},
     {computed_tokens, optional, "realtime_tokens_total", "mode", "prefill_compute"},
@@ -92,6 +99,7 @@ constexpr auto sglang_rows = std::to_array<SeriesRow>({
     {kv_usage, optional, "token_usage"},
     {kv_capacity, optional, "max_total_num_tokens"},
     {context_length, optional, "context_len"},
+    {max_sequences, optional, "max_running_requests_under_SLO"},
     {accept_length, optional, "spec_accept_length"},
 });
 

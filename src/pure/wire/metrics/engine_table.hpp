@@ -21,16 +21,19 @@ enum class Quantity : std::uint8_t {
     admitted,             // requests that the scheduler has seen, health probes included
     ttft_seconds,         // summed over `requests`
     ttft_bucket,          // kept apart, by upper bound
-    unstreamed,           // of `requests`; left out of `ttft_seconds` and its buckets
+    unstreamed,           // of `requests`, if their first token is late; left out of the TTFT
     request_itl_seconds,  // the mean ITL of each request, summed over those that ended
     request_itl_bucket,
     samples,  // the parameter n, summed over the `sampled` requests
     sampled,
     ended,         // sequences that ran to their end,
     ended_tokens,  // and their output
+    completed,     // of `ended`, if that includes the aborted ones
     preemptions,
     errors,         // responses that may be rejections
     answers,        // to requests for tokens, also if the client left or the stream held an error
+    refusals,       // to such requests: they were invalid, or the client left before the first token
+    aborts,         // requests whose client left at any time
     ended_answers,  // of any kind; its presence shows that an answer counts only when it ends
     pauses,         // calls that stop the scheduler,
     resumes,        // and that start it again
@@ -46,9 +49,10 @@ enum class Quantity : std::uint8_t {
     deferred,    // included in `waiting`; for a transfer, a grammar, an adapter or a slot
     in_transit,  // neither running nor waiting for capacity, such as in a KV transfer
     awake,
-    open_files,    // of the HTTP server, its connections included
-    pass_seconds,  // of the last pass
-    kv_usage,      // 0 to 1
+    open_files,     // of the HTTP server, its connections included
+    open_requests,  // for tokens; not counted as answers yet
+    pass_seconds,   // of the last pass
+    kv_usage,       // 0 to 1
     kv_tokens,
     kv_capacity,
     kv_blocks,
@@ -77,6 +81,7 @@ struct SeriesRow {
     std::string_view name;
     std::string_view label{};  // selects the series whose label starts with `value`
     std::string_view value{};
+    bool of_token_routes = false;  // selects only the POST requests that generate tokens
 };
 
 struct EngineTraits {
@@ -95,7 +100,8 @@ struct EngineTraits {
 
 // Counted for the whole server, and also before its engine has seen a request.
 constexpr bool of_http_server(Quantity q) {
-    return (q >= Quantity::errors && q <= Quantity::resumes) || q == Quantity::open_files;
+    return (q >= Quantity::errors && q <= Quantity::resumes) || q == Quantity::open_files ||
+           q == Quantity::open_requests;
 }
 
 // An engine without a prefix comes last.

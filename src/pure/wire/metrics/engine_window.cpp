@@ -212,9 +212,11 @@ PassTotals EngineWindow::count(const WindowInput& in) {
 // Summed over the requests. vLLM counts it when a request ends, which is late unless the engine only
 // prefills.
 double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t) const {
-    // Without streaming, SGLang's TTFT also covers the first decode passes, which its ITL then omits.
+    // Without streaming, older SGLang's TTFT also covers the first decode passes, which its ITL then omits.
     const auto prefill_only = [](const Quantities& q) {
-        const double early = std::max(0.0, q[Quantity::decode_tokens] - q[Quantity::itl_count]);
+        const double early = q.has(Quantity::request_itl_seconds)
+                                 ? 0.0
+                                 : std::max(0.0, q[Quantity::decode_tokens] - q[Quantity::itl_count]);
         const double decoding = early * quotient(q[Quantity::itl_seconds], q[Quantity::itl_count]);
         return std::max(0.0, q[Quantity::prefill_seconds] - q[Quantity::queue_seconds] - decoding);
     };
@@ -233,7 +235,10 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bo
     const bool continuous = queued || running >= continuous_requests || running > t.requests;
     // An ITL that is late, or the mean of all ranks, is not the pass time of this window and rank.
     const bool own_itl = !in.engine.itl_at_end && in.now.has(Quantity::itl_count);
-    if (!own_itl && continuous && d[Quantity::passes] > 0.0) {
+    // Nor is one that leaves out the pass of the request's own prompt.
+    const bool own_prompt_passes =
+        d[Quantity::prefill_passes] > 0.0 && !in.mixes && !d.has(Quantity::gpu_seconds);
+    if ((!own_itl || own_prompt_passes) && continuous && d[Quantity::passes] > 0.0) {
         step_s_ = quotient(in.elapsed + quiet_s_, t.passes);
     } else {
         step_s_ = quotient(d[Quantity::itl_seconds] * std::max(1.0, in.now[Quantity::accept_length]),
@@ -250,7 +255,9 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bo
     // and passes with prompts are the long ones.
     const bool mixed = in.prefills && t.decodes > 0.0 && !in.engine.itl_at_end;
     const double prompts = t.requests * (1.0 + (mixed ? busy_share_ : 0.0));
-    double concurrency = std::max(1.0, quotient(t.decodes + prompts, t.passes));
+    const double all_passes =
+        t.passes + (own_prompt_passes && t.decodes > 0.0 ? d[Quantity::prefill_passes] : 0.0);
+    double concurrency = std::max(1.0, quotient(t.decodes + prompts, all_passes));
     // Prefill passes with more prompts take longer, so a prompt shares its time with more than the mean. This
     // is the excess for Poisson arrivals; behind a queue, passes are all full.
     if (t.decodes <= 0.0 && !queued) concurrency += (concurrency - 1.0) / concurrency;

@@ -167,10 +167,7 @@ std::optional<double> need_of(const Stages& s) {
 std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
     const CapacityResult& capacity = s.capacity;
     if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
-    std::string out = " Capacity: a replica is limited by " + resource_of(capacity.bottleneck);
-    if (y.engine_rps) out += " to " + brief(*y.engine_rps) + " requests/s";
-    if (y.engine_rps && capacity.extrapolated_from)
-        out += " (extrapolated from mean batches of up to " + brief(*capacity.extrapolated_from) + ")";
+    std::string out = " Capacity: " + capacity_clause(y, capacity);
     if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
     if (const auto need = need_of(s)) out += ", so the forecast needs " + brief(*need) + " replicas";
     if (capacity.learned_limit)
@@ -197,11 +194,8 @@ std::string outcomes_sentence(const CapacityResult& capacity, const std::optiona
             " (the estimate for this role over 10 minutes: " + percent(*capacity.estimated_attainment) + ")";
     if (m->ttft) out += ", mean TTFT is " + brief(*m->ttft);
     if (m->itl) out += ", mean ITL is " + brief(*m->itl);
-    constexpr double wide_range = 0.1;
-    if (m->attainment_min && m->attainment_max > *m->attainment_min + wide_range) {
-        out += "; no TTFT bucket ends at the target, so the histogram allows " + percent(*m->attainment_min) +
-               " to " + percent(*m->attainment_max);
-    }
+    if (const std::string range = attainment_range(*m); !range.empty())
+        out += "; a target lies inside a bucket, so the histograms allow " + range;
     return out + ".";
 }
 
@@ -387,6 +381,24 @@ std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
 }
 
 }  // namespace
+
+std::string capacity_clause(const RoleWhy& y, const CapacityResult& capacity) {
+    std::string out = "a replica is limited by " + resource_of(capacity.bottleneck);
+    if (!y.engine_rps) return out;
+    out += " to " + brief(*y.engine_rps) + " requests/s";
+    if (!capacity.extrapolated_from) return out;
+    out += " (extrapolated from mean batches of up to " + brief(*capacity.extrapolated_from);
+    if (capacity.rps_min && capacity.rps_max)
+        out += "; between " + brief(*capacity.rps_min) + " and " + brief(*capacity.rps_max);
+    return out + ")";
+}
+
+std::string attainment_range(const MeasuredOutcomes& m) {
+    constexpr double wide_range = 0.1;
+    const double least = m.attainment_min.value_or(1.0);
+    const double most = m.attainment_max.value_or(0.0);
+    return most > least + wide_range ? percent(least) + " to " + percent(most) : "";
+}
 
 std::string missing_capability_text(Role role, const RoleWhy& y) {
     const std::string name{y.missing_capability};

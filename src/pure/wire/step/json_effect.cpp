@@ -74,6 +74,8 @@ void json_fields(FieldWriter& field, const CapacityResult& c) {
     field("gain", c.gain, FieldRule::if_set);
     field("learned_limit", c.learned_limit, FieldRule::if_set);
     field("extrapolated_from", c.extrapolated_from, FieldRule::if_set);
+    field("rps_min", c.rps_min, FieldRule::if_set);
+    field("rps_max", c.rps_max, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const StageResult& s) {

@@ -115,6 +115,7 @@ void json_fields(auto& field, Is<PassTotals> auto& t) {
     if (reading<decltype(field)> || t.shared_tokens > 0.0) field("shared_tokens", t.shared_tokens);
     if (reading<decltype(field)> || t.sequences > 1.0) field("sequences", t.sequences);
     if (reading<decltype(field)> || t.pass_tokens > 0.0) field("pass_tokens", t.pass_tokens);
+    if (reading<decltype(field)> || t.cut_tokens > 0.0) field("cut_tokens", t.cut_tokens);
     if constexpr (reading<decltype(field)>) {
         t.accept_length = std::max(1.0, t.accept_length);
         t.sequences = std::max(1.0, t.sequences);

@@ -7,25 +7,35 @@ namespace dynaplan::wire {
 
 namespace {
 
+// Scripts read these figures by the same words in the stages, so the words must stay.
 std::string demand_summary(const RoleWhy& why, const Stages& stages) {
     const DemandResult& demand = stages.demand;
     if (!demand.load) return "The load is not measured yet.";
-    std::string out = "The load fills " + brief(*demand.load) + " replicas";
+    std::string out = "Demand: the load is " + brief(*demand.load) + " replicas";
     if (!stages.reference_pool.empty()) out += " of pool " + stages.reference_pool;
-    if (why.engine_rps) out += ", at " + brief(*why.engine_rps) + " requests/s each";
+    if (why.demand_rps) out += " (" + brief(*why.demand_rps) + " requests/s)";
     if (demand.forecast && stages.capacity.utilization > 0.0)
-        out += "; with forecast and headroom it needs " +
-               brief(*demand.forecast / stages.capacity.utilization.value_or(1.0));
+        out += ", and needs " + brief(*demand.forecast / stages.capacity.utilization.value_or(1.0)) +
+               " with forecast and headroom";
+    if (why.engine_rps) out += "; " + capacity_clause(why, stages.capacity);
     return out + '.';
 }
 
-std::string outcome_summary(const RoleWhy& why, const CapacityResult& capacity, double slo_attainment) {
-    const std::string out = std::to_string(why.ready.count()) + " of " +
-                            std::to_string(why.expected.value_or(why.ready).count()) + " ready. ";
+std::string outcome_summary(const RoleWhy& why, const CapacityResult& capacity,
+                            const std::optional<MeasuredOutcomes>& measured, double slo_attainment) {
+    std::string out = "Outcomes: " + std::to_string(why.ready.count()) + " of " +
+                      std::to_string(why.expected.value_or(why.ready).count()) + " ready; ";
     if (!capacity.attainment || capacity.attainment_source == AttainmentSource::unknown)
-        return out + "The attainment is unknown.";
-    return out + "The " + std::string{to_string(capacity.attainment_source)} + " attainment is " +
-           percent(*capacity.attainment) + ", and the target is " + brief(slo_attainment) + "%.";
+        return out + "SLO attainment is unknown.";
+    const bool estimated = capacity.attainment_source == AttainmentSource::estimated;
+    out += estimated ? "estimated SLO attainment over about 10 minutes is " : "measured SLO attainment is ";
+    out += percent(*capacity.attainment);
+    if (const std::string range = measured ? attainment_range(*measured) : ""; !estimated && !range.empty())
+        out += " (" + range + ")";
+    out += ", and the target is " + brief(slo_attainment) + "%";
+    if (measured && measured->ttft) out += "; mean TTFT is " + brief(*measured->ttft);
+    if (measured && measured->itl) out += "; mean ITL is " + brief(*measured->itl);
+    return out + '.';
 }
 
 }  // namespace
@@ -33,7 +43,8 @@ std::string outcome_summary(const RoleWhy& why, const CapacityResult& capacity, 
 std::vector<std::string> summary_lines(Role role, const DiagnosticsReport& report, double slo_attainment) {
     const std::optional<RoleWhy>& why = report.why.role[role];
     if (!why || !why->stages) return stage_lines(role, report);
-    return {demand_summary(*why, *why->stages), outcome_summary(*why, why->stages->capacity, slo_attainment)};
+    return {demand_summary(*why, *why->stages),
+            outcome_summary(*why, why->stages->capacity, report.measured, slo_attainment)};
 }
 
 }  // namespace dynaplan::wire

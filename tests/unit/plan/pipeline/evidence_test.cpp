@@ -80,7 +80,7 @@ TEST_CASE("histogram: the share above a target inside a bucket is within 8 point
 
 TEST_CASE("histogram: a target beyond the last bound is judged by the sum, and the range says so") {
     const Bounded above = count_above(histogram_of({5000, 5200}), Millis{60'000});
-    CHECK((above.min == 0.0 && above.likely == 0.0 && above.max == 2.0));
+    CHECK((above.min == 0.0 && above.likely == 0.0 && above.max < 0.1));
     CHECK(count_above(histogram_of({900'000}), Millis{60'000}).likely == doctest::Approx(1.0));
     // A sum that contradicts the buckets stays within them.
     for (const double sum : {0.0, 1e300}) {
@@ -138,6 +138,31 @@ TEST_CASE("evidence: slow tokens miss the ITL target only if they raise a reques
     s.engines.decode_time = 15.0;  // the slow engine explains the mean
     s.run(60, latency);
     CHECK(s.attainment() == doctest::Approx(0.7));
+}
+
+TEST_CASE(
+    "evidence: ITLs that share the target's bucket give a range, and only certain misses order replicas") {
+    const auto with_mean = [](double ms, double decodes) {
+        Source s;
+        s.config.itl = Millis{20};
+        s.engines.decodes = decodes;
+        LatencyObserved latency = served(std::vector<double>(100, 50.0));
+        latency.itl = LatencyHistogram{{10, 25, 50}, {0, 1000, 0}, 1000 * ms};
+        latency.request_itl = LatencyHistogram{{10, 25, 50}, {0, 100, 0}, 100 * ms};
+        s.run(60, latency);
+        return s;
+    };
+    for (const double decodes : {0.0, 100.0}) {
+        const Source s = with_mean(18.7, decodes);
+        CHECK(s.attainment() > 0.95);
+        CHECK(s.measured().attainment_min.value() == doctest::Approx(0.13));
+        CHECK(s.measured().attainment_max.value() == doctest::Approx(1.0));
+        CHECK(s.evidence.corrected({}, s.engines).itl == 0.0);
+    }
+    // With a mean of 24 ms, 80% are above 20 ms, whatever the FPMs say.
+    const Source slow = with_mean(24.0, 100.0);
+    CHECK(slow.measured().attainment_max.value() == doctest::Approx(0.2));
+    CHECK(slow.evidence.corrected({}, slow.engines).itl >= 0.79);
 }
 
 TEST_CASE("evidence: rare reports give an even rate, and expire") {

@@ -257,7 +257,7 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("engine outcomes: the TTFT histogram gives each window's buckets, or else its mean") {
+TEST_CASE("engine outcomes: the TTFT histogram gives each window's buckets, or else only its sum") {
     const auto page = [](bool buckets) {
         return [buckets](double s) {
             PageValues values =
@@ -272,7 +272,7 @@ TEST_CASE("engine outcomes: the TTFT histogram gives each window's buckets, or e
     CHECK(exact.ttft == LatencyHistogram{{500.0, HUGE_VAL}, {3.0, 1.0}, 6000.0});
     CHECK((exact.from_engines && exact.pending == 7.0 && exact.window == Seconds{1.0}));
     const auto mean = scrape_for(5, "vllm:", page(false)).latencies.back().ttft.value_or(LatencyHistogram{});
-    CHECK((count_up_to(mean, 1499.0) == 0.0 && count_up_to(mean, 1800.0) == 4.0));
+    CHECK(mean == LatencyHistogram{{HUGE_VAL}, {4.0}, 6000.0});
 }
 
 TEST_CASE("engine outcomes: the TTFT of two roles adds up") {

@@ -4,13 +4,16 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double attainment_window_s = 600.0;  // of the estimated attainment
+constexpr double attainment_window_s = 600.0;        // of the estimated attainment
+constexpr double carrying_window_s = 30.0;           // batches and queues settle within this time
+constexpr double carried_memory_s = 3.0 * 86'400.0;  // outlasts a quiet weekend
 
 }  // namespace
 
 Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTick& tick,
                             const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
+    c.carried = carried_;
     if (!tick.rules.has(Rule::headroom)) c.deviations = c.prompt_share = 0.0;
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
     return c;
@@ -44,6 +47,10 @@ void CapacityStage::measure(const Work& work, const std::optional<Misses>& late,
     const double kept = std::exp(-work.elapsed / attainment_window_s);
     missed_ = kept * missed_ + all * requests;
     requests_ = kept * requests_ + requests;
+    const double in_time = tick.fleet.breach ? 0.0 : 1.0 - std::min(1.0, estimated.ttft + estimated.itl);
+    carrying_ += (in_time * std::min(1.0, ratio(demand.served, tick.ready_engines())) - carrying_) *
+                 std::min(1.0, work.elapsed / carrying_window_s);
+    carried_ = std::max(carrying_, carried_ * std::exp(-work.elapsed / carried_memory_s));
     if (late && tick.rules.has(Rule::gain)) budget_.measure(work.elapsed, requests, *late, tick.role, config);
 }
 

@@ -30,12 +30,14 @@ public:
     void archive(Archive& a) {
         Dropped<double> gone;
         a(gone, missed_, requests_, Dropped<bool>{}, gone);
-        a.added(gone, gone, gone, gone, gone, gone, gone, gone, budget_);
+        a.added(gone, gone, gone, gone, gone, gone, gone, gone, budget_, carrying_, carried_);
     }
 
 private:
     double missed_ = 0.0;  // decayed sums for the estimated attainment
     double requests_ = 0.0;
+    double carrying_ = 0.0;  // the load that a replica has lately served in time,
+    double carried_ = 0.0;   // and its peak, which fades
     ErrorBudget budget_;
 };
 

@@ -10,6 +10,7 @@ constexpr double window_startups = 2.0;  // a replica that is released for less 
 constexpr double min_window_s = 120.0;   // the level of the load needs this long to settle
 constexpr double max_window_s = 3600.0;
 constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
+constexpr double untried_load = 0.2;         // of a replica; the stated capacity can be too high by this much
 constexpr Seconds minute{60.0};
 
 // The load between the scale-up and the scale-down threshold. Neither noise nor wander should cross both.
@@ -101,7 +102,11 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
                                    shrank_from_.largest(tick.now - minute).value_or(tick.counted_replicas));
     const auto removable =
         static_cast<std::int64_t>(static_cast<double>(from.count()) * config.scale_down_rate / 100.0);
-    const Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
+    Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
+    // A step into loads that no replica has carried gets a minute to show how they do.
+    const Replicas tried = tick.replicas_for(demand.load / (capacity.carried + untried_load));
+    if (demand.measured && tried > std::max(by_rate, out.replicas))
+        by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});
     if (tick.ready >= tick.counted_replicas) keep(by_rate, Reason::step_capped);
     if (waits && out.replicas == tick.counted_replicas) {
         next_ = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;

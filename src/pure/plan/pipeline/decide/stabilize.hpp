@@ -1,8 +1,9 @@
 // Stage 4: may the role scale down? It does only if
 //
 // 1. the remaining replicas carry the forecast,
-// 2. that has been true for the whole window, and
-// 3. the scale-down rate allows it.
+// 2. that has been true for the whole window,
+// 3. their load is at most a step above what a replica has been seen to carry, and
+// 4. the scale-down rate allows it.
 #pragma once
 
 #include <vector>

@@ -20,15 +20,6 @@ constexpr double plausible_rise_factor = 1.5;
 constexpr double small_rise_factor = 4.0;
 constexpr double small_rise = 3.0;
 
-// Some servers run a token or two on an idle engine to see that it works.
-bool only_health_checks(const Work& work, double engines) {
-    constexpr double check_tokens = 8.0;   // prompt and output together; no request for a model is shorter
-    constexpr double check_every_s = 2.0;  // and no server checks more often
-    const double checks = std::max(1.0, work.requests);
-    return work.tokens + work.kv <= check_tokens * checks && work.passes <= check_tokens * checks &&
-           checks <= engines * std::max(1.0, work.elapsed / check_every_s);
-}
-
 // Of the engines' time. The rest is jitter, and must be less than the headroom that a large fleet plans for.
 double flat_out_share(double engines) {
     constexpr double most_jitter = 0.05;
@@ -133,7 +124,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
                                  step_s_ * static_cast<double>(series_.size()));
     requests_ = kept * requests_ + arrivals.requests + work.rejected + work.held_back;
     requests_s_ = kept * requests_s_ + work.elapsed;
-    idle_s_ = work.passes > 0.0 && !only_health_checks(work, engines) ? 0.0 : idle_s_ + work.elapsed;
+    idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
     if (tick.rules.has(Rule::recurrence)) {
         cycles_.add(load, work.elapsed);
         days_.add(load, work.elapsed);

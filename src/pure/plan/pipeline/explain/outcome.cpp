@@ -143,6 +143,10 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     why.demand_rps = c.demand.rps;
     if (meter.cost().per_request > 0.0)
         why.engine_rps = tick.ranks * traffic.request_scale / meter.cost().per_request;
+    if (CapacityResult& capacity = why.stages->capacity; capacity.extrapolated_from && why.engine_rps) {
+        capacity.rps_min = *why.engine_rps * c.capacity.carried;
+        capacity.rps_max = *why.engine_rps * meter.cost().doubt;
+    }
     if (traffic.floor && (c.recommended.from_traffic || !c.demand.measured)) {
         why.demand_rps = traffic.rps;
         why.engine_rps = traffic.replica_rps;

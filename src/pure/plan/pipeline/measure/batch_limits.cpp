@@ -57,14 +57,19 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     const bool roomy = roomy_cache_factor * peak_.kv_tokens < card.kv_tokens;
     // A card may overstate the cache, but a scraped engine measures how full it is.
     const bool cache_excluded = roomy && facts.averaged;
-    if (!cache_full && at_peak_s_ >= still_share * blocked_s_) {
+    const bool still = !cache_full && at_peak_s_ >= still_share * blocked_s_;
+    const auto follow = [&](double& mean, double value) {
+        mean += (value - mean) * (mean > 0.0 ? counted / mean_limit_window_s : 1.0);
+        mean_valid_s_ = std::min(mean_valid_s_ + validity_factor * seconds, validity_factor * max_evidence_s);
+    };
+    if (!still && !roomy && card.kv_tokens > 0.0 && blocked_s_ >= mean_limit_window_s)
+        follow(mean_kv_, std::max(shape.kv, peak_.kv_tokens / max_peak_over_mean));
+    if (still) {
         learn(&EngineLimits::sequences, peak_.sequences, seconds);
     } else if (!cache_excluded && shape.kv >= at_limit_share * peak_.kv_tokens) {
         learn(&EngineLimits::kv_tokens, peak_.kv_tokens, seconds);
     } else if (roomy) {
-        const double batch = std::max(facts.running, peak_.sequences / max_peak_over_mean);
-        mean_limit_ += (batch - mean_limit_) * (mean_limit_ > 0.0 ? counted / mean_limit_window_s : 1.0);
-        mean_valid_s_ = std::min(mean_valid_s_ + validity_factor * seconds, validity_factor * max_evidence_s);
+        follow(mean_limit_, std::max({facts.running, shape.batch, peak_.sequences / max_peak_over_mean}));
     }
 }
 
@@ -91,8 +96,8 @@ void BatchLimits::close(double elapsed, bool expire) {
     // An expired number of slots returns if batches reach it again before any has passed it.
     if (valid_s_ <= 0.0)
         learned_ = {.sequences = peak_.sequences > learned_.sequences ? 0.0 : learned_.sequences};
-    mean_valid_s_ = mean_limit_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
-    if (mean_valid_s_ <= 0.0) mean_limit_ = mean_valid_s_ = 0.0;
+    mean_valid_s_ = mean_limit_ + mean_kv_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
+    if (mean_valid_s_ <= 0.0) mean_limit_ = mean_kv_ = mean_valid_s_ = 0.0;
     if (expire) peak_ = std::exchange(recent_, {});
 }
 

@@ -17,6 +17,7 @@ public:
         proved_ = other.proved_;
         valid_s_ = other.valid_s_;
         mean_limit_ = other.mean_limit_;
+        mean_kv_ = other.mean_kv_;
         mean_valid_s_ = other.mean_valid_s_;
     }
     [[nodiscard]] double valid_s() const { return std::max(valid_s_, mean_valid_s_); }
@@ -35,7 +36,7 @@ public:
         a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
         // Earlier releases took a batch that only stood still for a limit, so theirs must be found again.
         if constexpr (Archive::reading) proved_ = false;
-        a.added(mean_limit_, mean_valid_s_, reached_s_, proved_);
+        a.added(mean_limit_, mean_valid_s_, reached_s_, proved_, mean_kv_);
         if (!proved_) valid_s_ = std::min(valid_s_, confirmed_valid_s);
     }
 
@@ -58,6 +59,7 @@ private:
     double at_peak_s_ = 0.0;  // of those seconds, with the largest number of requests
     double mean_limit_ =
         0.0;  // the mean batch while requests waited below those limits; single passes exceed it
+    double mean_kv_ = 0.0;  // the same in KV tokens; an engine may reserve room for outputs to come
     double mean_valid_s_ = 0.0;
     double reached_s_ = 0.0;  // with as many requests as the learned limit, decayed
     bool proved_ = true;      // requests have waited behind `learned_`
@@ -74,8 +76,9 @@ inline EngineLimits BatchLimits::limits(const EngineLimits& card) const {
     };
     const double slots = limit(&EngineLimits::sequences);
     const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clearly_lower_factor * mean_limit_ < slots);
-    return {card.pass_tokens, by_mean ? mean_limit_ : slots, limit(&EngineLimits::kv_tokens),
-            peak_.pass_prompts};
+    const double cache = limit(&EngineLimits::kv_tokens);
+    const bool reserves = mean_kv_ > 0.0 && clearly_lower_factor * mean_kv_ < cache;
+    return {card.pass_tokens, by_mean ? mean_limit_ : slots, reserves ? mean_kv_ : cache, peak_.pass_prompts};
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -19,6 +19,14 @@ constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not 
 constexpr double sure_fixed_share = 0.9;   // of the fixed cost that mean passes with prefill suggest
 constexpr double unchunked_share = 0.5;    // of a pass; with a longer mean prompt, some need several
 constexpr double assumed_batch = 256.0;    // the usual default of max_num_seqs
+// Beyond the batches that were seen, the pass time is assumed to grow by more than it has so far.
+constexpr double curve_share = 0.9;    // of its slope from a load of 0, and none of it
+constexpr double known_load = 0.6;     // from this load on
+constexpr double floor_share = 0.5;    // of its fixed cost for each further such batch, if it had no slope
+constexpr double visible_share = 0.2;  // of a pass; if this much grew with the batch, there was no floor
+constexpr double max_doubt = 1.23;     // an engine whose pass time is really flat keeps 81% of its capacity
+constexpr double follower_factor =
+    2.0;  // prompt times until a first token, and the prompts behind it, are done
 
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
 // idle latency.
@@ -47,25 +55,18 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     // Requests that are still running have not caused all of their work yet.
     const double served = std::max(requests - running_work_share * mix.running, requests / 2.0);
     prompt_tokens = mix.tokens / requests;
-    decode_passes = mix.decodes / served;
+    decode_passes = (mix.decodes + mix.cut) / served;
     computed_share = std::min(1.0 - hit_rate,
                               ratio(prompt_tokens, prompt_tokens + ratio(mix.cached, mix.cached_among), 1.0));
     if (kind != EngineKind::decode && model.with_prefill().ready() && mix.tokens > 0.0)
         update_prefill(model.with_prefill(), mix, targets.ttft);
-    if (kind != EngineKind::prefill) {
-        const model::PassFit& fit = averaged ? model.for_mean_decode() : model.for_decode();
-        // Engines that have only been seen full must not make the target look unreachable.
-        double most = mix.busy / mix.passes;
-        if (!model.without_prefill().fixed_measured() && most > targets.pass)
-            most = targets.pass * guessed_fixed_share;
-        fixed = std::min(fit.fixed(), most);
-        bends = fit.bends();
-        // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
-        // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
-        const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
-        if (averaged && !chunked && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
-            fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
-        best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
+    if (kind != EngineKind::prefill) update_decode(model, mix, targets.pass);
+    if (kind == EngineKind::aggregated && !engines.empty()) {
+        // A router with a choice rarely sends the next prompt to the same engine.
+        const auto size = static_cast<double>(engines.size());
+        const double prompts = prompt_tokens * per_token;
+        followers_s = follower_factor * ratio(prompts, prompts + pace * per_decode * decode_passes) *
+                      prompt_s / std::max(1.0, decode_passes) / (size * size);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
@@ -73,6 +74,9 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
     find_first_at_limit(mix, engines);
     const Limited all = limited(mix, limits, slowdown, true);
     per_request = overhead * share * all.seconds / served;
+    Cost straight = *this;
+    straight.seen_batch = 0.0;
+    doubt = ratio(all.seconds, straight.limited(mix, limits, slowdown, true).seconds, 1.0);
     const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
     per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / min_seen_starts) : 1.0);
     bottleneck = all.by;
@@ -114,7 +118,8 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
 // price.
 Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_batch) const {
     const bool other_limit = before.limits.sequences != limits.sequences;
-    if (!other_limit && bottleneck != Bottleneck::sequences) return {imbalance / before.imbalance, false};
+    if (!other_limit && bottleneck != Bottleneck::sequences)
+        return {imbalance / before.imbalance * doubt / before.doubt, false};
     EngineLimits earlier = limits;
     earlier.sequences = before.limits.sequences;
     const double old_load = before.share * load_on(mix, earlier, before.slowdown / before.pace * pace);
@@ -123,6 +128,35 @@ Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_b
     const bool passed = earlier.sequences > 0.0 && mean_batch > passed_factor * earlier.sequences;
     return {ratio(load(mix), old_load, 1.0), other_limit && !passed};
 }
+
+void Cost::update_decode(const model::PassModel& model, const Work& mix, double pass) {
+    const model::PassFit& fit = averaged ? model.for_mean_decode() : model.for_decode();
+    // Engines that have only been seen full must not make the target look unreachable.
+    double most = mix.busy / mix.passes;
+    if (!model.without_prefill().fixed_measured() && most > pass) most = pass * guessed_fixed_share;
+    fixed = std::min(fit.fixed(), most);
+    bends = fit.bends();
+    // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
+    // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
+    const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
+    if (averaged && !chunked && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
+        fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
+    best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
+    own_passes = !averaged && mix.pausing_passes >= mix.mixed_passes ? 1.0 : 0.0;
+
+    const double peak = peak_batch();
+    const auto time_of = [&](double size) {
+        return fit({0.0, 0.0, size, size * ratio(mix.kv, mix.decodes)});
+    };
+    per_decode = time_of(peak + 1.0) - time_of(peak);
+    // The less of a pass grew with the batch, the more likely it was at a floor.
+    const double flat =
+        std::max(0.0, 1.0 - ratio(time_of(peak) - fit.fixed(), time_of(peak)) / visible_share);
+    hidden = floor_share * flat * ratio(fixed, peak);
+}
+
+// Single passes exceed a mean batch by chance.
+double Cost::peak_batch() const { return seen_batch + 2.0 * std::sqrt(seen_batch); }
 
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {
     const double context = mix.attention / mix.tokens;
@@ -154,33 +188,48 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
     const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
     const bool by_ttft =
         kind == EngineKind::aggregated || (elsewhere > 0.0 && left > first_token_passes * best.pass);
+    const double decodes = w.decodes + w.cut;
+    const double kv = w.kv * ratio(decodes, w.decodes, 1.0);
     const auto along = [&](double constant, double rest) {
         const double work = slower * std::max(rest, least_work_share * w.busy);
         constant *= slower;
-        Limited most{work + constant * ratio(w.tokens, own.pass_tokens), Bottleneck::compute, 0.0};
-        most.batch = ratio(w.decodes * planned.pass, most.seconds);  // Little's law
+        Limited most{work + (1.0 - own_passes) * constant * ratio(w.tokens, own.pass_tokens),
+                     Bottleneck::compute, 0.0};
+        most.batch = ratio(decodes * planned.pass, most.seconds);  // Little's law
         const auto fill = [&](double passes, Bottleneck by) {
             if (work + constant * passes > most.seconds)
-                most = {work + constant * passes, by, ratio(w.decodes, passes)};
+                most = {work + constant * passes, by, ratio(decodes, passes)};
         };
-        const auto within = [&](double pass, Bottleneck by) {
-            const double seconds = work / std::max(1.0 - constant / pass, 2.0 * least_work_share);
-            if (by_latency && seconds > most.seconds) most = {seconds, by, w.decodes * pass / seconds};
+        const auto within = [&](double pass, double waits, Bottleneck by) {
+            const double seconds =
+                work / std::max((pass - constant) / (pass + waits), 2.0 * least_work_share);
+            if (by_latency && seconds > most.seconds) most = {seconds, by, decodes * pass / seconds};
         };
-        fill(ratio(w.decodes, own.sequences), Bottleneck::sequences);
-        fill(ratio(w.kv, own.kv_tokens), Bottleneck::kv_cache);
-        within(planned.pass, Bottleneck::itl);
-        if (by_ttft) within(std::max(left / passes_per_ttft, 2.0 * best.pass), Bottleneck::ttft);
+        fill(ratio(decodes, own.sequences), Bottleneck::sequences);
+        fill(ratio(kv, own.kv_tokens), Bottleneck::kv_cache);
+        within(planned.pass, followers_s, Bottleneck::itl);
+        if (by_ttft) within(std::max(left / passes_per_ttft, 2.0 * best.pass), 0.0, Bottleneck::ttft);
         return most;
     };
+    const auto bent = [&](double constant, double rest) {
+        const Limited line = along(constant, rest);
+        const double peak = peak_batch();
+        if (peak <= 0.0 || line.batch <= peak) return line;
+        const double seen_load = ratio(line.seconds, slower * (rest + constant * decodes / seen_batch), 1.0);
+        const double slope = std::min(
+            constant / peak, hidden + curve_share * std::max(0.0, 1.0 - seen_load / known_load) * per_decode);
+        // The steeper line keeps the bottleneck, so that a doubt does not change the headroom.
+        const double steeper = along(constant - slope * peak, rest + slope * decodes).seconds;
+        return Limited{std::clamp(steeper, line.seconds, max_doubt * line.seconds), line.by, line.batch};
+    };
     double constant = fixed;
-    double rest = w.busy - fixed * w.passes + bends[0] * (w.decodes - w.first_bend) +
-                  bends[1] * (w.decodes - w.second_bend);
-    Limited least = along(constant, rest);
+    double rest = w.busy + per_decode * w.cut - fixed * (w.passes - own_passes * w.prompt_passes) +
+                  bends[0] * (decodes - w.first_bend) + bends[1] * (decodes - w.second_bend);
+    Limited least = bent(constant, rest);
     for (std::size_t i = 0; i < bends.size(); ++i) {
         constant += bends[i] * model::PassFit::bend_batches[i];
-        rest -= bends[i] * w.decodes;
-        if (const Limited next = along(constant, rest); next.seconds < least.seconds) least = next;
+        rest -= bends[i] * decodes;
+        if (const Limited next = bent(constant, rest); next.seconds < least.seconds) least = next;
     }
     return least;
 }

@@ -4,7 +4,8 @@
 // engines that share it. An engine that runs passes back to back at the ITL target spends c / ITL of its time
 // on fixed cost, so the load is W / (1 - c / ITL). If sequence slots or KV cache bound the batch first, the
 // load is W plus c for each full batch. A concave pass time is the lowest of several such straight lines.
-// Prefill load is the measured time, less what larger passes would save.
+// Beyond the batches that have been seen, the line is assumed to be steeper, because a floor on the pass time
+// hides the cost of small batches. Prefill load is the measured time, less what larger passes would save.
 #pragma once
 
 #include <span>
@@ -85,6 +86,12 @@ struct Cost {
     double prompt_s = 0.0;      // on an idle engine; `best` adds `elsewhere` to it
     double spared_share = 0.0;  // of the engines may be overloaded within the error budget; below 1
     double elsewhere = 0.0;     // seconds of the TTFT that pass outside these engines
+    double seen_batch = 0.0;    // the largest mean batch that the engines have kept up
+    double per_decode = 0.0;    // seconds that a request adds to a pass, as fitted,
+    double hidden = 0.0;        // and what a floor on the pass time may hide of that
+    double doubt = 1.0;         // the load over what the fitted line gives
+    double own_passes = 0.0;    // 1 if prompts run in passes of their own, which share no fixed cost
+    double followers_s = 0.0;   // prompts that arrive before a first token add this to an ITL at a load of 1
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
     // reading.
@@ -118,7 +125,7 @@ struct Cost {
         a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
-        if (Archive::reading || pace != 1.0) a.added(pace);
+        a.added(pace, seen_batch, per_decode, hidden, doubt, own_passes, followers_s);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }
@@ -132,6 +139,8 @@ private:
     };
     [[nodiscard]] Limited limited(const Work&, const EngineLimits&, double slower, bool by_latency) const;
     void find_first_at_limit(const Work& mix, std::span<const EngineTraits>);
+    void update_decode(const model::PassModel&, const Work& mix, double pass);
+    [[nodiscard]] double peak_batch() const;
     void update_prefill(const model::PassFit&, const Work& mix, double ttft);
 };
 

@@ -11,7 +11,8 @@ constexpr double samples_per_target = 20.0;  // bounds the list of arrivals
 constexpr double gauge_deviations = 3.5;     // of a random count; a gauge is read many times
 constexpr double queue_gone_s = 20.0;        // without a waiting request; the earlier ones have given up
 constexpr double max_itl_excess = 1.1;     // measured over estimated; less comes from how means are weighted
-constexpr double least_ended_share = 0.5;  // of the requests that started; fewer show an earlier time
+constexpr double least_ended_share = 0.5;  // of the requests that started in time; fewer show an earlier time
+constexpr double narrow_requests = 10.0;   // in one bucket show that the ITLs spread less than it does
 
 constexpr double max_count = 1e12;  // keeps sums finite
 
@@ -42,8 +43,22 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
         open_.slow_tokens += bounded_count(count_above(*e.itl, config.itl).max);
     }
     if (e.request_itl) {
-        open_.ended += bounded_count(count_of(*e.request_itl));
-        open_.slow += bounded_count(count_above(*e.request_itl, config.itl).likely);
+        const double ended = bounded_count(count_of(*e.request_itl));
+        const Bounded slow = count_above(*e.request_itl, config.itl);
+        open_.ended += ended;
+        open_.slow_min += bounded_count(slow.min);
+        open_.slow_max += bounded_count(slow.max);
+        in_one_bucket_ = count_around(*e.request_itl, config.itl) >= ended ? in_one_bucket_ + ended : 0.0;
+        if (in_one_bucket_ >= narrow_requests && ended > 1.0) {
+            // The more requests share a sum, the less it says about each.
+            const double unknown = ended / (ended + narrow_requests);
+            const double above = e.request_itl->sum_ms > ended * config.itl.count() ? ended : 0.0;
+            open_.unspread += unknown * ended;
+            open_.unspread_slow += unknown * above;
+            open_.slow += (1.0 - unknown) * above;
+        } else {
+            open_.slow += bounded_count(slow.likely);
+        }
     }
     if (!e.ttft) return;
     const double served = bounded_count(count_of(*e.ttft));
@@ -128,18 +143,22 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     Work& entry = work[entry_role(config.mode)];
     entry.rejected = rejected_rps().value_or(0.0) * entry.elapsed;
 
+    // Requests that share their passes have nearly the same ITL. Only the FPMs show how the engines differ.
+    const Work& decode = work.decode;
+    const double estimated = ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes);
+    const double guessed = decode.decodes > 0.0 ? estimated * open_.unspread : open_.unspread_slow;
+    open_.slow = std::min(std::max(open_.slow + guessed, open_.slow_min), open_.slow_max);
+
     // The histogram counts tokens, but the target applies to a request's mean. The FPMs show how many
     // requests share a slow engine, unless the measured mean proves them too optimistic. The slow tokens then
     // stand for their requests.
-    const Work& decode = work.decode;
     open_.decodes = decode.decodes > 0.0 ? decode.decodes : open_.tokens;
     if (open_.slow_tokens > 0.0 || open_.tokens <= 0.0) {
         const Seconds explained{max_itl_excess * ratio(decode.decode_time, decode.decodes)};
         const bool unexplained =
             Millis{ratio(open_.itl_ms, open_.tokens)} > std::max(config.itl, Millis{explained});
-        open_.slow_share =
-            std::max({ratio(decode.late_decodes + decode.unavoidable_decodes, decode.decodes),
-                      ratio(open_.slow, open_.ended), unexplained ? open_.slow_tokens / open_.tokens : 0.0});
+        open_.slow_share = std::max({estimated, ratio(open_.slow_min, open_.ended),
+                                     unexplained ? open_.slow_tokens / open_.tokens : 0.0});
     }
 
     open_.end = now;
@@ -165,14 +184,17 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     Interval sum;
     Bounded good;
     for (const Interval& i : closed_) {
+        sum.late.min += i.late.min;
         for (const auto member :
              {&Interval::seconds, &Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
-              &Interval::tokens, &Interval::itl_ms, &Interval::rejected, &Interval::ended, &Interval::slow})
+              &Interval::tokens, &Interval::itl_ms, &Interval::rejected, &Interval::ended, &Interval::slow,
+              &Interval::slow_min, &Interval::slow_max})
             sum.*member += i.*member;
     }
     // A request counts at its first token, and gets the ITL of the time after that.
     const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{max_step_s};
-    const bool itl_measured = sum.ended > 0.0 && sum.ended >= least_ended_share * sum.first_tokens;
+    const bool itl_measured =
+        sum.ended > 0.0 && sum.ended >= least_ended_share * (sum.first_tokens - sum.late.min);
     for (auto first = closed_.begin(); first != closed_.end(); ++first) {
         double tokens = 0.0;
         double slow = 0.0;
@@ -181,12 +203,13 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
             slow += later->decodes * later->slow_share;
         }
         const Interval& i = *first;
-        const double slow_share = itl_measured ? std::min(1.0, sum.slow / sum.ended) : ratio(slow, tokens);
-        const auto in_time = [&](double late) {
+        const auto in_time = [&](double late, double slow_requests) {
+            const double slow_share =
+                itl_measured ? std::min(1.0, slow_requests / sum.ended) : ratio(slow, tokens);
             return std::max(0.0, i.requests - late) * (1.0 - slow_share);
         };
-        good = {good.min + in_time(i.late.max), good.likely + in_time(i.late.likely),
-                good.max + in_time(i.late.min)};
+        good = {good.min + in_time(i.late.max, sum.slow_max), good.likely + in_time(i.late.likely, sum.slow),
+                good.max + in_time(i.late.min, sum.slow_min)};
     }
     MeasuredOutcomes m;
     m.window = Seconds{std::min(outcome_window_s, std::round(sum.seconds))};

@@ -57,7 +57,7 @@ public:
         a(open_, closed_, arrived_, first_tokens_, overdue_, latency_until_, unserved_until_, waiting_,
           growth_, unserved_s_, growth_per_s_, rejected_rps_, unserved_at_, can_wake_, can_wake_since_);
         a.added(frontend_until_, engines_until_, engine_rejected_, engine_s_, engine_rejected_rps_, waited_s_,
-                readable_until_, largest_step_, steady_growth_);
+                readable_until_, largest_step_, steady_growth_, in_one_bucket_);
     }
 
 private:
@@ -75,13 +75,19 @@ private:
         double slow_share = 0.0;  // of the requests, those with a mean ITL above the target
         double decodes = 0.0;     // the weight of that share
         double rejected = 0.0;
-        double ended = 0.0;  // requests whose mean ITL was measured,
-        double slow = 0.0;   // and those above the target
+        double ended = 0.0;     // requests whose mean ITL was measured,
+        double slow = 0.0;      // and those above the target,
+        double slow_min = 0.0;  // with the bounds of the histograms
+        double slow_max = 0.0;
+        double unspread = 0.0;       // of `ended`: their histogram shows only the mean,
+        double unspread_slow = 0.0;  // which is above the target
         template <class Archive>
         void archive(Archive& a) {
             a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
               rejected, Dropped<double>{}, decodes);
             a.added(ended, slow);
+            if constexpr (Archive::reading) slow_min = slow_max = slow;
+            a.added(slow_min, slow_max, unspread, unspread_slow);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);
@@ -110,6 +116,7 @@ private:
     std::optional<TimePoint> readable_until_;
     double largest_step_ = 0.0;  // of `growth_` between two events
     double steady_growth_ = 0.0;
+    double in_one_bucket_ = 0.0;  // successive requests whose ITL was in the bucket around the target
     double waited_s_ = 0.0;  // in front of the engines, summed over the requests that have no first token yet
 };
 

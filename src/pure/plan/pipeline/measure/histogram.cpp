@@ -8,6 +8,7 @@
 #include <cmath>
 #include <numbers>
 #include <numeric>
+#include <utility>
 
 #include "plan/pipeline/measure/work.hpp"
 
@@ -86,13 +87,39 @@ double share_above(std::vector<Bucket>& buckets, const Bucket& own, double sum, 
     return std::isfinite(above) ? std::min(above, 1.0) : 1.0;
 }
 
+// The sum limits how many of a bucket's observations can lie on either side of the target.
+std::pair<double, double> bounds_by_sum(const LatencyHistogram& h, std::size_t own, double target) {
+    double least = h.sum_ms;  // of the own bucket's part of the sum
+    double most = h.sum_ms;
+    const auto low_of = [&h](std::size_t i) { return i == 0 ? 0.0 : h.up_to_ms[i - 1]; };
+    for (std::size_t i = 0; i < std::min(h.counts.size(), h.up_to_ms.size()); ++i) {
+        if (i == own || !(h.counts[i] > 0.0)) continue;
+        least -= h.counts[i] * h.up_to_ms[i];
+        most -= h.counts[i] * low_of(i);
+    }
+    const double count = h.counts[own];
+    const double low = low_of(own);
+    const double high = h.up_to_ms[own];
+    if (!(most > count * low && least <= count * high)) return {0.0, count};  // the sum is missing or wrong
+    return {std::clamp(ratio(std::max(0.0, least - count * target), high - target), 0.0, count),
+            std::min(count, ratio(most - count * low, target - low, count))};
+}
+
 }  // namespace
 
 double count_of(const LatencyHistogram& h) { return std::accumulate(h.counts.begin(), h.counts.end(), 0.0); }
 
+double count_around(const LatencyHistogram& h, Millis target) {
+    const auto i =
+        static_cast<std::size_t>(std::ranges::lower_bound(h.up_to_ms, target.count()) - h.up_to_ms.begin());
+    return i < std::min(h.counts.size(), h.up_to_ms.size()) && h.up_to_ms[i] > target.count() ? h.counts[i]
+                                                                                              : 0.0;
+}
+
 Bounded count_above(const LatencyHistogram& h, Millis target) {
     std::vector<Bucket> buckets;
     std::optional<std::size_t> own;
+    std::pair<double, double> possible;
     double above = 0.0;
     double rest = h.sum_ms;
     double low = 0.0;
@@ -106,12 +133,15 @@ Bounded count_above(const LatencyHistogram& h, Millis target) {
             above += b.count;
         } else if (h.up_to_ms[i] > target.count()) {
             own = buckets.size() - 1;
+            possible = bounds_by_sum(h, i, target.count());
         }
     }
     if (!own) return {above, above, above};
     if (buckets.size() > 1) fit_log_normal(buckets, h.sum_ms / count_of(h));
     const Bucket& b = buckets[*own];
-    return {above, above + b.count * share_above(buckets, b, h.sum_ms, target.count()), above + b.count};
+    const double likely = b.count * share_above(buckets, b, h.sum_ms, target.count());
+    const auto [least, most] = possible;
+    return {above + least, above + std::max(least, std::min(likely, most)), above + most};
 }
 
 }  // namespace dynaplan::plan::pipeline

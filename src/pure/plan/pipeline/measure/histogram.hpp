@@ -17,6 +17,8 @@ struct Bounded {
 };
 
 [[nodiscard]] double count_of(const LatencyHistogram&);
+// The observations in the bucket that has the target inside it.
+[[nodiscard]] double count_around(const LatencyHistogram&, Millis target);
 [[nodiscard]] Bounded count_above(const LatencyHistogram&, Millis target);
 
 }  // namespace dynaplan::plan::pipeline

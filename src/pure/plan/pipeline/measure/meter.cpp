@@ -153,6 +153,8 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
     open_.second_bend += n * up_to(model::PassFit::bend_batches[1]);
     open_.predicted += n * predicted;
     open_.passes += n;
+    if (facts.shape.has_prefill()) (facts.shape.batch > 0.0 ? open_.mixed_passes : open_.prompt_passes) += n;
+    open_.cut += n * facts.cut;
     open_.tokens += n * facts.shape.tokens;
     open_.attention += n * facts.shape.attention;
     open_.decodes += n * facts.shape.batch;
@@ -325,6 +327,7 @@ void Meter::update_cost() {
     }
     cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
+    cost_.seen_batch = largest_batch_;
     cost_.pace = pools_.slowdown(pools_.reference());
     if (!pools_.empty()) price_as_reference(traits);
     cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},

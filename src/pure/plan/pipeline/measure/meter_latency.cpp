@@ -33,6 +33,7 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         // An engine that runs prefill in passes of its own pauses the requests that were decoding.
         const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
                               std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
+        if (paused > 0.0) open_.pausing_passes += facts.weight;
         e.pass_now = std::min(
             seconds, pools_.slowdown(e.pool) * model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
         if (cost_.kind == EngineKind::decode) e.pass_now = std::max(e.pass_now, lasting);

@@ -40,8 +40,12 @@ struct Work {
     double held_back = 0.0;      // growth of the queue there
     double first_bend = 0.0;     // batch sizes up to each bend of the pass time
     double second_bend = 0.0;
-    double shared_kv = 0.0;  // of `kv`: prefixes that the cache holds once
-    double siblings = 0.0;   // of `requests`: further samples of one request of a client
+    double shared_kv = 0.0;       // of `kv`: prefixes that the cache holds once
+    double siblings = 0.0;        // of `requests`: further samples of one request of a client
+    double prompt_passes = 0.0;   // of `passes`: without decodes,
+    double pausing_passes = 0.0;  // and of those, while requests waited for their next token
+    double mixed_passes = 0.0;    // with prompts and decodes
+    double cut = 0.0;             // further decodes, had no client left the queue
 
     static constexpr std::size_t positional_members = 21;
     static constexpr auto members() {
@@ -51,7 +55,8 @@ struct Work {
             &W::seen_starts, &W::untimed, &W::tokens, &W::attention, &W::decodes, &W::kv, &W::decode_time, &W::cached,
             &W::cached_among, &W::queued_tokens, &W::queued_requests, &W::running, &W::late_requests,
             &W::late_decodes, &W::unavoidable_requests, &W::unavoidable_decodes, &W::unqueued, &W::first_token_s,
-            &W::rejected, &W::first_bend, &W::second_bend, &W::held_back, &W::shared_kv, &W::siblings};
+            &W::rejected, &W::first_bend, &W::second_bend, &W::held_back, &W::shared_kv, &W::siblings,
+            &W::prompt_passes, &W::pausing_passes, &W::mixed_passes, &W::cut};
         // clang-format on
     }
     void add(const Work& other) {

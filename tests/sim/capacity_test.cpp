@@ -1,0 +1,121 @@
+// The stated capacity on devices whose pass time is not a straight line, from a light load to a high one.
+#include <doctest/doctest.h>
+
+#include "support/vllm_fleet.hpp"
+#include "wire/step/explanation.hpp"
+
+using namespace dynaplan;
+using namespace dynaplan::support;
+
+namespace {
+
+// A 14B model on an H100 without CUDA graphs, which cannot launch a pass in less than 15 ms.
+constexpr VllmDevice floored{.base_s = 0.006,
+                             .prompt_token_s = 5e-5,
+                             .decode_s = 5e-5,
+                             .context_token_s = 4e-8,
+                             .max_num_seqs = 256.0,
+                             .max_num_batched_tokens = 2048.0,
+                             .kv_tokens = 281'008.0,
+                             .floor_s = 0.015};
+constexpr VllmLoad floored_load{.rate = 4.9, .prompt = 1024.0, .output = 256.0};
+
+PlannerConfig config_for(const VllmDevice& device, double itl_s) {
+    Capabilities limits =
+        batch_limits(std::llround(device.max_num_seqs), std::llround(device.max_num_batched_tokens));
+    limits.max_kv_tokens = std::llround(device.kv_tokens);
+    PlannerConfig config = vllm_config(limits);
+    config.itl = Seconds{itl_s};
+    return config;
+}
+
+// The mean of the third and fourth minute.
+double stated_capacity(const VllmDevice& device, double itl_s, const VllmLoad& load, bool fpms) {
+    VllmFleet fleet{1, device, 1, config_for(device, itl_s)};
+    fleet.fpms = fpms;
+    fleet.run(120, load);
+    double sum = 0.0;
+    for (int i = 0; i < 4; ++i) {
+        fleet.run(30, load);
+        sum += fleet.capacity() / 4.0;
+    }
+    return sum;
+}
+
+}  // namespace
+
+// The true capacities are the rates at which the model's mean ITL reaches the target, or its queue grows.
+TEST_CASE("capacity: a floor or a curve raises it by 15% at most, and a straight line lowers it by 25%") {
+    VllmDevice straight = floored;
+    straight.floor_s = 0.0;
+    VllmDevice curved = straight;
+    curved.crowding_s = 6e-7;
+    VllmDevice flat = straight;
+    flat.base_s = 0.02;
+    struct Case {
+        VllmDevice device;
+        double itl_s;
+        double truth;
+    };
+    for (const Case& c : {Case{floored, 0.1, 12.3}, Case{floored, 0.0325, 10.4}, Case{straight, 0.05, 11.6},
+                          Case{curved, 0.05, 9.3}, Case{flat, 0.05, 7.9}}) {
+        for (const double load : {0.4, 0.8}) {
+            for (const bool fpms : {false, true}) {
+                INFO(c.truth, " at ", load, fpms ? " with FPMs" : "");
+                VllmLoad light = floored_load;
+                light.rate = load * c.truth;
+                const double share = stated_capacity(c.device, c.itl_s, light, fpms) / c.truth;
+                CHECK(share > 0.75);
+                CHECK(share < 1.15);
+            }
+        }
+    }
+}
+
+TEST_CASE("capacity: far beyond the batches seen, it is lower and the explanation has its range") {
+    VllmFleet fleet{1, floored, 1, config_for(floored, 0.1)};
+    fleet.run(240, floored_load);
+    const CapacityResult& capacity = fleet.stages().capacity;
+    CHECK(fleet.capacity() <= 13.3);
+    CHECK(error_of(capacity.rps_min.value_or(0.0), floored_load.rate) < 0.2);
+    CHECK(capacity.rps_max > 15.0);
+    CHECK(wire::explanation_of(Role::decode, fleet.last).find("; between ") != std::string::npos);
+}
+
+TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requests before it") {
+    const VllmDevice device{.own_prompt_passes = true};
+    for (const auto& [prompt, truth] : {std::pair{400.0, 1.58}, {3000.0, 0.21}}) {
+        const double share =
+            stated_capacity(device, 0.24, {.rate = 0.7 * truth, .prompt = prompt}, true) / truth;
+        CHECK(share > 0.8);
+        CHECK(share < 1.15);
+    }
+}
+
+TEST_CASE("capacity: health checks in FPMs are no requests") {
+    VllmFleet fleet{1, {.own_prompt_passes = true}, 1};
+    fleet.fpms = true;
+    fleet.run(60, {.rate = 1.1});
+    fleet.run(20, {.rate = 1e-9});
+    const double before = fleet.capacity();
+    for (int second = 80; second < 320; second += 3) {
+        fleet.engines[0].send({static_cast<double>(second), 1.0, 1.0});
+        fleet.run(3, {.rate = 1e-9});
+    }
+    CHECK(fleet.why().demand_rps < 0.01);
+    CHECK(fleet.capacity() == doctest::Approx(before));
+    CHECK(fleet.stages().demand.basis == DemandBasis::idle);
+}
+
+TEST_CASE("capacity: a scale-down goes one step beyond the load that a replica has carried") {
+    PlannerConfig config = vllm_config(batch_limits(16, 1024));
+    config.scale_down_rate = 100.0;
+    config.scale_down_window = Seconds{60.0};
+    VllmFleet fleet{20, {}, 1, config};
+    fleet.run(240, {.rate = 12.0});
+    const double load = fleet.stages().demand.load.value_or(NAN);
+    const auto kept = static_cast<double>(fleet.stages().stabilize.replicas.count());
+    CHECK(fleet.stages().stabilize.reason == Reason::step_capped);
+    CHECK(kept < 20.0);
+    CHECK(load / kept < load / 20.0 + 0.25);
+}
