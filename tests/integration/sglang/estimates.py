@@ -43,7 +43,8 @@ SCENARIOS = {
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
     "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000),
     "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True),
-    "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH),
+    # The engine's TTFT includes the clients that have left, and their prompts make it look dearer.
+    "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH, bounds=Bounds(capacity=(0.7, 1.1), ttft_ms=1.6)),
     "queue-limit": Scenario(2.4, engine=replace(SMALL_BATCH, flags=("--max-queued-requests", "1"))),
 }
 

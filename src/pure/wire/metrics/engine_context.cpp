@@ -12,12 +12,17 @@ double cache_in_use(const Quantities& q, double capacity) {
     return q.has(Quantity::kv_tokens) ? q[Quantity::kv_tokens] : q[Quantity::kv_usage] * capacity;
 }
 
+// A decode engine allocates a request's KV before the transfer, which waits for a prefill engine.
+double holders(const Quantities& q, const WindowInput& in) {
+    return q[Quantity::running] + (in.prefills ? 0.0 : q[Quantity::in_transit]);
+}
+
 }  // namespace
 
 // n requests with a context of c, of which they share s, use n * c - (n - 1) * s tokens of the cache. Cache
 // hits alone do not show s: the turns of a conversation hit the cache, but do not run at the same time.
 void EngineContext::observe(const WindowInput& in, const MeanLengths& lengths) {
-    const double running = in.now[Quantity::running];
+    const double running = holders(in.now, in);
     const double used = cache_in_use(in.now, in.kv_capacity);
     if (running > 1.0 && used > 0.0 && in.increase[Quantity::itl_count] > 0.0) {
         saved_ = kept_share * saved_ + running * (lengths.input + lengths.output / 2.0) - used;
@@ -30,9 +35,9 @@ void EngineContext::observe(const WindowInput& in, const MeanLengths& lengths) {
     double shared = std::clamp(quotient(saved_, others_, lengths.cached), 0.0, 2.0 * lengths.cached);
     for (const Quantities* page : {&in.before, &in.now}) {
         const double own = cache_in_use(*page, in.kv_capacity);
-        requests += (*page)[Quantity::running];
+        requests += holders(*page, in);
         all_used += own;
-        others += std::max(0.0, (*page)[Quantity::running] - 1.0);
+        others += std::max(0.0, holders(*page, in) - 1.0);
         if (own > 0.0) shared = std::min(shared, most_shared_share * own);
     }
     if (all_used <= 0.0 || requests <= 0.0) return;
