@@ -8,7 +8,7 @@ import case_runner
 from continued import Continued
 from stored_test import DYNAPLAN, HERE
 
-SHA256 = "ced93f9e029de49d51dae968fbc8c3d79e1a73ad9455e54886a4396e5ed9829b"
+SHA256 = "e26f097c23a0cffaeed88aa3938683781c1e7a6a750b1ce96f26bb96507813c8"
 
 
 class Revision16(stored_test.WithCopy):

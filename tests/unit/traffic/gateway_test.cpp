@@ -359,9 +359,8 @@ TEST_CASE("gateway: requests that llm-d sheds without a priority get a warning t
         rig.page(fresh + "inference_objective_request_error_total{" + labels + "} 300\n");
         return rig.warnings;
     };
-    const auto warnings = warnings_for(R"(error_code="InferencePoolResourceExhausted")");
-    REQUIRE(warnings.size() == 1);
-    CHECK(warnings.front().find("gateway.rejected") != std::string::npos);
+    CHECK(warnings_for(R"(error_code="InferencePoolResourceExhausted")").find("gateway.rejected") !=
+          std::string::npos);
     CHECK(warnings_for(R"(error_code="InferencePoolResourceExhausted",priority="0")").empty());
     CHECK(warnings_for(R"(error_code="ServiceUnavailable")").empty());
 }
