@@ -151,7 +151,8 @@ class Status(OperateCase):
         self.assertEqual(watch.stop(signal.SIGINT), 130)
         explain = ("control", "--explain", "--deployment", "chat")
         self.assertRegex(models.run(*explain).stdout,
-                         r"\Adecode: .*\n  Demand: the load is [\d.]+ replicas \([\d.]+ requests/s\).* limited by [^.]* to [\d.]+ requests/s.*\n"
+                         r"\Adecode: .*\n  Demand: the load is [\d.]+ replicas \([\d.]+ requests/s\)"
+                         r".* limited by [^.]* to [\d.]+ requests/s.*\n"
                          r"  Outcomes: 2 of 2 ready; .*SLO attainment .*target is 99%.*\n\Z")
         self.assertIn("Stabilize:", models.run(*explain, "--stages").stdout)
 
