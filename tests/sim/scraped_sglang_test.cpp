@@ -114,11 +114,13 @@ TEST_CASE("scraped SGLang: the demand, the capacity and the attainment are those
     }
 }
 
-TEST_CASE("scraped SGLang: the TTFT is measured without streaming, unless the version times it too late") {
+TEST_CASE("scraped SGLang: latency is measured without streaming, unless the version times it too late") {
     const auto ttft_of = [](const DiagnosticsReport& r) {
         return outcomes_of(r).ttft.value_or(Millis{0.0}).count();
     };
     CHECK(error_of(ttft_of(reports_of("unstreamed").back()), 545.0) < 0.1);
+    CHECK(error_of(outcomes_of(reports_of("unstreamed").back()).itl.value_or(Millis{}).count(), 198.0) <
+          0.15);
     CHECK(ttft_of(reports_of("unstreamed", ttft_target_s, without("sglang:request_time_per")).back()) == 0.0);
 }
 

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <utility>
 
+#include "wire/metrics/engine_counters.hpp"
+
 namespace dynaplan::wire {
 
 namespace {
@@ -131,6 +133,12 @@ EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& no
     out.abandoned = lost + increase(preemptions);
     if (role == Role::decode && now.total(itl_seconds))
         out.itl = counts_at_mean(increase(itl_count) + increase(accepted_tokens), increase(itl_seconds));
+    // Without streaming, SGLang times no single token.
+    if (!out.itl && out.request_itl) {
+        const double tokens = std::max(0.0, increase(ended_tokens) - increase(ended));
+        out.itl =
+            counts_at_mean(tokens, tokens * quotient(increase(request_itl_seconds), increase(completed)));
+    }
     const double held =
         std::max(level(before, running) + level(before, waiting), level(now, running) + level(now, waiting));
     const double rejected = rejections(increase(errors), held);
