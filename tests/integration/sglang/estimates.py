@@ -42,7 +42,9 @@ SCENARIOS = {
     "mixed-chunk": Scenario(1.5, engine=Engine(timer=True, mixed_chunk=True)),
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
     "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000),
-    "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True),
+    # The KV use that the engine reaches is a mean over a few long requests.
+    "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True,
+                            bounds=Bounds(capacity=(0.8, 1.15))),
     # The engine's TTFT includes the clients that have left, and their prompts make it look dearer.
     "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH, bounds=Bounds(capacity=(0.7, 1.1), ttft_ms=1.6)),
     "queue-limit": Scenario(2.4, engine=replace(SMALL_BATCH, flags=("--max-queued-requests", "1"))),
