@@ -92,6 +92,10 @@ TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requ
     }
 }
 
+TEST_CASE("capacity: very short outputs on a single replica do not wait for all later prompts") {
+    CHECK(error_of(stated_capacity({}, 0.24, {.rate = 2.4, .output = 4.0}, false), 2.62) < 0.2);
+}
+
 TEST_CASE("capacity: health checks in FPMs are no requests") {
     VllmFleet fleet{1, {.own_prompt_passes = true}, 1};
     fleet.fpms = true;

@@ -25,8 +25,9 @@ constexpr double known_load = 0.6;     // from this load on
 constexpr double floor_share = 0.5;    // of its fixed cost for each further such batch, if it had no slope
 constexpr double visible_share = 0.2;  // of a pass; if this much grew with the batch, there was no floor
 constexpr double max_doubt = 1.23;     // an engine whose pass time is really flat keeps 81% of its capacity
-constexpr double follower_factor =
-    2.0;  // prompt times until a first token, and the prompts behind it, are done
+// A request waits for the prompts that arrive before its first token.
+constexpr double follower_factor = 2.0;   // of a prompt's time on an idle engine
+constexpr double follower_passes = 16.0;  // a shorter output ends before all of them are computed
 
 // A target that an idle engine misses cannot be bought with replicas. Load may then add one target to the
 // idle latency.
@@ -66,7 +67,7 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
         const auto size = static_cast<double>(engines.size());
         const double prompts = prompt_tokens * per_token;
         followers_s = follower_factor * ratio(prompts, prompts + pace * per_decode * decode_passes) *
-                      prompt_s / std::max(1.0, decode_passes) / (size * size);
+                      prompt_s / std::max(follower_passes, decode_passes) / (size * size);
     }
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
