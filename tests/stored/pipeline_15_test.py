@@ -10,6 +10,8 @@ from stored_test import DYNAPLAN, HERE
 
 SHA256 = "882f7786af3e5b1a9e2a899b9d4cc18f03c4b2d2fca39ef618c50ec934f3a62a"
 PAUSED_SHA256 = "46c583188b3790922b9eda63089ebcd03fca8c3daba29f49c29d2392d75f867c"
+# A later revision explains only a recorded tick, so the events must keep the phase of the stored ticks.
+TICK_AT, PAUSED_TICK_AT = 1798628561.7056224, 1798630773
 OBSTACLE = {"unschedulable": 2, "disrupted": 1, "cause": "Unschedulable: no GPUs"}
 
 
@@ -24,6 +26,7 @@ class Revision15(stored_test.WithCopy):
     def test_the_checkpoint_keeps_the_obstacles_of_the_inventory(self):
         fleet = Continued(DYNAPLAN, self.unpack("v10-pipeline-15")[-1], {"decode": [1, 2, 3]})
         fleet.report = lambda *_: None  # It would send a new inventory.
+        fleet.t = TICK_AT
         self.assertEqual(fleet.run(10, rps=1)["decode"]["obstacles"], [OBSTACLE])
 
 
@@ -35,6 +38,7 @@ class Paused(stored_test.WithCopy):
     def test_the_pause_lasts_until_the_next_inventory(self):
         fleet = Continued(DYNAPLAN, self.unpack("v10-paused")[-1], {"decode": [1, 2, 3]})
         fleet.report = lambda *_: None
+        fleet.t = PAUSED_TICK_AT
         self.assertEqual(fleet.run(10, rps=1)["decode"]["hold"]["reason"], "paused")
         del fleet.report
         self.assertNotEqual(fleet.run(10, rps=1)["decode"]["hold"]["reason"], "paused")
