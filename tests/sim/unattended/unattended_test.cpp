@@ -97,11 +97,10 @@ TEST_CASE("pools stay within their limits, fall back, recover, and move rarely")
     CHECK_MESSAGE(failed <= tolerated_failures(seeds, 0.035), failed, " of ", seeds, " seeds failed");
 }
 
-// Seed 387 shows a known fault: a maximum of 1 empties the serving pool before it orders from a faster one.
 TEST_CASE("pools keep the rules on the seeds that once broke them") {
     for (const std::uint64_t seed :
-         {52U,  72U,  77U,  114U, 169U, 209U, 250U, 257U, 276U, 289U, 300U, 301U, 377U,
-          379U, 406U, 469U, 475U, 524U, 572U, 606U, 669U, 738U, 784U, 862U, 890U, 932U}) {
+         {52U,  72U,  77U,  114U, 169U, 209U, 250U, 257U, 276U, 289U, 300U, 301U, 377U, 379U,
+          387U, 406U, 469U, 475U, 524U, 572U, 606U, 669U, 738U, 784U, 862U, 890U, 932U}) {
         const Deployment calm = pooled_deployment(seed / pool_seeds_per_twin);
         CHECK_MESSAGE(check_pools(seed, calm, run(calm, {})), "seed ", seed);
     }

@@ -18,7 +18,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 16; }
+    [[nodiscard]] std::uint32_t revision() const override { return 17; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }

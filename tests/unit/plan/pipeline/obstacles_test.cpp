@@ -78,6 +78,20 @@ TEST_CASE("obstacles: under a full budget, disrupted replicas serve until they a
     }
 }
 
+TEST_CASE("obstacles: a maximum without room beside a frozen replica does not empty the role") {
+    for (const auto& names : layouts()) {
+        PooledFleet fleet = settled_on(names);
+        fleet.frozen = fleet.pools[0].ready.back();
+        fleet.run(600);
+        fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1}}}});
+        for (int second = 0; second < 60; second += 5) {
+            fleet.run(5);
+            CHECK(fleet.ready(0) >= 1);
+        }
+        CHECK(fleet.gpus() == 1);
+    }
+}
+
 TEST_CASE("obstacles: a minimum does not count disrupted replicas") {
     for (const auto& names : layouts()) {
         PooledFleet fleet = settled_on(names, {{"min_endpoint", std::int64_t{5}}});

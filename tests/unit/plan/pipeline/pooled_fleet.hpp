@@ -129,6 +129,7 @@ public:
     bool round_robin = false;
     bool acknowledges_when_ready = false;
     bool restarts = false;  // saves and loads the planner at each step
+    std::string frozen;     // the worker that holds requests and makes no pass
     std::optional<std::int64_t> watts;
     int t = 0;
     DiagnosticsReport last;
@@ -224,6 +225,12 @@ private:
         e.fpm.pass.counter_id = t;
         e.fpm.pass.wall_time = rps > 0.0 ? pass_s : 0.0;
         e.fpm.pass.scheduled.num_decode_requests = std::llround(std::ceil(batch));
+        if (worker == frozen) {
+            e.totals = PassTotals{};
+            e.fpm.pass.wall_time = 0.0;
+            e.fpm.pass.scheduled = {};
+            e.fpm.pass.queued.num_decode_requests = 3;
+        }
         feed(e);
     }
 

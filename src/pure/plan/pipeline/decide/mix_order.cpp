@@ -46,6 +46,15 @@ public:
     void raise(const Counts& to) {
         for (std::size_t i = 0; i < counts.size(); ++i) raise(i, to[i]);
     }
+    // If stuck replicas leave no room for any other, as many as fit stay, since one of those may serve.
+    void keep_some(std::size_t i) {
+        for (std::size_t other = 0; other < counts.size(); ++other)
+            if (with_stuck(other) > 0) return;
+        const std::int64_t count = std::min(fitting(market_.offers[i], room_.limit), market_.pools[i].stuck);
+        if (count < market_.pools[i].min_available) return;
+        stuck_kept_[i] = count;
+        use(room_.limit, i, count);
+    }
     // Keeps room for the replicas of pools with stock until release(), if that leaves at least half.
     void reserve(const Counts& wanted) {
         Counts more(counts.size());
@@ -328,13 +337,14 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     for (std::size_t i = 0; i < offers.size(); ++i) {
         if (!market.pools[i].is_short) placement.raise(i, std::min(probes[i], market.pools[i].desired));
     }
+    const auto largest = static_cast<std::size_t>(std::ranges::max_element(kept) - kept.begin());
     if (stranded) {  // the probe does not get the room of the last replica that serves
-        const auto largest = static_cast<std::size_t>(std::ranges::max_element(kept) - kept.begin());
         placement.raise(largest, std::min<std::int64_t>(1, kept[largest]));
         placement.reserve(probes);
     }
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
+    if (kept[largest] > 0) placement.keep_some(largest);
     for (std::size_t i = 0; i < offers.size(); ++i) {
         const PoolView& pool = market.pools[i];
         if (kept[i] > 0) placement.raise(i, std::min({kept[i] + pool.unready_kept, pool.desired, pool.most}));

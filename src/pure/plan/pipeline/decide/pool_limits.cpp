@@ -72,9 +72,11 @@ Claim claim_of(const PooledRole& role, const Counts& target, Resource r) {
     return claim;
 }
 
-Amounts bounds_of(Role role, const PlannerConfig& config) {
+// Unlike a budget, a maximum bounds only the order, and does not wait for replicas to stop.
+MixRoom room_of(Role role, const PlannerConfig& config) {
     const std::optional<Replicas> most = config.maximum(role);
-    return {HUGE_VAL, HUGE_VAL, most ? static_cast<double>(most->count()) : HUGE_VAL};
+    return {{HUGE_VAL, HUGE_VAL, most ? static_cast<double>(most->count()) : HUGE_VAL},
+            {HUGE_VAL, HUGE_VAL, HUGE_VAL}};
 }
 
 Reason limit_reason(const Market& market, const MixProposal& unlimited, const MixProposal& limited,
@@ -105,10 +107,9 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
     for (const Role role : roles) {
         PooledRole& own = in[role];
         const Market& market = *own.market;
-        const Amounts bounds = bounds_of(role, config);
         // The last role makes up the lower GPU bound.
         if (role == roles.back()) own.demand.least[gpu_resource] = least_gpus;
-        out[role].proposal = own.mix->propose(market, own.demand, {bounds, bounds});
+        out[role].proposal = own.mix->propose(market, own.demand, room_of(role, config));
         used[role] =
             in_use(market, counts_of(market, [](const PoolView& pool) { return pool.desired + pool.stuck; }));
         least_gpus -=
@@ -135,7 +136,7 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         const PooledRole& own = in[role];
         const Market& market = *own.market;
         const Role other = role == Role::prefill ? Role::decode : Role::prefill;
-        MixRoom room{bounds_of(role, config), bounds_of(role, config)};
+        MixRoom room = room_of(role, config);
         for (const Resource r : budgeted) {
             room.limit[r] = std::max(granted[role][r], budget[r] - granted[other][r]);
             room.free[r] = budget[r] - terminating[r] - used[other][r];
