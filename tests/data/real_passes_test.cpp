@@ -267,10 +267,7 @@ TEST_CASE("real passes: reduced to scrapes of 1 s, capacity is within 20%") {
             std::printf("%-27s %-6s pages: capacity / truth %.3f; at twice the ITL, scrapes / FPMs %.3f\n",
                         recording.name, style == support::PageStyle::vllm ? "vLLM" : "SGLang", measured,
                         capacity(style, 2.0) / capacity({}, 2.0));
-            // A known limit: this recording's vLLM pages give 69%.
-            const bool low = style == support::PageStyle::vllm &&
-                             std::string_view{recording.name}.starts_with("vllm_deepseek");
-            CHECK((measured >= (low ? 0.65 : 0.8) && measured <= 1.2));
+            CHECK(std::abs(measured - 1.0) <= 0.20);
         }
     }
 }

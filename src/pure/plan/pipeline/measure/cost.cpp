@@ -167,8 +167,14 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
     };
     prompt_s =
         pace * prompt_time(fit, prompt_tokens, std::min(context, prompt_tokens / computed_share), largest);
-    best.ttft = prompt_s + elsewhere;
     per_token = pace * time_of(largest) / largest;
+    if (averaged) {
+        // Mean passes are far smaller than a prompt, so the fit can give it more time than all passes took.
+        const double measured = pace * mix.busy / mix.tokens;
+        per_token = std::min(per_token, measured);
+        prompt_s = std::min(prompt_s, pace * fit.fixed() + measured * prompt_tokens);
+    }
+    best.ttft = prompt_s + elsewhere;
     if (kind != EngineKind::prefill) return;
 
     // Under load, prompts share passes up to the size that the TTFT target allows.
