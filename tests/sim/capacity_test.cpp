@@ -92,6 +92,24 @@ TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requ
     }
 }
 
+TEST_CASE("attainment: with FPMs, a request that waits for the next prompt's pass can be late") {
+    double stated = 0.0;
+    double truth = 0.0;
+    for (const unsigned seed : vllm_seeds) {
+        VllmFleet fleet{1, {.own_prompt_passes = true}, seed};
+        fleet.fpms = true;
+        fleet.run(600, {.rate = 0.2, .prompt = 3000.0});
+        const auto& answers = fleet.engines[0].answers;
+        const auto in_time = std::ranges::count_if(answers, [](const VllmAnswer& a) {
+            return a.ttft_s <= ttft_target_s && a.itl_s <= itl_target_s;
+        });
+        truth += static_cast<double>(in_time) / static_cast<double>(answers.size()) / vllm_seeds.size();
+        stated += fleet.stages().capacity.attainment.value_or(NAN) / vllm_seeds.size();
+    }
+    CHECK(stated > truth - 0.05);
+    CHECK(stated < truth + 0.2);  // a known limit: FPMs do not describe single requests
+}
+
 TEST_CASE("capacity: very short outputs on a single replica do not wait for all later prompts") {
     CHECK(error_of(stated_capacity({}, 0.24, {.rate = 2.4, .output = 4.0}, false), 2.62) < 0.2);
 }

@@ -136,7 +136,7 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
                            (growth_.lasted_s(Symptom::queue) <= 0.0 &&
                             (c.tick.overloaded || shows_late(c, misses.ttft + misses.itl)));
         const bool telling = !growth_.misses_are_baseline() && !state(role).refused;
-        state(role).capacity.measure(c.work,
+        state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes,
                                      telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,
                                      c.demand, c.tick, config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&

@@ -34,18 +34,19 @@ Misses estimated_misses(const Work& work) {
     return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
 }
 
-void CapacityStage::measure(const Work& work, const std::optional<Misses>& late, const Demand& demand,
-                            const RoleTick& tick, const PlannerConfig& config) {
+void CapacityStage::measure(const Work& work, double decode_passes, const std::optional<Misses>& late,
+                            const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
     if (work.elapsed <= 0.0 || !demand.measured) return;
     Misses estimated = estimated_misses(work);
     const double waited = tick.fleet.held_back ? 1.0 : estimated.ttft;
     estimated.ttft = ratio(waited * work.requests + work.rejected, work.requests + work.rejected);
-    const double all =
-        std::max(std::min(1.0, estimated.ttft + ratio(work.unavoidable_requests, work.requests)),
-                 estimated.itl + ratio(work.unavoidable_decodes, work.decodes));
     const double requests = work.requests + work.rejected;
+    // At a low rate, a request decodes in other intervals than the one in which it starts.
+    const double missed =
+        std::max(requests * std::min(1.0, estimated.ttft + ratio(work.unavoidable_requests, work.requests)),
+                 ratio(work.late_decodes + work.unavoidable_decodes, decode_passes));
     const double kept = std::exp(-work.elapsed / attainment_window_s);
-    missed_ = kept * missed_ + all * requests;
+    missed_ = kept * missed_ + missed;
     requests_ = kept * requests_ + requests;
     const double in_time = tick.fleet.breach ? 0.0 : 1.0 - std::min(1.0, estimated.ttft + estimated.itl);
     carrying_ += (in_time * std::min(1.0, ratio(demand.served, tick.ready_engines())) - carrying_) *

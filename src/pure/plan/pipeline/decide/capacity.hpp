@@ -20,8 +20,8 @@ class CapacityStage {
 public:
     // Takes one measuring interval. `misses` are those that more margin would have prevented; empty if the
     // interval says nothing about the margin.
-    void measure(const Work&, const std::optional<Misses>&, const Demand&, const RoleTick&,
-                 const PlannerConfig&);
+    void measure(const Work&, double decode_passes, const std::optional<Misses>&, const Demand&,
+                 const RoleTick&, const PlannerConfig&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
     [[nodiscard]] const ErrorBudget& budget() const { return budget_; }
     [[nodiscard]] ErrorBudget& budget() { return budget_; }

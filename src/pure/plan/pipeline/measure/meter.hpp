@@ -150,7 +150,7 @@ private:
         double prompt_s = 0.0;     // spent on the newest prompt so far
         double paused_s = 0.0;     // in passes with prefill only, since the last decode pass
         double pass_tokens = 0.0;  // its token limit is at least this
-        double joining = 0.0;      // requests that started in them
+        double joining = 0.0;      // seconds of those that their own requests did not wait
         template <class Archive>
         void archive(Archive& a) {
             a(pass_now, before, pass_recent, decode_time, decodes, Dropped<std::array<double, 2>>{}, at_limit,

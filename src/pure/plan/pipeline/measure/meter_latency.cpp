@@ -27,12 +27,12 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
     const model::PassShape& shape = facts.shape;
     if (shape.batch <= 0.0 && cost_.kind == EngineKind::aggregated) {
         e.paused_s += facts.weight * seconds;
-        e.joining += facts.weight * facts.started;
+        e.joining += facts.weight * (facts.started * e.paused_s + (facts.continued ? seconds : 0.0));
     }
     if (shape.batch > 0.0) {
         // An engine that runs prefill in passes of its own pauses the requests that were decoding.
-        const double paused = ratio(std::exchange(e.paused_s, 0.0), facts.weight) *
-                              std::max(0.0, 1.0 - std::exchange(e.joining, 0.0) / shape.batch);
+        const double waited = std::exchange(e.paused_s, 0.0) - std::exchange(e.joining, 0.0) / shape.batch;
+        const double paused = ratio(std::max(0.0, waited), facts.weight);
         if (paused > 0.0) open_.pausing_passes += facts.weight;
         e.pass_now = std::min(
             seconds, pools_.slowdown(e.pool) * model_.predict(index, {0.0, 0.0, shape.batch, shape.kv}));
