@@ -41,7 +41,8 @@ SCENARIOS = {
     "fpm": Scenario(1.1, engine=Engine(fpm=True)),
     "mixed-chunk": Scenario(1.5, engine=Engine(timer=True, mixed_chunk=True)),
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
-    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000),
+    # A minute has about 12 requests, so one of them is 8 points.
+    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=(-9, 5))),
     # The KV use that the engine reaches is a mean over a few long requests.
     "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True,
                             bounds=Bounds(capacity=(0.8, 1.15))),
