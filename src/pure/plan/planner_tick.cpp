@@ -105,6 +105,13 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (auto& why = result.why.role[role]) {
             why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
             if (why->stages) why->stages->obstacles = obstacles_of(role);
+            // A worker that drains has left the list and its pool, but still reports.
+            if (why->stages && why->stages->without_pool > Replicas{0} && guard_.listed()) {
+                Replicas listed{tracker_.workers_joined(role, TimePoint::max())};
+                for (std::size_t i = 0; i < pools.size(); ++i)
+                    if (config().pools[i].role == role) listed = listed - pools[i].workers;
+                why->stages->without_pool = std::clamp(listed, Replicas{0}, why->stages->without_pool);
+            }
         }
         if (in_two_pools_[role] > Replicas{0})
             result.why.role[role]->stages->in_two_pools = in_two_pools_[role];

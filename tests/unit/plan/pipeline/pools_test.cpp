@@ -342,6 +342,19 @@ TEST_CASE("pools: the replicas of a removed pool are left alone, and count again
     CHECK(fleet.most_gpus == left + 2);
 }
 
+TEST_CASE("pools: a worker that reports after it has left the list is not a worker without a pool") {
+    PooledFleet fleet = on_cheap_pool();
+    fleet.feed(DiscoveryChanged{true});
+    FpmArrived report{Role::decode, {}};
+    report.fpm.worker_id = "draining";
+    fleet.feed(report);
+    fleet.run(5);
+    CHECK(fleet.stages().without_pool == Replicas{0});
+    fleet.feed(EngineJoined{Role::decode, {"draining", 0}, {}});
+    fleet.run(5);
+    CHECK(fleet.stages().without_pool == Replicas{1});
+}
+
 TEST_CASE("pools: a planner that is saved and loaded at each step decides the same") {
     const auto decisions = [](bool restarts) {
         PooledFleet fleet{{priced("small", 2.0, 0, 1.6), priced("large", 7.0, 6)}};
