@@ -92,6 +92,34 @@ TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requ
     }
 }
 
+TEST_CASE("capacity: the headroom under a KV limit is enough for random arrivals, and not twice that") {
+    struct Case {
+        double kv_tokens;
+        double full_rps;
+        double least_utilization;
+    };
+    for (const Case& c : {Case{250'000.0, 4.94, 0.7}, Case{60'000.0, 2.39, 0.5}}) {
+        INFO(c.kv_tokens);
+        const VllmDevice device{.base_s = 0.008,
+                                .prompt_token_s = 1.5e-5,
+                                .decode_s = 2e-5,
+                                .context_token_s = 3e-8,
+                                .max_num_seqs = 256.0,
+                                .max_num_batched_tokens = 8192.0,
+                                .kv_tokens = c.kv_tokens};
+        VllmFleet fleet{1, device, 1, config_for(device, 0.1)};
+        VllmLoad load{.rate = c.least_utilization * c.full_rps, .prompt = 4000.0, .output = 500.0};
+        fleet.run(360, load);
+        REQUIRE(fleet.stages().capacity.bottleneck == Bottleneck::kv_cache);
+        CHECK(fleet.stages().capacity.utilization > c.least_utilization);
+
+        load.rate = fleet.stages().capacity.utilization.value_or(NAN) * fleet.capacity();
+        fleet.run(360, load);
+        const auto& answers = fleet.engines[0].answers;
+        CHECK(std::ranges::none_of(answers, [](const VllmAnswer& a) { return a.ttft_s > ttft_target_s; }));
+    }
+}
+
 TEST_CASE("attainment: with FPMs, a request that waits for the next prompt's pass can be late") {
     double stated = 0.0;
     double truth = 0.0;

@@ -9,8 +9,6 @@ namespace {
 
 constexpr double headroom_deviations = 0.35;  // of the batch, per normal deviate of the attainment
 constexpr double queueing_share = 0.6;        // of the spare servers of a queue; the margin provides the rest
-constexpr double kv_limit_headroom =
-    5.0;  // times the headroom: preemption adds work, so overload feeds itself
 
 }  // namespace
 
@@ -37,8 +35,9 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
         cost.kind == EngineKind::prefill ? 0.0 : c.randomness / std::sqrt(std::max(1.0, cost.batch));
     const double tail =
         cost.bottleneck == Bottleneck::itl ? allowed_misses(config.itl_percentile, config) : c.late_share;
-    c.deviations = normal_deviate(tail) * headroom_deviations * by_batch;
-    if (cost.bottleneck == Bottleneck::kv_cache) c.deviations *= kv_limit_headroom;
+    // A full cache preempts requests, so it needs room for their whole variation.
+    const double covered = cost.bottleneck == Bottleneck::kv_cache ? 1.0 : headroom_deviations;
+    c.deviations = normal_deviate(tail) * covered * by_batch;
     if (cost.best.ttft > 0.0 && !cost.ttft_unreachable()) {
         const double service = cost.kind == EngineKind::prefill
                                    ? cost.per_request
