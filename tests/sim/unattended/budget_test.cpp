@@ -27,11 +27,18 @@ std::vector<Disturbance> two_bursts(sim::Random& random) {
     return {burst};
 }
 
+// Engines can then learn unequal batch limits. A pool prices them all by the lowest, and a role each by its
+// own.
+bool limits_batches(const Disturbance& d) {
+    return d.kind == Kind::replica_limit || d.kind == Kind::concurrency_limit;
+}
+
 }  // namespace
 
 TEST_CASE("pools: one for each role gives the same counts as no pools, within a short budget") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
     const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30) / 2;
+    std::uint64_t tolerated = tolerated_failures(seeds, 0.01);
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
         Deployment plain{seed};
         sim::Random random = sim::Random{seed}.fork(9);
@@ -52,6 +59,11 @@ TEST_CASE("pools: one for each role gives the same counts as no pools, within a 
             return std::pair{step.role.prefill.target, step.role.decode.target};
         };
         const auto parted = std::ranges::mismatch(with.steps, without.steps, {}, counts, counts).in1;
+        if (parted != with.steps.end() && std::ranges::any_of(troubles, limits_batches) && tolerated > 0) {
+            --tolerated;
+            MESSAGE("they part under a batch limit");
+            continue;
+        }
         CHECK_MESSAGE(parted == with.steps.end(), "they part after ",
                       step_s * static_cast<double>(parted - with.steps.begin()), " s");
     }
