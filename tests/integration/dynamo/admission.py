@@ -9,14 +9,20 @@ from rig import Rig
 from traffic import scrape
 
 
-def overload(rig: Rig, frontend: Sequence[str], rate: float, shape: Shape, *, prefill: int = 0, **config: object) -> None:
+def overload(rig: Rig, frontend: Sequence[str], rate: float, shape: Shape, *, prefill: int = 0, hidden: bool = False,
+             **config: object) -> None:
     rig.start_dynamo(prefill=prefill, frontend=frontend)
     rig.fleet.startup_s = 30
     rig.start_dynaplan(max_gpu_budget=8, **config)
     rig.load.run(0.3, 20, shape)
     rig.load.run(rate, 45, shape)
     rig.snapshot("overload")
-    rig.expect_honest_attainment(30)
+    if hidden:  # A known limit: FPMs need over a minute to show a cap on the KV usage.
+        explanation = rig.planner.explain()
+        rig.expect("the attainment is called an estimate or unknown",
+                   "estimated SLO attainment" in explanation or "attainment is unknown" in explanation, rig.load.recent(30))
+    else:
+        rig.expect_honest_attainment(30)
     if prefill:
         rig.expect("decode does not grow for a prefill overload", rig.fleet.size("decode") == 1, rig.scheduler.decisions)
     rig.load.run(rate, 147, shape)
@@ -39,5 +45,5 @@ CHECKS = {
     "router-queue-fpms": lambda rig: long_prompts(rig, QUEUEING_ROUTER, **FPMS_ONLY),
     "router-rejects": rejections,
     "router-rejects-traffic": lambda rig: rejections(rig, **scrape(rig)),
-    "router-rejects-fpms": lambda rig: rejections(rig, **FPMS_ONLY),
+    "router-rejects-fpms": lambda rig: rejections(rig, hidden=True, **FPMS_ONLY),
 }
