@@ -82,6 +82,16 @@ TEST_CASE("capacity: far beyond the batches seen, it is lower and the explanatio
     CHECK(wire::explanation_of(Role::decode, fleet.last).find("; between ") != std::string::npos);
 }
 
+TEST_CASE("capacity: a planner that has just started has seen the batch that is running") {
+    PlannerConfig config = config_for(floored, 0.1);
+    config.load_adjustment_interval = Seconds{1.0};
+    VllmFleet fleet{1, floored, 1, config};
+    fleet.fpms = true;
+    for (int i = 0; i < 60; ++i) fleet.engines[0].send({0.0, 100.0, 1000.0});
+    fleet.run(6, {.rate = 1.0, .prompt = 100.0, .output = 1000.0});
+    CHECK(fleet.stages().capacity.extrapolated_from > 55.0);
+}
+
 TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requests before it") {
     const VllmDevice device{.own_prompt_passes = true};
     for (const auto& [prompt, truth] : {std::pair{400.0, 1.58}, {3000.0, 0.21}}) {

@@ -191,7 +191,8 @@ Work Meter::close(Seconds elapsed) {
                                : worked_s_;
         mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), age));
         mix_.add(work);
-        batch_ += (work.decodes / work.passes - batch_) * std::min(1.0, work.elapsed / swing_window_s);
+        batch_ += (work.decodes / work.passes - batch_) *
+                  std::min(1.0, ratio(work.elapsed, std::min(worked_s_, swing_window_s)));
         largest_batch_ = std::max(largest_batch_, batch_);
     }
     const Cost before = cost_;
