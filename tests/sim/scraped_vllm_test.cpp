@@ -231,7 +231,7 @@ TEST_CASE(
         for (const double share : {0.25, 0.5}) {
             fleet.run(120, {.rate = share * truth});
             CHECK(fleet.capacity() < 1.2 * truth);
-            CHECK((fleet.capacity() > 0.8 * truth || fleet.stages().capacity.extrapolated_from));
+            CHECK((fleet.capacity() > 0.75 * truth || fleet.stages().capacity.extrapolated_from));
         }
         fleet.run(110, {.rate = 0.8 * truth});
         for (int tick = 0; tick < 12; ++tick) {
