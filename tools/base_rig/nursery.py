@@ -1,7 +1,7 @@
 """Runs in an engine's interpreter. Imports the engine once, and forks a server for each order on stdin, so that replicas skip the import.
 
 It prints `ready` after the import. An order is a line of JSON, [arguments, log, variables], and the answer is a new process group's ID.
-The end of stdin kills all groups."""
+The end of stdin, or SIGTERM, kills all groups."""
 
 import contextlib
 import gc
@@ -19,6 +19,7 @@ Server = Callable[[list[str]], None]  # gets the arguments of an order
 def become(server: Server, arguments: list[str], log: str, variables: dict[str, str]) -> NoReturn:
     try:
         os.setpgid(0, 0)
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
         os.environ.update(variables)
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
         for stream in (1, 2):
@@ -39,6 +40,7 @@ def serve_orders(import_engine: Callable[[], None], server: Server) -> NoReturn:
     gc.enable()
     for number in (signal.SIGINT, signal.SIGHUP):  # These reach the rig too, which closes stdin.
         signal.signal(number, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
     os.write(answers, b"ready\n")
     groups = []
     try:

@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""The nursery of the engines' replicas leaves no process behind."""
+
+import json
+import os
+import pathlib
+import select
+import signal
+import subprocess
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(1, str(ROOT / "tests/lint"))
+
+import case_runner  # noqa: E402
+
+NURSERY = "import signal; from base_rig.nursery import serve_orders; serve_orders(lambda: None, lambda _: signal.pause())"
+
+
+class Nursery(unittest.TestCase):
+    def check_replica_ends(self, end):
+        with subprocess.Popen([sys.executable, "-B", "-c", NURSERY], cwd=ROOT / "tools", text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as nursery:
+            self.assertEqual(nursery.stdout.readline(), "ready\n")
+            print(json.dumps([[], os.devnull, {}]), file=nursery.stdin, flush=True)
+            replica = os.pidfd_open(int(nursery.stdout.readline()))
+            self.addCleanup(os.close, replica)
+            end(nursery)
+            nursery.wait()
+            if not select.select([replica], [], [], 10)[0]:
+                signal.pidfd_send_signal(replica, signal.SIGKILL)
+                self.fail("the replica outlived its nursery")
+
+    def test_the_end_of_stdin_ends_the_replicas(self):
+        self.check_replica_ends(lambda nursery: nursery.stdin.close())
+
+    def test_sigterm_ends_the_replicas(self):
+        self.check_replica_ends(subprocess.Popen.terminate)
+
+
+if __name__ == "__main__":
+    case_runner.run()
