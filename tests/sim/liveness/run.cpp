@@ -359,6 +359,7 @@ private:
     void check_busy_roles(const ScalingTarget& target) {
         std::int64_t gpus = 0;
         std::int64_t awaited = 0;
+        std::int64_t wished = 0;
         bool shrinks = false;
         for (const Role role : roles_) {
             const Pool& pool = pools_[role];
@@ -366,10 +367,14 @@ private:
             const bool busy = watch_[role].overloaded_for >= evident_s && pool.too_few(pool.ready(), rate_);
             const std::int64_t kept = busy ? std::min(pool.ready(), pool.desired) : 0;
             gpus += std::max(count, kept) * pool.gpus;
+            const RoleWhy why = leader_->last_tick().why.role[role].value_or(RoleWhy{});
+            wished += std::max(why.stages.value_or(Stages{}).stabilize.replicas.count(), kept) * pool.gpus;
             shrinks = shrinks || count < kept;
             if (count >= kept && pool.too_few(std::min(count, pool.ready()), rate_)) awaited = pool.gpus;
         }
-        require(!shrinks || gpus + awaited > config_.max_gpu_budget,
+        if (!shrinks || gpus + awaited > config_.max_gpu_budget) return;
+        out_.misranked = true;
+        require(wished > config_.max_gpu_budget,
                 "an overloaded role is never given fewer replicas than are ready");
     }
 

@@ -12,8 +12,9 @@
 namespace dynaplan::liveness {
 
 struct Outcome {
-    std::string violation;  // the first one, or empty
-    std::string log;        // faults and decisions
+    bool misranked = false;  // a short budget took replicas from the role that was shorter of them
+    std::string violation;   // the first one, or empty
+    std::string log;         // faults and decisions
     PerRole<std::int64_t> ready;
     std::set<Reason> refusals;  // reasons of the holds that refused a scale-up
     std::int64_t overloaded_s = 0;
