@@ -82,8 +82,12 @@ void PassModel::audit(Kind& kind, const PassSample& sample) {
     const bool within = error_max_ <= 0.0 || std::abs(drift_ - 1.0) <= allowed;
     if (trusted_ && !within) {
         // A settled fit that is wrong where it has samples means that the engine changed, and they are void.
+        // A faster engine decodes as many tokens per second as before, but in smaller passes.
+        const double rate = sample.shape.batch / sample.seconds;
         const auto similar = [&](const PassSample& s) {
-            return s.seconds > 0.0 && std::abs(kind.fit(s.shape) / kind.fit(sample.shape) - 1.0) < error_max_;
+            return s.seconds > 0.0 &&
+                   (std::abs(kind.fit(s.shape) / kind.fit(sample.shape) - 1.0) < error_max_ ||
+                    (drift_ < 1.0 && std::abs(s.shape.batch / s.seconds - rate) < rate * error_max_ / 2.0));
         };
         const auto capacity = std::ssize(kind.store.slots());
         const bool changed =

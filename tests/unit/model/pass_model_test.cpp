@@ -130,3 +130,23 @@ TEST_CASE("pass model: samples from before a slowdown do not flatten the fit") {
     feed(5, 10, 3.0);
     CHECK(error_of(model, std::nullopt, {0, 0, 100, 300'000}, 3.0) < 0.05);
 }
+
+TEST_CASE("pass model: a speed-up voids the samples, although it shrinks the passes; a lower load does not") {
+    const auto largest_batch_after = [](double share_of_load, double slowdown) {
+        FleetPassModel model{{}};
+        const auto feed = [&](double decodes_per_s, double slower) {
+            for (int i = 0; i < 5000; ++i) {
+                const double rate = decodes_per_s * (0.95 + 0.001 * (i % 100));
+                const double seconds = slower * 0.01 / (1.0 - slower * rate * 5e-4);
+                model.observe(first, {{0, 0, rate * seconds, 0}, seconds});
+            }
+        };
+        feed(1400.0, 1.0);
+        feed(share_of_load * 1400.0, slowdown);
+        double largest = 0.0;
+        for (const PassSample& s : model.typical().samples()) largest = std::max(largest, s.shape.batch);
+        return largest;
+    };
+    CHECK(largest_batch_after(1.0, 0.6) < 20.0);
+    CHECK(largest_batch_after(0.5, 1.0) > 45.0);
+}

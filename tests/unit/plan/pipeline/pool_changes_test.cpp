@@ -90,13 +90,29 @@ TEST_CASE("pool changes: hours after a change of speed, the mix costs little mor
                          std::min(cost({pools[0]}, {slowdowns[0]}), cost({pools[1]}, {slowdowns[1]})));
         // The misses of a change or a probe raise the margin for some hours.
         WARN(ratios.back() <= 1.15);
+        CHECK(ratios.back() <= 1.5);
     });
-    // A known fault: a pool in use that becomes faster can keep its replicas, at up to twice the price.
-    CHECK(std::ranges::count_if(ratios, [](double r) { return r > 1.15; }) <= std::ssize(ratios) / 40);
+    // A change that the model does not detect leaves samples of the old speed in its fit.
+    CHECK(std::ranges::count_if(ratios, [](double r) { return r > 1.15; }) <= std::ssize(ratios) / 100);
     const double mean = std::reduce(ratios.begin(), ratios.end()) / static_cast<double>(ratios.size());
     MESSAGE("mean ", mean, ", above 1.05: ", std::ranges::count_if(ratios, [](double r) { return r > 1.05; }),
             " of ", ratios.size());
     CHECK(mean <= 1.05);
+}
+
+TEST_CASE("pool changes: without pools too, engines that become much faster give up their spare replicas") {
+    for (const double after : {0.8, 0.95, 1.1}) {
+        CAPTURE(after);
+        const auto replicas = [&](double before) {
+            PooledFleet fleet{{TestPool{{}, before, 23}}};
+            fleet.load = 9.0;
+            fleet.run(hour_s);
+            fleet.pools[0].slowdown = after;
+            fleet.run(hour_s);
+            return fleet.ready(0);
+        };
+        CHECK(replicas(1.6) <= replicas(after) + 1);
+    }
 }
 
 TEST_CASE("pool changes: pools cover a rise as soon as one pool alone, when starts become slow") {
