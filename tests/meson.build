@@ -53,20 +53,9 @@ make_journal = executable('make_journal', 'tools/make_journal.cpp', include_dire
 # Likewise: build/tests/sizing_table, which makes the tables of docs/benchmarks/decision-quality.md.
 sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp',
   include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)
-# Likewise: build/tests/decision_table, which makes the tables of docs/benchmarks/decision-quality.md.
-decision_table = executable('decision_table', 'tools/decision_loads.cpp', 'tools/decision_table.cpp',
-  include_directories: include_directories('.'), dependencies: [app_dep, cli_dep, fmt_dep])
-fluid_day_dep = declare_dependency(include_directories: include_directories('.'), dependencies: [trial_dep],
-  link_with: static_library('fluid_day', files('tools/fluid_day.cpp', 'tools/fluid_fleet.cpp'),
-    include_directories: include_directories('.'), dependencies: [trial_dep]))
-# Likewise: build/tests/production_table.
-production_table = executable('production_table', 'tools/production_table.cpp', 'data/data_files.cpp',
-  cpp_args: ['-DDYNAPLAN_DATA_DEFAULT="@0@"'.format(meson.project_source_root() / '..' / 'shared' / 'data')],
-  dependencies: [fluid_day_dep, cli_dep, fmt_dep])
-test('production table', production_table, args: ['--seeds', '1', '--only', 'small'], suite: 'data', timeout: 120)
-rule_table = executable('rule_table', 'tools/rule_loads.cpp', 'tools/rule_table.cpp',
-  dependencies: [fluid_day_dep, cli_dep, fmt_dep, dependency('threads')])
-test('rule table', rule_table, args: ['--seeds', '1', '--rule', 'trend', '--load', 'sine'], suite: 'sim', timeout: 120)
+# Likewise: build/tests/capacity_table.
+capacity_table = executable('capacity_table', 'tools/capacity_table.cpp', include_directories: include_directories('.'),
+  dependencies: [app_dep, fmt_dep], build_by_default: false)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
 # Here, since it needs make_recording.
 foreach name : ['pool_decisions_test',
@@ -84,6 +73,7 @@ live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wir
 bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [zmq_dep])
 subdir('live')
 subdir('sim')
+subdir('score')
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
@@ -127,4 +117,4 @@ pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
-alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, decision_table, production_table, rule_table, sizing_table)
+alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table)

@@ -1,4 +1,4 @@
-"""Runs a copy of .ci/run beside a stand-in for tools/test."""
+"""Runs a copy of .ci/run beside stand-ins for tools/test and tools/score."""
 
 import os
 import pathlib
@@ -13,14 +13,16 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 class CiRun(unittest.TestCase):
-    def run_with(self, plain: str, lint: str) -> tuple[int, list[str]]:
-        """The arguments are the shell commands that stand for each of the two calls."""
+    def run_with(self, plain: str, lint: str, score: str = "echo 0 passed, 0 failed") -> tuple[int, list[str]]:
+        """The arguments are the shell commands that stand for each of the calls."""
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             shutil.copytree(ROOT / ".ci", root / ".ci")
             (root / "tools").mkdir()
             (root / "tools/test").write_text(f'#!/bin/sh\ncase "$*" in\n"") {plain} ;;\n"--suite lint") {lint} ;;\nesac\n')
-            (root / "tools/test").chmod(0o755)
+            (root / "tools/score").write_text(f'#!/bin/sh\n[ "$*" = --check ] || exit 2\n{score}\n')
+            for name in "test", "score":
+                (root / "tools" / name).chmod(0o755)
             result = subprocess.run([root / ".ci/run"], capture_output=True, text=True, check=False, env={**os.environ, "CI": ""})
         return result.returncode, result.stdout.splitlines()
 
@@ -37,6 +39,11 @@ class CiRun(unittest.TestCase):
         for calls in ((good, bad), (bad, good)):
             code, lines = self.run_with(*calls)
             self.assertEqual((code, lines[-2:]), (1, ["failed: planted", "8 passed, 2 failed"]))
+
+    def test_an_outdated_scoreboard_fails(self):
+        good = "echo 3 passed, 0 failed"
+        code, lines = self.run_with(good, good, "echo failed: outdated; echo 1 passed, 1 failed; exit 1")
+        self.assertEqual((code, lines[-2:]), (1, ["failed: outdated", "7 passed, 1 failed"]))
 
     def test_a_bad_end_without_a_failed_case_is_one_failure(self):
         for bad in ("exit 2", "echo no counts", "echo 0 passed, 0 failed; exit 1"):

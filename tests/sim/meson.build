@@ -1,3 +1,5 @@
+subdir('liveness')
+subdir('unattended')
 default_preset_test = executable('default_preset_test', 'default_preset_faults_test.cpp', 'default_preset_test.cpp',
   include_directories: include_directories('..'), dependencies: [trial_dep, wire_dep, test_dep])
 pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', 'schedule_test.cpp', include_directories: include_directories('..'),
@@ -32,9 +34,9 @@ test('make_recording', recording_test, suite: 'sim', depends: make_recording,
 shared_budget_test = executable('shared_budget_test', 'shared_budget_test.cpp', dependencies: [budget_dep, sim_dep, test_dep])
 test('shared budget', shared_budget_test, suite: 'sim', timeout: 120)
 test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long', 'long-models'], timeout: 900)
-liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp', 'liveness/run.cpp',
+liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
-  dependencies: [runtime_dep, test_dep])
+  dependencies: [liveness_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)
 test('liveness, even arrivals', liveness_test, env: {'LIVENESS_FIRST': '169', 'LIVENESS_SEEDS': '1'}, suite: 'sim', timeout: 300)
 # In halves, so that two cores share them.
@@ -42,13 +44,6 @@ foreach first : ['0', '5000']
   test('liveness, many seeds from ' + first, liveness_test, env: {'LIVENESS_FIRST': first, 'LIVENESS_SEEDS': '5000'},
     suite: ['sim', 'long', 'long-liveness'], timeout: 7200)
 endforeach
-unattended_lib_units = custom_target(command: unify, output: units.format('unattended_lib').split(),
-  input: files('unattended/deployment.cpp', 'unattended/disturbance.cpp', 'unattended/engines.cpp', 'unattended/finite.cpp',
-    'unattended/fleet.cpp', 'unattended/pools.cpp', 'unattended/recurring_case.cpp', 'unattended/recurring_rules.cpp',
-    'unattended/role_engines.cpp', 'unattended/rules.cpp', 'unattended/run.cpp', 'unattended/shared_case.cpp',
-    'unattended/shared_run.cpp'))
-unattended_dep = declare_dependency(dependencies: [trial_dep, runtime_dep],
-  link_with: static_library('unattended', unattended_lib_units, override_options: numeric_options, dependencies: [trial_dep, runtime_dep]))
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))

@@ -15,7 +15,6 @@ namespace dynaplan::trial {
 namespace {
 
 constexpr double tolerance = 0.1;
-constexpr Seconds scale_down_window{300.0};
 constexpr std::size_t metric_window_s = 30;
 constexpr double min_target = 0.05;
 
@@ -131,7 +130,7 @@ Replicas Hpa::sync(double metric) {
     const double needed = metric / spec_.target;
     const bool tolerated = std::abs(needed - current) <= tolerance * current;
     recommendations_.push_back(tolerated ? current_ : Replicas{std::llround(std::ceil(needed))});
-    if (static_cast<double>(recommendations_.size()) > scale_down_window / sync_period)
+    if (static_cast<double>(recommendations_.size()) > spec_.scale_down_window / sync_period)
         recommendations_.pop_front();
 
     const auto recent = std::clamp<std::ptrdiff_t>(std::lround(spec_.scale_up_window / sync_period), 1,

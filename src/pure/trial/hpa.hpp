@@ -21,6 +21,7 @@ public:
         Replicas max_replicas{1};
         Seconds scale_up_window{0.0};  // of stabilization; at most that of a scale-down
         Replicas scale_up_pods{4};     // or 100% per sync period, whichever is more
+        Seconds scale_down_window{300.0};
     };
 
     Hpa(const Spec& spec, Replicas initial) : spec_{spec}, current_{initial}, recommendations_{initial} {}

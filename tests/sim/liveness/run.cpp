@@ -48,7 +48,9 @@ struct Watch {
 
 class Run final : private port::Fleet {
 public:
-    Run(std::uint64_t seed, bool with_faults) : load_{seed}, fault_{~seed}, with_faults_{with_faults} {
+    Run(std::uint64_t seed, bool with_faults, std::uint64_t rules_left_out)
+        : load_{seed}, fault_{~seed}, with_faults_{with_faults} {
+        config_.rules_left_out = rules_left_out;
         inventory_ = seed % 2 == 0;
         scales_itself_ = inventory_ && seed / 4 % 2 == 0;
         if (seed % 3 == 0) config_.policy.decision_step_max = 2;
@@ -486,8 +488,8 @@ private:
 
 }  // namespace
 
-Player start(std::uint64_t seed, bool with_faults, int timeline_s) {
-    return [run = std::make_shared<Run>(seed, with_faults), timeline_s](int end_s) {
+Player start(std::uint64_t seed, bool with_faults, int timeline_s, std::uint64_t rules_left_out) {
+    return [run = std::make_shared<Run>(seed, with_faults, rules_left_out), timeline_s](int end_s) {
         return run->play(end_s, timeline_s);
     };
 }

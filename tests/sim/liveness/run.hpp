@@ -25,6 +25,6 @@ using Player = std::function<Outcome(int end_s)>;
 
 // The set-up and the load depend on the seed alone. If `timeline_s` is positive, the log explains the
 // planner's state at that interval.
-Player start(std::uint64_t seed, bool with_faults, int timeline_s);
+Player start(std::uint64_t seed, bool with_faults, int timeline_s, std::uint64_t rules_left_out = 0);
 
 }  // namespace dynaplan::liveness

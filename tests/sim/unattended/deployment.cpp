@@ -80,6 +80,12 @@ double Deployment::capacity(Role role) const {
 }
 
 double Deployment::rate(double at_s) const {
+    if (shape == Shape::recorded) {
+        const double position = at_s / recorded_interval_s;
+        const auto before = static_cast<std::size_t>(position);
+        if (before + 1 >= rates.size()) return peak_rate * rates.back();
+        return peak_rate * std::lerp(rates[before], rates[before + 1], position - std::floor(position));
+    }
     if (shape == Shape::rise && at_s >= peak_at_s) return peak_rate;
     const double from_peak_s = std::abs(at_s - peak_at_s);
     const double height = shape == Shape::daily
@@ -103,6 +109,8 @@ PlannerConfig Deployment::config() const {
     c.itl = Seconds{itl_s};
     c.enable_throughput_scaling = false;
     if (!fits_predictors) c.load_predictor = LoadPredictor::constant;
+    if (slo_attainment) c.slo_attainment = *slo_attainment;
+    c.rules_left_out = rules_left_out;
     c.min_endpoint = min_replicas;
     c.max_endpoint = max_replicas;
     c.max_gpu_budget = gpu_budget;
@@ -114,7 +122,7 @@ PlannerConfig Deployment::config() const {
 std::string Deployment::describe() const {
     std::ostringstream text;
     text.precision(3);
-    text << to_string(mode) << ", " << enum_name(shape, {"level", "daily", "ramping", "rising"})
+    text << to_string(mode) << ", " << enum_name(shape, {"level", "daily", "ramping", "rising", "recorded"})
          << " load of";
     for (const Role role : roles_in(mode))
         text << ' ' << peak_rate / capacity(role) << (role == Role::prefill ? 'P' : 'D');

@@ -16,8 +16,9 @@ inline constexpr double minute_s = 60.0;
 inline constexpr double hour_s = 3600.0;
 inline constexpr double warm_up_s = hour_s;  // no disturbance begins earlier
 inline constexpr double run_s = 8.0 * hour_s;
-inline constexpr double pass_tokens = 8192.0;       // max_num_batched_tokens
-inline constexpr std::uint64_t seeds_per_twin = 4;  // consecutive seeds that share a deployment
+inline constexpr double recorded_interval_s = 600.0;  // between two of Deployment::rates
+inline constexpr double pass_tokens = 8192.0;         // max_num_batched_tokens
+inline constexpr std::uint64_t seeds_per_twin = 4;    // consecutive seeds that share a deployment
 
 // Draws from a range.
 double between(sim::Random&, double low, double high);
@@ -30,8 +31,9 @@ enum class Source : std::uint8_t {
     frontend  // also the latency, which includes the wait in its queue
 };
 
-// A `rise` is a ramp that stays at its peak. No seed draws it.
-enum class Shape : std::uint8_t { level, daily, ramp, rise };
+// A `rise` is a ramp that stays at its peak. A `recorded` load follows Deployment::rates. No seed draws these
+// two.
+enum class Shape : std::uint8_t { level, daily, ramp, rise, recorded };
 
 // A pass takes fixed_s, plus request_s for each request that decodes, plus its share of the prompts.
 struct Speed {
@@ -97,7 +99,8 @@ struct Deployment {
     double peak_rate = 0.0;
     double lowest_share = 1.0;  // of the peak rate
     double peak_at_s = 0.0;
-    double ramp_s = 0.0;  // from the lowest rate to the peak, and again down
+    double ramp_s = 0.0;        // from the lowest rate to the peak, and again down
+    std::vector<double> rates;  // shares of the peak rate, joined by lines; the last one lasts
     // A random factor on the rate that reverts to 1: its standard deviation, and its time constant.
     double wander = 0.0;
     double wander_memory_s = 0.0;
@@ -114,6 +117,11 @@ struct Deployment {
     std::vector<Pool> pools;
     std::int64_t gpu_budget = -1;
     bool reports_unschedulable = false;
+    std::optional<PoolChange> upgrade;  // of the engines of a deployment without pools
+
+    std::optional<double> slo_attainment;
+    std::uint64_t rules_left_out = 0;
+    bool scraped = true;  // a run without a planner is quicker without the engines' reports
 };
 
 }  // namespace dynaplan::unattended

@@ -170,7 +170,7 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
         if (role_ == Role::decode) t.running = std::min(t.running, std::ceil(std::max(limit_, batch_)));
         if (t.decodes > 0.0) {
             const double pass_s = t.seconds / t.passes;
-            sim::observe(itl, Seconds{pass_s}, t.decodes);
+            if (p_.scraped) sim::observe(itl, Seconds{pass_s}, t.decodes);
             if (pass_s > p_.itl_s) served.slow_share += 1.0 / engines;
         }
         rounding += queue_ / engines;
@@ -181,6 +181,7 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
 }
 
 void Engines::send(Engine& engine, const PassTotals& t, double queued) {
+    if (!p_.scraped) return;
     ForwardPass mean;
     mean.counter_id = ++engine.scrapes;
     if (t.passes > 0.0) {
@@ -253,6 +254,7 @@ void Engines::change(const PoolChange& later) {
     speed_ = p_.speed[role_];
     pool_.slowness = later.slowness;
     pool_.startup_s = later.startup_s;
+    if (pool_.config.name.empty()) return;
     out_.emplace_back(ConfigChanged{{{"pools." + pool_.config.name + ".price", later.price}}});
 }
 

@@ -213,7 +213,7 @@ void Fleet::serve() {
     const double admitted = admit();
     const std::size_t before_scrapes = events_.size();
     const bool health_check = active(Kind::night) != nullptr && std::fmod(now_s_, health_check_s) == 0.0;
-    LatencyHistogram itl = buckets_around(p_.itl_s);
+    LatencyHistogram itl = p_.scraped ? buckets_around(p_.itl_s) : LatencyHistogram{};
     Served served{.started = admitted};
     double ttft_s = 0.0;
     for (const Role role : roles_in(p_.mode)) {
@@ -231,7 +231,7 @@ void Fleet::serve() {
 
     if (active(Kind::engine_outage) != nullptr) {
         events_.erase(events_.begin() + static_cast<std::ptrdiff_t>(before_scrapes), events_.end());
-    } else {
+    } else if (p_.scraped) {
         const double pending = engines_[entry_role(p_.mode)].queue();
         events_.emplace_back(LatencyObserved{Seconds{step_s}, first_tokens(ttft_s), itl, pending, true});
     }

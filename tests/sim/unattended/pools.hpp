@@ -10,6 +10,8 @@
 
 namespace dynaplan::unattended {
 
+inline constexpr std::uint64_t pool_seeds_per_twin = 2;
+
 // 2 to 4 pools. One pool of each role is dependable: it has no maximum and never runs out, and the budget has
 // room for it alone.
 Deployment pooled_deployment(std::uint64_t number);

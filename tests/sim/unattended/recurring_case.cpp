@@ -205,6 +205,7 @@ Deployment RecurringCase::deployment() const {
     p.startup_spread = startup_spread;
     p.wander = wander;
     p.wander_memory_s = memory_s;
+    p.rules_left_out = rules_left_out;
     return p;
 }
 

@@ -52,6 +52,7 @@ struct RecurringCase {
     double queue_s = 0.0;       // of a router's limit
     Restarts restarts = Restarts::none;
     double restart_s = 180.0;  // between the restarts of a loop; a single one comes after 10 times as long
+    std::uint64_t rules_left_out = 0;  // is not part of text()
 };
 
 }  // namespace dynaplan::unattended

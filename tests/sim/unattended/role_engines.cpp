@@ -6,7 +6,9 @@ RoleEngines::RoleEngines(const Deployment& deployment, Role role, std::vector<Ev
     for (const Pool& pool : deployment.pools) {
         if (pool.config.role == role) pools_.emplace_back(deployment, pool, out);
     }
-    if (pools_.empty()) pools_.emplace_back(deployment, Pool{{"", role}, 1.0, deployment.startup_s}, out);
+    if (!pools_.empty()) return;
+    const Pool whole{.config = {"", role}, .startup_s = deployment.startup_s, .change = deployment.upgrade};
+    pools_.emplace_back(deployment, whole, out);
 }
 
 double RoleEngines::room(double batch) const {

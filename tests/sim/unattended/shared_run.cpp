@@ -129,11 +129,11 @@ public:
 
 class SharedRun {
 public:
-    explicit SharedRun(const SharedCase& c) : budget_{c.budget()} {
+    SharedRun(std::vector<Tenant> tenants, std::int64_t budget) : budget_{budget} {
         budget::ArbiterConfig config;
         config.most = Gpus{budget_};
         std::vector<runtime::SharedBudget::Member> seats;
-        for (Tenant& tenant : c.tenants()) {
+        for (Tenant& tenant : tenants) {
             Member& member = members_.emplace_back(std::move(tenant), budget_, clock_);
             config.names.push_back(sentence(seats.size()));
             config.minimum.emplace_back(std::ssize(member.roles()));
@@ -202,6 +202,8 @@ public:
         }
     }
 
+    [[nodiscard]] const std::deque<Member>& members() const { return members_; }
+
     void print(std::ostream& out, double now_s) const {
         out << sentence(now_s / minute_s);
         for (const Member& member : members_) {
@@ -239,7 +241,7 @@ std::string Shortage::describe() const {
 }
 
 SharedOutcome run_shared(const SharedCase& c, std::ostream* timeline, double every_s) {
-    SharedRun run{c};
+    SharedRun run{c.tenants(), c.budget()};
     SharedOutcome outcome;
     if (timeline != nullptr)
         *timeline << "minute | each deployment: its limit, and each role's load, ready/target of each pool, "
@@ -249,6 +251,19 @@ SharedOutcome run_shared(const SharedCase& c, std::ostream* timeline, double eve
         run.judge(time_of(step), outcome);
         if (timeline != nullptr && step % std::max<std::size_t>(1, step_at(every_s)) == 0)
             run.print(*timeline, time_of(step));
+    }
+    return outcome;
+}
+
+SharedOutcome run_shared(std::vector<Tenant> tenants, std::int64_t budget,
+                         const std::function<void(std::size_t, const Fleet&, double now_s)>& look) {
+    const std::size_t steps = step_at(tenants.front().deployment.length_s);
+    SharedRun run{std::move(tenants), budget};
+    SharedOutcome outcome;
+    for (std::size_t step = 0; step < steps; ++step) {
+        run.run_until(at_seconds(time_of(step)));
+        run.judge(time_of(step), outcome);
+        for (std::size_t i = 0; i < run.members().size(); ++i) look(i, run.members()[i].fleet, time_of(step));
     }
     return outcome;
 }

@@ -1,9 +1,13 @@
 // Runs the services of several deployments on one budget, each against a fluid fleet.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <ostream>
 #include <string>
+#include <vector>
 
+#include "fleet.hpp"
 #include "shared_case.hpp"
 
 namespace dynaplan::unattended {
@@ -26,6 +30,10 @@ struct SharedOutcome {
 
 // Prints one line for every `every_s` if there is a `timeline`.
 SharedOutcome run_shared(const SharedCase&, std::ostream* timeline = nullptr, double every_s = minute_s);
+
+// Runs for the length of the first deployment. After each step, `look` gets each tenant's index and fleet.
+SharedOutcome run_shared(std::vector<Tenant>, std::int64_t budget,
+                         const std::function<void(std::size_t, const Fleet&, double now_s)>& look);
 
 std::string describe(const SharedCase&);
 

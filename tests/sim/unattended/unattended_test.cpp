@@ -55,8 +55,6 @@ void check(const std::vector<std::uint64_t>& seeds) {
                   " seeds failed");
 }
 
-constexpr std::uint64_t pool_seeds_per_twin = 2;
-
 // Returns whether the seed keeps all rules.
 bool check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
     const auto timeline_s = static_cast<double>(setting("UNATTENDED_TIMELINE", 0));

@@ -1,0 +1,82 @@
+// The loads of the scoreboard, in classes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <ostream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace dynaplan::score {
+
+struct Figures {
+    double attainment = 0.0;  // percent
+    double cost = 0.0;        // mean GPUs, or with pools the mean price of an hour
+    double starts = 0.0;      // for each replica and hour
+};
+
+struct RunResult {
+    std::optional<Figures> figures;
+    std::string broken_bound{};  // the first one of a seeded case
+    std::string violation{};     // of an invariant
+};
+
+using Seeds = std::vector<std::uint64_t>;
+
+// Several threads may call the functions at once.
+struct Load {
+    std::string name;
+    // Runs the default policy without the rules whose bits are set.
+    std::function<RunResult(std::uint64_t seed, std::uint64_t rules_left_out)> run;
+    // A text that changes with the load and with the fleet, but not with the policy.
+    std::function<std::string()> identity;
+    // Tunes an HPA on the first seed, and runs it on each. Empty if the load has no baseline.
+    std::function<std::vector<Figures>(const Seeds&)> tuned_hpa{};
+    std::function<void(std::ostream&, std::uint64_t seed, double every_s)> print_timeline{};
+    Seeds seeds{1, 2, 3, 4, 5};
+};
+
+struct LoadClass {
+    std::string name;
+    std::vector<Load> (*loads)();  // throws std::runtime_error if a data set is damaged
+    bool needs_data = false;
+};
+
+const std::vector<LoadClass>& load_classes();
+
+// With all digits.
+std::string exact_text(const Figures&);
+// 8 hexadecimal digits.
+std::string digest_of(std::string_view);
+
+// Days of public traffic on the fluid fleet.
+std::vector<Load> tenant_loads();
+std::vector<Load> production_loads();
+
+// Generated days on the fluid fleet.
+std::vector<Load> wandering_days();
+std::vector<Load> small_days();
+std::vector<Load> bursty_days();
+std::vector<Load> symptom_days();
+std::vector<Load> upgrade_days();
+std::vector<Load> pool_days();
+std::vector<Load> budget_days();
+
+// Hours of single requests on the simulator.
+std::vector<Load> smooth_hours();
+std::vector<Load> small_hours();
+std::vector<Load> disaggregated_hours();
+std::vector<Load> scraped_hours();
+std::vector<Load> abrupt_hours();
+std::vector<Load> bursty_hours();
+std::vector<Load> engine_hours();
+std::vector<Load> limited_hours();
+std::vector<Load> late_acknowledgement_hours();
+std::vector<Load> lost_replica_hours();
+
+// Random fleets and disturbances, judged by bounds.
+std::vector<Load> seeded_loads();
+
+}  // namespace dynaplan::score

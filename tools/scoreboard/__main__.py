@@ -1,0 +1,131 @@
+"""Runs the default policy on the loads of the scoreboard, prints what has changed, and stores the results.
+
+The results are in tests/score/scoreboard.tsv, those of the tuned HPA in tests/score/baselines.tsv, and their summary in
+docs/benchmarks/scoreboard.md. A baseline is computed only when its load has changed. Differences are paired by load and seed,
+and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them."""
+
+import argparse
+import re
+import sys
+from pathlib import Path
+
+from . import report, table
+from .runner import ROOT, Load, Runner, build, build_commit, git
+from .table import Run, ScoreError
+
+RESULTS, BASELINES, PAGE = "tests/score/scoreboard.tsv", "tests/score/baselines.tsv", "docs/benchmarks/scoreboard.md"
+GENERATED = re.compile(r"(<!-- tools/score -->\n).*?(<!-- end -->)", re.S)
+REMEDY = "Restore the file with git, or remove it and run tools/score."
+
+
+class Scoreboard:
+    def __init__(self, root: Path, runner: Runner, wanted: list[str]) -> None:
+        self.root, self.runner = root, runner
+        available = runner.classes()
+        if unknown := [name for name in wanted if name not in available]:
+            raise ScoreError(f"There is no class {unknown[0]}. The classes are {', '.join(available)}.")
+        self.order = list(available)
+        self.classes = [name for name in wanted or available if available[name]]
+        self.skipped = [name for name in wanted or available if not available[name]]
+        for name in self.skipped:
+            print(f"skipped: {name} needs the public data sets; set DYNAPLAN_DATA to their folder")
+        self.loads = runner.loads(self.classes)
+
+    def stored(self, name: str) -> list[Run]:
+        return table.read(self.root / name, REMEDY)
+
+    def is_kept(self, run: Run) -> bool:
+        """Whether a stored run is of a class that exists, and that does not run now."""
+        return run.group in self.order and run.group not in self.classes
+
+    def page(self, runs: list[Run], baselines: list[Run]) -> str:
+        tables = report.summary(runs, baselines, self.order)
+        text, found = GENERATED.subn(lambda match: f"{match[1]}\n{tables}\n{match[2]}", (self.root / PAGE).read_text())
+        if not found:
+            raise ScoreError(f"{PAGE} lacks the lines <!-- tools/score --> and <!-- end -->. Restore the file with git.")
+        return text
+
+    def updated_baselines(self) -> list[Run]:
+        stored = self.stored(BASELINES) if (self.root / BASELINES).exists() else []
+
+        def stored_runs(load: Load) -> list[Run]:
+            return [run for run in stored if run[:3] == load[:3]]
+
+        loads = [load for load in self.loads if load.has_baseline]
+        outdated = [load for load in loads if sorted(run.seed for run in stored_runs(load)) != sorted(load.seeds)]
+        if outdated:
+            print(f"Tuning the HPA for {', '.join(load.name for load in outdated)}", file=sys.stderr)
+        current = [run for load in loads if load not in outdated for run in stored_runs(load)]
+        return [*filter(self.is_kept, stored), *current, *self.runner.run(outdated, "--hpa")]
+
+    def update(self) -> None:
+        before = self.stored(RESULTS) if (self.root / RESULTS).exists() else []
+        runs = self.runner.run(self.loads)
+        print(report.differences(runs, before, self.order) if before else f"{RESULTS} is missing, so nothing is compared.\n", end="")
+        runs += filter(self.is_kept, before)
+        baselines = self.updated_baselines()
+        page = self.page(runs, baselines)
+        for name, text in (RESULTS, table.text_of(runs)), (BASELINES, table.text_of(baselines)), (PAGE, page):
+            (self.root / name).write_text(text)
+
+    def compare_without(self, rules: list[str]) -> None:
+        before = self.stored(RESULTS)
+        print(f"Without {', '.join(rules)}, against {RESULTS}:")
+        print(report.differences(self.runner.run(self.loads, "--without", *rules), before, self.order), end="")
+
+    def compare_with_commit(self, commit: str) -> None:
+        stored = [run for run in self.stored(RESULTS) if run.group in self.classes]
+        if git("ls-tree", commit, RESULTS):
+            before = table.parse(git("show", f"{commit}:{RESULTS}").decode(), f"{commit}:{RESULTS}", "Choose another commit.")
+        else:
+            print(f"{commit} has no scoreboard, so its planner is built and run.", file=sys.stderr)
+            earlier = Runner(build_commit(commit))
+            before = earlier.run(earlier.loads(self.classes))
+            print("".join(f"{commit}: {violation}\n" for violation in earlier.violations), end="")
+        print(f"{RESULTS} against {commit}:")
+        print(report.differences(stored, before, self.order), end="")
+
+    def check(self) -> bool:
+        """Each class and the page are a case."""
+        stored, runs = self.stored(RESULTS), self.runner.run(self.loads)
+        print(report.differences(runs, stored, self.order), end="")
+        failed = [f"{RESULTS} does not have the results of class {name}; run tools/score" for name in self.classes
+                  if {run for run in runs if run.group == name} != {run for run in stored if run.group == name}]
+        if self.page(stored, self.stored(BASELINES)) != (self.root / PAGE).read_text():
+            failed.append(f"{PAGE} does not show the stored results; run tools/score")
+        passed = len(self.classes) + 1 - len(failed)
+        failed += self.runner.violations
+        print("".join(f"failed: {line}\n" for line in failed), end="")
+        print(f"{passed} passed, {len(failed)} failed" + (f", {len(self.skipped)} skipped" if self.skipped else ""))
+        return not failed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="tools/score", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--class", dest="classes", nargs="+", action="extend", default=[], metavar="NAME", help="only these classes")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--check", action="store_true", help="store nothing, and fail unless the stored results are those of the source")
+    mode.add_argument("--without", nargs="+", action="extend", metavar="RULE", help="store nothing, and print what these rules change")
+    mode.add_argument("--against", metavar="COMMIT", help="compare the stored results with those of a commit")
+    parser.add_argument("--program", type=Path, help="use this score_runs instead of building it")
+    parser.add_argument("--root", type=Path, default=ROOT, help="the folder below which the results and the page are")
+    options = parser.parse_args()
+    try:
+        board = Scoreboard(options.root, Runner(options.program or build()), list(dict.fromkeys(options.classes)))
+        if options.check:
+            return 0 if board.check() else 1
+        if options.without:
+            board.compare_without(options.without)
+        elif options.against:
+            board.compare_with_commit(options.against)
+        else:
+            board.update()
+    except (ScoreError, OSError) as error:
+        print(f"tools/score: {error}", file=sys.stderr)
+        return 2
+    print("".join(f"{violation}\n" for violation in board.runner.violations), end="")
+    return 1 if board.runner.violations else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

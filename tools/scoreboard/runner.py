@@ -1,0 +1,98 @@
+"""Builds and calls tests/score/score_runs."""
+
+import io
+import os
+import shutil
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+from typing import NamedTuple
+
+from .table import Run, ScoreError, figures_of
+
+ROOT = Path(__file__).resolve().parents[2]
+TARGET = "tests/score/score_runs"
+# Another commit runs on the simulator and the loads of the working tree, so that only the planner differs.
+SHARED_WITH_COMMITS = ("src/pure/sim", "src/pure/trial", "tests/score", "tests/support", "tests/data", "tests/sim/unattended",
+                       "tests/sim/liveness")
+
+
+class Load(NamedTuple):
+    group: str
+    name: str
+    digest: str
+    has_baseline: bool
+    seeds: list[int]
+
+
+def call(command: list[str], folder: Path, problem: str) -> None:
+    if subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False).returncode:
+        raise ScoreError(problem)
+
+
+def build(root: Path = ROOT) -> Path:
+    call(["tools/setup", "--for", "build"], root, f"tools/setup failed in {root}")
+    call(["ninja", "-C", "build", *([] if sys.stderr.isatty() else ["--quiet"]), TARGET], root, f"{TARGET} does not build in {root}")
+    return root / "build" / TARGET
+
+
+def git(*arguments: str) -> bytes:
+    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, check=False)
+    if done.returncode:
+        raise ScoreError(f"git {' '.join(arguments)}: {done.stderr.decode().strip()}")
+    return done.stdout
+
+
+def build_commit(commit: str) -> Path:
+    folder = ROOT / "build/score-commits" / git("rev-parse", "--short", f"{commit}^{{commit}}").decode().strip()
+    if not folder.exists():
+        with tarfile.open(fileobj=io.BytesIO(git("archive", commit))) as archive:
+            archive.extractall(folder)
+    for path in SHARED_WITH_COMMITS:
+        shutil.copytree(ROOT / path, folder / path, dirs_exist_ok=True)
+    (folder / "tests/meson.build").write_text("subdir('sim/liveness')\nsubdir('sim/unattended')\nsubdir('score')\n")
+    return build(folder)
+
+
+class Runner:
+    def __init__(self, program: Path) -> None:
+        self.program = program
+        self.violations: list[str] = []
+
+    def lines(self, *arguments: str, expected: int = 0) -> list[list[str]]:
+        """Shows the progress towards `expected` lines on a terminal."""
+        # A program that was built in another folder has another default.
+        environment = {**os.environ, "DYNAPLAN_DATA": os.environ.get("DYNAPLAN_DATA") or str(ROOT / "../shared/data")}
+        command = [str(self.program), "--jobs", str(len(os.sched_getaffinity(0))), *arguments]
+        lines = []
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment) as process:
+            for line in process.stdout or []:
+                lines.append(line.rstrip("\n").split("\t"))
+                if expected and sys.stderr.isatty():
+                    print(f"\r{len(lines)} of {expected} runs", end="\n" if len(lines) == expected else "", file=sys.stderr)
+        if process.returncode:
+            raise ScoreError(f"{self.program.name} ended with exit code {process.returncode}, so nothing was compared or written.")
+        return lines
+
+    def classes(self) -> dict[str, bool]:
+        """Whether each class can run."""
+        return {name: state == "available" for name, state in self.lines("--list")}
+
+    def loads(self, classes: list[str]) -> list[Load]:
+        lines = self.lines("--identities", "--class", *classes) if classes else []
+        return [Load(group, name, digest, kind == "hpa", [int(seed) for seed in seeds.split(",")])
+                for group, name, digest, kind, seeds in lines]
+
+    def run(self, loads: list[Load], *options: str) -> list[Run]:
+        if not loads:
+            return []
+        digests = {load.name: load.digest for load in loads}
+        selection = ["--class", *sorted({load.group for load in loads}), "--load", *digests]
+        runs = []
+        for group, load, seed, *figures, broken, violation in self.lines(*options, *selection,
+                                                                         expected=sum(len(load.seeds) for load in loads)):
+            runs.append(Run(group, load, digests[load], int(seed), figures_of(figures), broken))
+            if violation:
+                self.violations.append(f"{load}, seed {seed}, violates an invariant: {violation}")
+        return runs
