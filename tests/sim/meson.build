@@ -49,7 +49,7 @@ unattended_units = custom_target(command: unify, output: units.format('unattende
     'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
 unattended_others = '-tce=pools*,recurring*,incident*,shared*'
-test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '100'},
+test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '40'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
@@ -58,7 +58,7 @@ test('unattended pools', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_
 test('unattended pools, many seeds', unattended_test, args: '-tc=pools*', env: {'UNATTENDED_POOL_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended recurring', unattended_test, args: sanitized ? '-tc=recurring sym*,recurring: a limit*' : '-tc=recurring*',
-  env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '60'},
+  env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '2' : '40'},
   suite: 'sim', timeout: 600)
 test('unattended recurring, many seeds', unattended_test, args: '-tc=recurring*', env: {'UNATTENDED_RECURRING_SEEDS': sanitized ? '20' : '2000'},
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)

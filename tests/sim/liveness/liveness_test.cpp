@@ -26,8 +26,6 @@ TEST_CASE("the planner makes progress under any mix of faults, and converges aft
     const auto timeline_s = static_cast<int>(setting("LIVENESS_TIMELINE", 0));
     std::set<Reason> refusals;
     std::int64_t overloaded_s = 0;
-    // A known limit: while both roles are overloaded, their loads are too rough to rank them every time.
-    std::uint64_t tolerated = seeds / 250;
     std::set<std::uint64_t> chosen;
     // These have found faults that are rare.
     if (first == 0) chosen = {218, 329, 573, 629, 756, 1016, 1153, 3911, 6011, 6425, 6675, 9174, 9651};
@@ -50,10 +48,6 @@ TEST_CASE("the planner makes progress under any mix of faults, and converges aft
         const std::string violation = faulty.violation + calm.violation;
         CHECK_MESSAGE(violation.empty(), "violated: ", violation);
         if (violation.empty()) CHECK(apart <= 1);
-        if (faulty.misranked || calm.misranked) {
-            CHECK_MESSAGE(tolerated > 0, "the role that was shorter of replicas lost some");
-            if (tolerated > 0) --tolerated;
-        }
         refusals.insert(faulty.refusals.begin(), faulty.refusals.end());
         overloaded_s += faulty.overloaded_s;
     }

@@ -12,9 +12,11 @@
 namespace dynaplan::liveness {
 
 struct Outcome {
-    bool misranked = false;  // a short budget took replicas from the role that was shorter of them
-    std::string violation;   // the first one, or empty
-    std::string log;         // faults and decisions
+    // A short budget took replicas from the role that was shorter of them. While both roles are overloaded,
+    // their loads are too rough to rank them every time, so the scoreboard counts this.
+    bool misranked = false;
+    std::string violation;  // the first one, or empty
+    std::string log;        // faults and decisions
     PerRole<std::int64_t> ready;
     std::set<Reason> refusals;  // reasons of the holds that refused a scale-up
     std::int64_t overloaded_s = 0;
