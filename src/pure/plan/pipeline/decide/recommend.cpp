@@ -95,8 +95,9 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     if (r.scheduled.replicas && raise(*r.scheduled.replicas, Reason::schedule_applied))
         r.from_traffic = false;
     if (growth.symptom) r.on_trial = std::max(Replicas{0}, growth.at_least - result.replicas);
+    const Replicas before_trial = result.replicas;
     if (growth.at_least > tick.counted_replicas && growth.symptom) {
-        if (raise(growth.at_least, order_reason(*growth.symptom))) r.from_traffic = false;
+        raise(growth.at_least, order_reason(*growth.symptom));
         if (result.reason == Reason::scale_up) result.reason = order_reason(*growth.symptom);
     } else if (growth.symptom) {
         raise(growth.at_least,
@@ -104,6 +105,7 @@ Recommendation RecommendStage::run(const Demand& demand, const Capacity& capacit
     } else {
         raise(growth.at_least, Reason::scale_down_refused_consolidation);
     }
+    if (result.replicas > before_trial) r.from_traffic = false;
     const bool unheard = tick.restraint.ready_unknown && config.minimum(tick.role) > Replicas{0};
     if (tick.counted_replicas + tick.disrupted == Replicas{0} && demand.traffic.arrivals && !unheard)
         result = {std::max(result.replicas, Replicas{1}), Reason::scale_from_zero};
