@@ -12,7 +12,7 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
 plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_last_load.cpp',
-  'pipeline/pipeline_pools.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp')
+  'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
   'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
@@ -25,7 +25,8 @@ plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity
   'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_close.cpp', 'pipeline/decide/verdict.cpp',
   'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/mix.cpp', 'pipeline/decide/mix_order.cpp',
   'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
-  'pipeline/decide/recommend.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/scheduled.cpp', 'pipeline/decide/stabilize.cpp')
+  'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/stabilize.cpp')
+plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
 plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),

@@ -1,13 +1,14 @@
-// The default scaling policy. It sizes each role by the work that its engines report, in seven stages:
-// demand, capacity, recommend, stabilize, hold, limit and safety. With a choice of pools, the stage mix comes
-// before limit.
+// The default scaling policy. It sizes each role by the work that its engines report. A tick flows one way:
+//
+//     reports -> facts -> claims -> largest claim -> window -> holds -> limits -> allocator -> safety limits
+//     -> decision
 #pragma once
 
-#include <vector>
+#include <optional>
+#include <type_traits>
 
-#include "plan/pipeline/decide/pool_limits.hpp"
-#include "plan/pipeline/decide/safety.hpp"
-#include "plan/pipeline/decide/stabilize.hpp"
+#include "plan/pipeline/decide/breach_watch.hpp"
+#include "plan/pipeline/decide/capacity.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
@@ -75,7 +76,7 @@ private:
         Meter meter;
         DemandStage demand;
         CapacityStage capacity;
-        RecommendStage recommend;
+        BreachWatch breach;
         StabilizeStage stabilize;
         MixStage mix;
         GrowthBound bound;
@@ -83,7 +84,7 @@ private:
         bool refused = false;  // a budget or the maximum stopped the last order
         template <class Archive>
         void archive(Archive& a) {
-            a(meter, demand, capacity, recommend, stabilize, ranks);
+            a(meter, demand, capacity, breach, stabilize, ranks);
             a.added(refused);
             a.added(mix, bound);
         }
@@ -93,36 +94,63 @@ private:
         return role == Role::prefill ? prefill_ : decode_;
     }
 
-    [[nodiscard]] std::optional<PerRole<Work>> measure(const TickInput&, PerRole<RoleStages>&);
-    [[nodiscard]] TrafficAdvice advice(Role) const;
-    [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
-    void find_misses(PerRole<RoleStages>&) const;
-    void apply_learned_limit(RoleStages&) const;
-    void claim_last_load(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&, const TickInput&);
-    void follow_absence(const PerRole<RoleStages>&, const PerRole<Work>&, const TickInput&);
-    void end_absence(const PerRole<RoleStages>&);
-    [[nodiscard]] std::optional<double> counted_rps(const RoleStages&, const Work&, const TickInput&) const;
-    [[nodiscard]] Replicas last_need(const RoleStages&) const;
-    void check_growth(PerRole<RoleStages>&, const std::optional<PerRole<Work>>&);
-    void scale_load(Role, double factor, bool by_batch_limit = false);
-    [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
-    void feed_back(const PerRole<RoleStages>&);
-    void estimate_elsewhere(const PerRole<RoleStages>&, const std::optional<MeasuredOutcomes>&);
-    void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<RoleStages>&, TickResult&);
-    void finish(const PerRole<RoleStages>&, const ScheduledTick&, TickResult&);
+    // The result for each role of the mode, prefill first.
+    template <class F>
+    [[nodiscard]] auto for_roles(const F& result_of) const {
+        PerRole<std::invoke_result_t<F, Role>> results;
+        for (const Role role : roles_) results[role] = result_of(role);
+        return results;
+    }
     [[nodiscard]] bool requested(const TickInput& in) const {
         return in.unmeasured_arrivals || evidence_.unserved_at() >= in.now - Seconds{step_s_};
     }
-    void bound_growth(RoleStages&);
-    void keep_serving(PerRole<RoleStages>&, PerRole<std::vector<Workload>>&, const TickInput&) const;
-    void limit_roles(PerRole<RoleStages>&, PerRole<RolePlan>&, const TickInput&) const;
+
+    // Facts. The estimators and the trials take the measuring interval here, so that it counts at once.
+    [[nodiscard]] PerRole<Facts> find_facts(const ScheduledTick&, const TickInput&, TickResult&);
+    [[nodiscard]] std::optional<PerRole<Work>> measure(const TickInput&, PerRole<Reports>&);
+    [[nodiscard]] TrafficAdvice advice(Role) const;
+    [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
+    void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Reports>&, TickResult&);
+    [[nodiscard]] Measurement estimate(Reports, const TickInput&);
+    [[nodiscard]] PerRole<std::optional<Replicas>> follow_last_load(const PerRole<Measurement>&,
+                                                                    const std::optional<PerRole<Work>>&,
+                                                                    const TickInput&);
+    void follow_absence(const PerRole<Measurement>&, const PerRole<Work>&, const TickInput&);
+    void end_absence(const PerRole<Measurement>&);
+    [[nodiscard]] std::optional<double> counted_rps(const Measurement&, const Work&, const TickInput&) const;
+    [[nodiscard]] Replicas last_need(const Measurement&) const;
+    [[nodiscard]] PerRole<Misses> find_misses(const PerRole<Measurement>&) const;
+    [[nodiscard]] PerRole<Growth> check_growth(const PerRole<Measurement>&, const PerRole<Misses>&,
+                                               const std::optional<PerRole<Work>>&);
+
+    // From the limits to the decision.
+    struct Wishes {
+        const PerRole<Facts>& facts;
+        const PerRole<Recommendation>& recommended;
+        const PerRole<Held>& held;
+        const PerRole<Limited>& limited;
+    };
+    [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
+    [[nodiscard]] Limited bound_growth(Limited, std::optional<Replicas> scheduled, const Facts&);
     [[nodiscard]] bool has_choice(const TickInput&) const;
-    void close_markets(PerRole<RoleStages>&, const TickInput&) const;
-    [[nodiscard]] PerRole<PooledResult> name_only_pools(PerRole<RoleStages>&, PerRole<RolePlan>&,
-                                                        const TickInput&);
-    [[nodiscard]] PerRole<PooledResult> mix(PerRole<RoleStages>&, const TickInput&);
-    void finish_pools(const PerRole<RoleStages>&, const PerRole<PooledResult>&, const TickInput&,
-                      TickResult&);
+    [[nodiscard]] PerRole<Allocated> allocate(const Wishes&, const TickInput&, PerRole<RolePlan>&);
+    [[nodiscard]] PerRole<Allocated> allocate_to_roles(PerRole<Allocated>, const PerRole<Facts>&,
+                                                       const TickInput&, PerRole<RolePlan>&) const;
+    [[nodiscard]] PerRole<Allocated> allocate_to_pools(PerRole<Allocated>, const PerRole<Facts>&,
+                                                       const TickInput&);
+    [[nodiscard]] PerRole<Safe> keep_serving(const PerRole<Facts>&, const PerRole<Allocated>&,
+                                             const TickInput&) const;
+
+    // After the decision.
+    void explain(const TickStages&, const ScheduledTick&, const TickInput&, PerRole<RolePlan>&,
+                 TickResult&) const;
+    void explain_pools(const TickStages&, const TickInput&, TickResult&) const;
+    void learn(const TickStages&, const ScheduledTick&, const std::optional<MeasuredOutcomes>&);
+    void feed_back(const TickStages&);
+    void estimate_elsewhere(const PerRole<Facts>&, const std::optional<MeasuredOutcomes>&);
+    void follow_pools(const RoleStages&);
+
+    void scale_load(Role, double factor, bool by_batch_limit = false);
     void apply_targets();
     template <class Archive>
     void archive(PolicySection, Archive&);

@@ -1,14 +1,16 @@
-// Runs the stages mix and limit for a deployment with pools, and writes their decision.
+// Divides the budgets between the roles and among their pools.
+#include <utility>
+
 #include "plan/pipeline/pipeline.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
+MixDemand mix_demand(Replicas wanted, const Facts& c, const PlannerConfig& config) {
     const RoleTick& tick = c.tick;
     MixDemand d;
-    d.wanted = c.limited.result.replicas;
+    d.wanted = wanted;
     d.forecast = d.present = static_cast<double>(d.wanted.count());
     d.least[replica_resource] = static_cast<double>(config.minimum(tick.role).count());
     if (!c.demand.measured) return d;
@@ -17,7 +19,7 @@ MixDemand mix_demand(const RoleStages& c, const PlannerConfig& config) {
     const bool urgent = tick.fleet.breach || c.growth.symptom;
     if (!urgent) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
     d.surges =
-        urgent || tick.overloaded || static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.forecast);
+        urgent || c.demand.overloaded || static_cast<double>(d.wanted.count()) > 2.0 * std::ceil(d.forecast);
     return d;
 }
 
@@ -55,123 +57,117 @@ bool Pipeline::has_choice(const TickInput& in) const {
            in.without_pool.prefill + in.without_pool.decode > Replicas{0};
 }
 
-// A decision names every pool, so it must not be made from the engines that were heard first.
-void Pipeline::close_markets(PerRole<RoleStages>& stages, const TickInput& in) const {
-    const bool uncounted = std::ranges::any_of(
-        roles_, [&](Role role) { return in.restraint[role].ready_unknown && !stages[role].tick.expected; });
-    for (const Role role : roles_) {
-        RoleStages& own = stages[role];
-        own.market.closed = own.held.frozen || uncounted;
-        if (uncounted && !own.held.frozen) own.limited.result = {own.tick.desired(), Reason::engines_missing};
-    }
+PerRole<Allocated> Pipeline::allocate(const Wishes& wishes, const TickInput& in, PerRole<RolePlan>& plans) {
+    // A decision names every pool, so it must not be made from the engines that were heard first.
+    const bool uncounted = !config_.pools.empty() && std::ranges::any_of(roles_, [&](Role role) {
+        return in.restraint[role].ready_unknown && !wishes.facts[role].tick.expected;
+    });
+    PerRole<Allocated> asked = for_roles([&](Role role) {
+        const bool frozen = wishes.held[role].frozen;
+        Allocated own;
+        own.limited = wishes.limited[role];
+        own.needs = needs_of(wishes.facts[role], wishes.recommended[role]);
+        own.closed = frozen || uncounted;
+        if (uncounted && !frozen)
+            own.limited.result = {wishes.facts[role].tick.desired(), Reason::engines_missing};
+        return own;
+    });
+    return has_choice(in) && !config_.pools.empty()
+               ? allocate_to_pools(std::move(asked), wishes.facts, in)
+               : allocate_to_roles(std::move(asked), wishes.facts, in, plans);
 }
 
-// The counts are those of a deployment without pools.
-PerRole<PooledResult> Pipeline::name_only_pools(PerRole<RoleStages>& stages, PerRole<RolePlan>& plans,
-                                                const TickInput& in) {
+PerRole<Allocated> Pipeline::allocate_to_roles(PerRole<Allocated> roles, const PerRole<Facts>& facts,
+                                               const TickInput& in, PerRole<RolePlan>& plans) const {
     for (const Role role : roles_) {
-        const Market& market = stages[role].market;
-        if (const auto& gpus = in.pools[market.pools.front().index].gpus) plans[role].gpus = gpus;
-        plans[role].frozen = plans[role].frozen || market.closed;
+        Allocated& own = roles[role];
+        RolePlan& plan = plans[role];
+        plan.wish = plan.target = own.limited.without_budget = own.limited.result.replicas;
+        plan.needs = own.needs;
+        if (config_.pools.empty()) continue;
+        if (const auto& gpus = in.pools[facts[role].market.pools.front().index].gpus) plan.gpus = gpus;
+        plan.frozen = plan.frozen || own.closed;
     }
-    limit_roles(stages, plans, in);
-    PerRole<PooledResult> named;
+    limit_fleet(plans, config_, Division::pending);
     for (const Role role : roles_) {
-        RoleStages& own = stages[role];
+        Allocated& own = roles[role];
+        const RoleTick& tick = facts[role].tick;
         const RolePlan& plan = plans[role];
-        const auto gpus = [&](std::optional<Replicas> count) {
-            return static_cast<double>(std::min(count.value_or(plan.wish), plan.wish).count()) *
-                   own.market.offers.front().takes[gpu_resource];
-        };
-        named[role].gpus.up_to = {0.0, gpus(own.needs.present), gpus(own.needs.forecast), gpus(plan.wish)};
-        MixProposal& proposal = named[role].proposal;
-        const std::int64_t count = plan.target.count();
-        const PoolView& pool = own.market.pools.front();
-        proposal = {{count},
-                    {count},
-                    {PoolReason::cheapest},
-                    static_cast<double>(count),
-                    pool.is_short && count > pool.ready + pool.disrupted};
-        if (count == 0) proposal.reasons = {PoolReason::not_needed};
-        if (plan.target < plan.wish) proposal.reasons = {PoolReason::budget};
-        if (proposal.lacks_stock) proposal.reasons = {PoolReason::unavailable};
-        if (proposal.lacks_stock && plan.wish == own.tick.desired() && plan.target == plan.wish &&
-            !plan.limited_by)
-            own.limited.result.reason = Reason::pools_unavailable;
-        state(role).mix.commit(own.market, {plan.target}, proposal);
+        const Reason reason = plan.limited_by.value_or(Reason::budget_capped);
+        own.cut_by_budget = plan.target < own.limited.result.replicas;
+        own.limited_otherwise = plan.limited_by.has_value();
+        clamp_to(own.limited, plan.target, clamp_of(reason), reason);
+        const Amounts takes{static_cast<double>(plan.gpus.value_or(Gpus{1}).count()),
+                            static_cast<double>(plan.watts.value_or(0)), 1.0};
+        own.workloads = {{tick.desired(), tick.ready, tick.restraint.unready_kept, Replicas{INT64_MAX}, true,
+                          1.0, takes, plan.target}};
     }
-    return named;
+    return roles;
 }
 
-PerRole<PooledResult> Pipeline::mix(PerRole<RoleStages>& stages, const TickInput& in) {
-    PerRole<PooledRole> roles;
-    for (const Role role : roles_) {
-        RoleStages& c = stages[role];
+PerRole<Allocated> Pipeline::allocate_to_pools(PerRole<Allocated> roles, const PerRole<Facts>& facts,
+                                               const TickInput& in) {
+    const PerRole<PooledRole> pooled = for_roles([&](Role role) {
+        const Market& market = facts[role].market;
         const auto gpus = static_cast<double>(capabilities_[role].num_gpu.value_or(Gpus{0}).count());
-        roles[role] = {
-            &state(role).mix,
-            &c.market,
-            mix_demand(c, config_),
-            c.needs,
-            {gpus * foreign_workers(c.market, in, role) - static_cast<double>(in.gpu_credit[role].count())}};
-        roles[role].demand.cover_time = state(role).capacity.budget().cover_time();
-        state(role).mix.follow(roles[role].demand);
-    }
-    PerRole<PooledResult> mixed = limit_pools(roles, config_);
-    PerRole<std::vector<Workload>> workloads;
+        const double foreign =
+            gpus * foreign_workers(market, in, role) - static_cast<double>(in.gpu_credit[role].count());
+        MixDemand demand = mix_demand(roles[role].limited.result.replicas, facts[role], config_);
+        demand.cover_time = state(role).capacity.budget().cover_time();
+        state(role).mix.follow(demand);
+        return PooledRole{&state(role).mix,  &market,   demand,
+                          roles[role].needs, {foreign}, roles[role].closed};
+    });
+    PerRole<PooledResult> mixed = limit_pools(pooled, config_);
     for (const Role role : roles_) {
-        RoleStages& c = stages[role];
-        PooledResult& result = mixed[role];
-        if (c.market.closed) {
-            for (std::size_t i = 0; i < c.market.pools.size(); ++i)
-                result.proposal.target[i] = in.pools[c.market.pools[i].index].desired.count();
-        }
-        workloads[role] = workloads_of(c.market, result.proposal.target, in, config_);
-        if (c.market.closed) continue;
-        c.cut_by_budget = std::ranges::count(result.proposal.reasons, PoolReason::budget) > 0;
-        const Replicas granted = state(role).mix.commit(c.market, roles[role].demand, result.proposal);
+        Allocated& own = roles[role];
+        const Market& market = facts[role].market;
+        PooledResult& result = own.mixed.emplace(std::move(mixed[role]));
+        if (own.closed)
+            result.proposal.target =
+                counts_of(market, [&](const PoolView& pool) { return in.pools[pool.index].desired.count(); });
+        own.workloads = workloads_of(market, result.proposal.target, in, config_);
+        if (own.closed) continue;
+        own.cut_by_budget = std::ranges::count(result.proposal.reasons, PoolReason::budget) > 0;
+        const Replicas granted = state(role).mix.commit(market, pooled[role].demand, result.proposal);
         const Reason reason = result.limited_by.value_or(Reason::budget_capped);
-        clamp_to(c.limited, granted, clamp_of(reason), reason);
-        if (result.proposal.lacks_stock && granted == c.tick.desired())
-            c.limited.result.reason = Reason::pools_unavailable;
+        clamp_to(own.limited, granted, clamp_of(reason), reason);
+        if (result.proposal.lacks_stock && granted == facts[role].tick.desired())
+            own.limited.result.reason = Reason::pools_unavailable;
     }
-    if (!config_.advisory) keep_serving(stages, workloads, in);
-    for (const Role role : roles_) {
-        std::ranges::transform(workloads[role], mixed[role].proposal.target.begin(),
-                               [](const Workload& w) { return w.target.count(); });
-    }
-    return mixed;
+    return roles;
 }
 
-void Pipeline::finish_pools(const PerRole<RoleStages>& stages, const PerRole<PooledResult>& mixed,
-                            const TickInput& in, TickResult& result) {
+void Pipeline::explain_pools(const TickStages& stages, const TickInput& in, TickResult& result) const {
     for (const Role role : roles_) {
-        RoleState& s = state(role);
-        write_pools(stages[role], mixed[role].proposal, s.mix, s.meter, in, config_, result);
+        const RoleStages own = stages[role];
+        write_pools(own, state(role).mix, state(role).meter, in, config_, result);
         result.why.role[role]->stages->without_pool =
-            Replicas{std::llround(foreign_workers(stages[role].market, in, role))};
+            Replicas{std::llround(foreign_workers(own.facts.market, in, role))};
         const auto gpus = [&](Tier tier) {
-            return Replicas{std::llround(std::min(mixed[role].gpus.up_to[tier], most_replicas))};
+            return Replicas{std::llround(std::min(own.pooled.gpus.up_to[tier], most_replicas))};
         };
         result.without_budget[role] = gpus(spare_tier);
         result.needs[role] = {gpus(present_tier), gpus(forecast_tier)};
     }
     write_pool_decision(stages, in, config_, result);
-    for (const Role role : roles_) {
-        RoleState& s = state(role);
-        const Market& market = stages[role].market;
-        const PoolIndex next =
-            MixStage::next_reference(market, mixed[role].proposal.plan, s.meter.pools().reference());
-        if (!next || market.closed || market.advises) continue;
-        const double capacity = market.offers[*next].level * market.offers[*next].pace;
-        s.mix.change_unit(capacity);
-        s.demand.scale(s.meter.set_reference(market.pools[*next].index));
-        if (capacity == 1.0) continue;
-        // These remember counts in the old unit.
-        s.stabilize = {};
-        s.bound = {};
-        growth_.drop_trial();
-    }
+}
+
+void Pipeline::follow_pools(const RoleStages& stages) {
+    RoleState& s = state(stages.facts.tick.role);
+    const Market& market = stages.facts.market;
+    const MixProposal& proposal = stages.pooled.proposal;
+    if (!stages.allocated.mixed) s.mix.commit(market, {stages.limited.result.replicas}, proposal);
+    const PoolIndex next = MixStage::next_reference(market, proposal.plan, s.meter.pools().reference());
+    if (!next || stages.allocated.closed || market.advises) return;
+    const double capacity = market.offers[*next].level * market.offers[*next].pace;
+    s.mix.change_unit(capacity);
+    s.demand.scale(s.meter.set_reference(market.pools[*next].index));
+    if (capacity == 1.0) return;
+    // These remember counts in the old unit.
+    s.stabilize = {};
+    s.bound = {};
+    growth_.drop_trial();
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -11,9 +11,9 @@ constexpr double little_room_share = 0.9;  // of the capacity; its estimate can 
 constexpr double max_unseen_share = 0.5;   // of the target; routing and KV transfer do not take longer
 
 // The symptoms that the engines and the traffic reading show for one role.
-Levels symptoms_of(const RoleStages& c) {
+Levels symptoms_of(const Measurement& c, const Misses& misses) {
     Levels level;
-    level[Symptom::late_requests] = std::min(1.0, c.misses.ttft + c.misses.itl);
+    level[Symptom::late_requests] = std::min(1.0, misses.ttft + misses.itl);
     if (c.tick.fleet.hot && !c.capacity.unreachable) {
         level[Symptom::late_requests] = std::min(
             1.0, level[Symptom::late_requests] + ratio(c.work.unavoidable_requests, c.work.requests));
@@ -26,7 +26,7 @@ Levels symptoms_of(const RoleStages& c) {
 }
 
 // The role's own engines account for most of its late requests.
-bool shows_late(const RoleStages& c, double late) {
+bool shows_late(const Measurement& c, double late) {
     const Misses own = estimated_misses(c.work);
     return late > 0.0 &&
            2.0 * (own.ttft + own.itl + ratio(c.work.unavoidable_requests, c.work.requests)) > late;
@@ -50,43 +50,34 @@ std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
 }
 
 // With two roles, either may have caused a late first token. It is held against the one whose FPMs show more.
-void Pipeline::find_misses(PerRole<RoleStages>& stages) const {
+PerRole<Misses> Pipeline::find_misses(const PerRole<Measurement>& measured) const {
     PerRole<Misses> estimated;
-    for (const Role role : roles_) estimated[role] = estimated_misses(stages[role].work);
+    for (const Role role : roles_) estimated[role] = estimated_misses(measured[role].work);
     const Role entry = roles_.front();
     const Role slowest = estimated.decode.ttft > estimated[entry].ttft ? Role::decode : entry;
-    for (const Role role : roles_) {
-        Misses& misses = stages[role].misses = evidence_.corrected(estimated[role], stages[role].work);
+    return for_roles([&](Role role) {
+        Misses misses = evidence_.corrected(estimated[role], measured[role].work);
         // Requests that are late by their wait in a queue are that symptom, and not a second one.
         const bool queued =
-            growth_.seen(Symptom::queue) && !evidence_.sees_first_tokens(stages[role].tick.now);
+            growth_.seen(Symptom::queue) && !evidence_.sees_first_tokens(measured[role].tick.now);
         if (role != slowest || config_.mode == Mode::decode || queued) misses.ttft = estimated[role].ttft;
         if (role == Role::prefill) misses.itl = 0.0;
-        if (stages[role].capacity.unreachable) misses = {};
-    }
+        return measured[role].capacity.unreachable ? Misses{} : misses;
+    });
 }
 
-void Pipeline::apply_learned_limit(RoleStages& stages) const {
-    RoleTick& tick = stages.tick;
-    double& share = stages.capacity.usable_share;
-    if (tick.rules.has(Rule::learned_limit)) share = growth_.usable_share(tick.role, stages.demand.load);
-    tick.overloaded = stages.demand.measured &&
-                      std::max(stages.demand.load, stages.demand.served) >= full_share * tick.ready_engines();
-}
-
-void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<PerRole<Work>>& work) {
-    find_misses(stages);
+PerRole<Growth> Pipeline::check_growth(const PerRole<Measurement>& measured, const PerRole<Misses>& misses,
+                                       const std::optional<PerRole<Work>>& work) {
     std::array<GrowthInput, all_roles.size()> inputs;
     Observation seen;
     bool known = work.has_value();
     for (std::size_t i = 0; i < roles_.size(); ++i) {
         const Role role = roles_[i];
-        RoleStages& c = stages[role];
-
-        const Levels level = symptoms_of(c);
+        const Measurement& c = measured[role];
+        const Levels level = symptoms_of(c, misses[role]);
         const bool late = shows_late(c, level[Symptom::late_requests]);
-        inputs[i] = {&c.tick, &c.demand,           &c.capacity,          level,
-                     late,    state(role).refused, config_.minimum(role)};
+        inputs[i] = {&c.tick, &c.demand,           &c.capacity,           level,
+                     late,    state(role).refused, config_.minimum(role), c.breach};
         inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
         // A source that counts the waiting and the rejected requests leaves nothing to guess.
         if (evidence_.waiting(roles_.front()) && evidence_.rejected_rps() && !growth_.seen(Symptom::queue))
@@ -107,24 +98,22 @@ void Pipeline::check_growth(PerRole<RoleStages>& stages, const std::optional<Per
         seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
     }
     growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
-    for (std::size_t i = 0; i < roles_.size(); ++i) {
-        RoleStages& c = stages[roles_[i]];
-        if (const double batch = growth_.take_batch_limit(roles_[i]); batch > 0.0)
-            state(roles_[i]).meter.cap_batches(batch);
-        apply_learned_limit(c);
-        c.growth = growth_.of(inputs[i]);
-        if (c.growth.breach_is_baseline) c.tick.breach = c.tick.fleet.breach = false;
-    }
+    return for_roles([&](Role role) {
+        if (const double batch = growth_.take_batch_limit(role); batch > 0.0)
+            state(role).meter.cap_batches(batch);
+        return growth_.of(inputs[role == roles_.front() ? 0 : 1]);
+    });
 }
 
 // Requests that are turned away or held back spend the budget of the fullest role.
-void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
-    const Work& entry = stages[roles_.front()].work;
+void Pipeline::feed_back(const TickStages& stages) {
+    const PerRole<Facts>& facts = stages.facts;
+    const Work& entry = facts[roles_.front()].work;
     const Role fullest = std::ranges::max(roles_, {}, [&](Role role) {
-        return ratio(stages[role].demand.served, stages[role].tick.ready_engines());
+        return ratio(facts[role].demand.served, facts[role].tick.ready_engines());
     });
     for (const Role role : roles_) {
-        const RoleStages& c = stages[role];
+        const Facts& c = facts[role];
         Misses misses = c.misses;
         if (role == fullest) misses.ttft += ratio(entry.rejected, entry.requests + entry.rejected);
         if (c.tick.fleet.held_back) misses.ttft = 1.0;
@@ -134,7 +123,7 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         // No margin prevents the misses of a queue that is let in at once.
         const bool shown = c.demand.load >= full_share * c.tick.ready_engines() || little_room ||
                            (growth_.lasted_s(Symptom::queue) <= 0.0 &&
-                            (c.tick.overloaded || shows_late(c, misses.ttft + misses.itl)));
+                            (c.demand.overloaded || shows_late(c, misses.ttft + misses.itl)));
         const bool telling = !growth_.misses_are_baseline() && !state(role).refused;
         state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes,
                                      telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,
@@ -148,18 +137,17 @@ void Pipeline::feed_back(const PerRole<RoleStages>& stages) {
         constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
                                     Reason::gpu_budget_guard_hold, Reason::power_budget_clamped,
                                     Reason::safety_limit};
-        state(role).refused = std::ranges::count(limits, c.limited.result.reason) > 0;
+        state(role).refused = std::ranges::count(limits, stages.decided[role].limited.result.reason) > 0;
     }
 }
 
 // The first token also waits for a decode pass, and for what no FPM shows, such as routing and KV transfer.
 // That part is learned while nothing queues for long.
-void Pipeline::estimate_elsewhere(const PerRole<RoleStages>& stages,
+void Pipeline::estimate_elsewhere(const PerRole<Facts>& facts,
                                   const std::optional<MeasuredOutcomes>& measured) {
-    const RoleStages& entry = stages[roles_.front()];
+    const Facts& entry = facts[roles_.front()];
     const double elapsed = entry.work.elapsed;
-    const bool breach =
-        std::ranges::any_of(roles_, [&](Role role) { return stages[role].tick.fleet.breach; });
+    const bool breach = std::ranges::any_of(roles_, [&](Role role) { return facts[role].tick.fleet.breach; });
     calm_s_ = breach || growth_.seen(Symptom::late_requests) ? 0.0 : calm_s_ + elapsed;
     const double decode = config_.mode != Mode::disagg
                               ? 0.0

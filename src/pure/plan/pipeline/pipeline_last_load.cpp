@@ -25,11 +25,12 @@ double serving(const RoleTick& tick, double unheard = 0.0) {
 bool is_uncounted(const RoleTick& tick) { return tick.restraint.minimum_at_least.has_value(); }
 
 // Where the remaining replicas have room, the others may have been removed because the load had fallen.
-bool has_lost_replicas(const RoleStages& c, const LastLoad& last) {
+bool has_lost_replicas(const Measurement& c, const LastLoad& last) {
     const RoleTick& tick = c.tick;
     if (serving(tick) <= 0.0) return last.lost_most(tick.now, 0.0);
     const double engines = serving(tick, static_cast<double>(tick.fleet.silent));
-    return last.lost_most(tick.now, engines) && (tick.overloaded || last.just_needed_more(tick.now, engines));
+    return last.lost_most(tick.now, engines) &&
+           (c.demand.overloaded || last.just_needed_more(tick.now, engines));
 }
 
 // The engines have just left, as opposed to falling silent, and no inventory says whether they will return.
@@ -41,7 +42,7 @@ bool has_left_uncounted(const RoleTick& tick, const LastLoad& last) {
 }  // namespace
 
 // The requests per second that arrive by a source in front of the engines.
-std::optional<double> Pipeline::counted_rps(const RoleStages& entry, const Work& work,
+std::optional<double> Pipeline::counted_rps(const Measurement& entry, const Work& work,
                                             const TickInput& in) const {
     std::optional<double> rps = traffic_.counted_rps();
     if (evidence_.rejected_rps() && !evidence_.rejected_at_engines()) {
@@ -53,10 +54,10 @@ std::optional<double> Pipeline::counted_rps(const RoleStages& entry, const Work&
     return rps == 0.0 && requested(in) ? std::nullopt : rps;
 }
 
-void Pipeline::follow_absence(const PerRole<RoleStages>& stages, const PerRole<Work>& work,
+void Pipeline::follow_absence(const PerRole<Measurement>& measured, const PerRole<Work>& work,
                               const TickInput& in) {
     Absence& absence = *absence_;
-    const RoleStages& entry = stages[roles_.front()];
+    const Measurement& entry = measured[roles_.front()];
     const double elapsed = work[roles_.front()].elapsed;
     // Until new replicas are measured, nothing shows the requests that they serve.
     if (entry.tick.ready > Replicas{0} && !entry.demand.measured) return;
@@ -68,12 +69,12 @@ void Pipeline::follow_absence(const PerRole<RoleStages>& stages, const PerRole<W
     const bool uncounted_quiet = evidence_.can_wake() == true && !requested(in) && !entry.demand.measured;
     absence.quiet_s = (rps ? *rps <= 0.0 : uncounted_quiet) ? absence.quiet_s + elapsed : 0.0;
     const bool roomy = std::ranges::all_of(
-        roles_, [&](Role role) { return stages[role].has_room() && serving(stages[role].tick) > 0.0; });
+        roles_, [&](Role role) { return measured[role].has_room() && serving(measured[role].tick) > 0.0; });
     absence.roomy_s = roomy ? absence.roomy_s + elapsed : std::max(0.0, absence.roomy_s - elapsed);
 }
 
 // What the last load needed, unless a source counts less.
-Replicas Pipeline::last_need(const RoleStages& c) const {
+Replicas Pipeline::last_need(const Measurement& c) const {
     double engines = state(c.tick.role).demand.last_load().need(c.tick.now);
     if (absence_->requests_s > 0.0 && c.tick.request_load > 0.0) {
         const double load = absence_->requests / absence_->requests_s * c.tick.request_load;
@@ -83,60 +84,65 @@ Replicas Pipeline::last_need(const RoleStages& c) const {
 }
 
 // It ends when the claimed replicas serve, or when the last load is known to be gone.
-void Pipeline::end_absence(const PerRole<RoleStages>& stages) {
-    const RoleTick& tick = stages[roles_.front()].tick;
+void Pipeline::end_absence(const PerRole<Measurement>& measured) {
+    const RoleTick& tick = measured[roles_.front()].tick;
     const auto all = [&](const auto& test) {
-        return std::ranges::all_of(roles_, [&](Role role) { return test(stages[role]); });
+        return std::ranges::all_of(roles_, [&](Role role) { return test(measured[role]); });
     };
     const bool served =
-        tick.now - absence_->since >= Seconds{outcome_window_s} && all([&](const RoleStages& c) {
+        tick.now - absence_->since >= Seconds{outcome_window_s} && all([&](const Measurement& c) {
             return c.demand.measured &&
                    serving(c.tick) >= std::max(c.tick.ranks, engines_of(last_need(c), c.tick));
         });
-    const bool gone =
-        absence_->quiet_s >= idle_time(config_).count() ||
-        absence_->roomy_s >= patience_startups * tick.startup.count() + level_window_s ||
-        all([&](const RoleStages& c) { return state(c.tick.role).demand.last_load().need(tick.now) <= 0.0; });
+    const bool gone = absence_->quiet_s >= idle_time(config_).count() ||
+                      absence_->roomy_s >= patience_startups * tick.startup.count() + level_window_s ||
+                      all([&](const Measurement& c) {
+                          return state(c.tick.role).demand.last_load().need(tick.now) <= 0.0;
+                      });
     if (!served && !gone) return;
     for (const Role role : roles_) {
         LastLoad& last = state(role).demand.last_load();
-        last.lower(gone ? 0.0 : engines_of(last_need(stages[role]), stages[role].tick));
+        last.lower(gone ? 0.0 : engines_of(last_need(measured[role]), measured[role].tick));
         last.renew(tick.now);
     }
     absence_.reset();
 }
 
-void Pipeline::claim_last_load(PerRole<RoleStages>& stages, const std::optional<PerRole<Work>>& work,
-                               const TickInput& in) {
+PerRole<std::optional<Replicas>> Pipeline::follow_last_load(const PerRole<Measurement>& measured,
+                                                            const std::optional<PerRole<Work>>& work,
+                                                            const TickInput& in) {
     const auto any = [&](const auto& test) {
-        return std::ranges::any_of(roles_, [&](Role role) { return test(stages[role]); });
+        return std::ranges::any_of(roles_, [&](Role role) { return test(measured[role]); });
     };
-    if (!config_.enable_load_scaling || !Rules{config_.rules_left_out}.has(Rule::last_load))
-        return absence_.reset();
-    if (any([](const RoleStages& c) { return c.tick.restraint.ready_unknown; })) return;
+    if (!config_.enable_load_scaling || !Rules{config_.rules_left_out}.has(Rule::last_load)) {
+        absence_.reset();
+        return {};
+    }
+    if (any([](const Measurement& c) { return c.tick.restraint.ready_unknown; })) return {};
 
-    const auto last_of = [&](const RoleStages& c) -> LastLoad& {
+    const auto last_of = [&](const Measurement& c) -> LastLoad& {
         return state(c.tick.role).demand.last_load();
     };
-    if (!absence_ && any([&](const RoleStages& c) { return has_lost_replicas(c, last_of(c)); })) {
+    if (!absence_ && any([&](const Measurement& c) { return has_lost_replicas(c, last_of(c)); })) {
         absence_.emplace().since = in.now;
         // The scheduler may have another count by now, and only a new decision reaches it.
         for (const Role role : roles_) {
-            const RoleTick& tick = stages[role].tick;
-            if (has_left_uncounted(tick, last_of(stages[role])))
+            const RoleTick& tick = measured[role].tick;
+            if (has_left_uncounted(tick, last_of(measured[role])))
                 absence_->restated[role] = tick.desired() + Replicas{1};
         }
     }
-    if (absence_ && work) follow_absence(stages, *work, in);
-    if (absence_) end_absence(stages);
+    if (absence_ && work) follow_absence(measured, *work, in);
+    if (absence_) end_absence(measured);
 
     // While one role must stay away, the other has nothing to get ready for.
-    const bool kept_away = any([&](const RoleStages& c) {
+    const bool kept_away = any([&](const Measurement& c) {
         return c.tick.restraint.closed == Reason::workload_missing ||
                config_.maximum(c.tick.role) == Replicas{0};
     });
+    PerRole<std::optional<Replicas>> needs;
     for (const Role role : roles_) {
-        RoleStages& c = stages[role];
+        const Measurement& c = measured[role];
         if (!absence_ && c.demand.measured)
             last_of(c).measure(in.now, c.capacity.engines_for(c.demand.load + c.demand.margin),
                                serving(c.tick), engines_of(step_range(c.tick.ready, config_).second, c.tick));
@@ -147,8 +153,9 @@ void Pipeline::claim_last_load(PerRole<RoleStages>& stages, const std::optional<
             need = std::min(need, c.tick.desired());
         if (is_uncounted(c.tick)) need = std::max(need, absence_->restated[role]);
         // Where nothing runs, more replicas would fail like those that are desired already.
-        c.demand.last_need = c.demand.measured ? need : std::max(Replicas{0}, need - c.tick.unavailable);
+        needs[role] = c.demand.measured ? need : std::max(Replicas{0}, need - c.tick.unavailable);
     }
+    return needs;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,12 +1,12 @@
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/decide/recommend.hpp"
+#include "plan/pipeline/decide/breach_watch.hpp"
 
 namespace dynaplan::plan::pipeline {
 namespace {
 
 TEST_CASE("breach: one that has been severe counts until it ends") {
-    RecommendStage stage;
+    BreachWatch stage;
     Demand demand;
     demand.measured = true;
     RoleTick tick;

@@ -22,7 +22,7 @@ struct CheckedRole {
         Replicas highest{};
         for (int passed = 0; passed < seconds; passed += 5) {
             tick.now += Seconds{5.0};
-            tick.overloaded = demand.served >= full_share * tick.ready_engines();
+            demand.overloaded = demand.served >= full_share * tick.ready_engines();
             GrowthInput input{&tick, &demand, &capacity, {}};
             input.level[symptom] = level;
             Observation seen;

@@ -1,40 +1,36 @@
-// Stage 3: how many replicas cover the demand, the backlog and the schedule, and how many are on trial?
+// A rule is a pure function from the facts of one role to one claim. It sees no other rule. The largest claim
+// is recommended.
 #pragma once
 
-#include "plan/pipeline/decide/capacity.hpp"
-#include "plan/pipeline/decide/growth_check.hpp"
-#include "plan/pipeline/decide/scheduled.hpp"
+#include <optional>
+#include <span>
+
+#include "plan/pipeline/decide/facts.hpp"
+#include "plan/pipeline/decide/recommendation.hpp"
 
 namespace dynaplan::plan::pipeline {
 
-struct Recommendation {
-    StageResult result;
-    std::optional<Replicas> needed;  // for the demand alone; empty if it is unknown
-    bool ready_suffice = false;      // the ready replicas carry the present load within the targets
-    bool from_traffic = false;       // a traffic reading set the count
-    Replicas on_trial{};             // the part of the result that has yet to prove that it helps
-    Scheduled scheduled;
+// The replicas that one rule asks for. A rule that asks for nothing returns {}.
+struct ReplicaClaim {
+    Replicas replicas{};
+    Reason reason = Reason::no_change;
+    bool at_once = false;                   // the step limit does not delay it
+    bool from_traffic = false;              // it rests on a traffic reading
+    bool on_trial = false;                  // it has yet to prove that it helps
+    bool gives_reason = false;              // even if another claim is larger
+    std::optional<ScheduleResult> range{};  // of the schedule, behind it
 };
 
-class RecommendStage {
-public:
-    // Call once per tick, before run(). Returns whether the fleet's breach counts yet.
-    [[nodiscard]] bool observe(const Demand&, const RoleTick&);
-    // `joining`: the other role is about to order, which blocks this one until the order is acknowledged.
-    [[nodiscard]] Recommendation run(const Demand&, const Capacity&, const Growth&, const RoleTick&,
-                                     const PlannerConfig&, bool joining) const;
-
-    template <class Archive>
-    void archive(Archive& a) {
-        a(breach_since_, sudden_, Dropped<Replicas>{}, Dropped<std::optional<double>>{},
-          Dropped<std::optional<std::array<double, 3>>>{}, Dropped<double>{}, Dropped<TimePoint>{});
-        Dropped<double> gone;
-        a.added(gone, gone, gone);
-    }
-
-private:
-    std::optional<TimePoint> breach_since_;
-    bool sudden_ = false;  // the breach has counted as severe
+// What an order of this tick must cover. It can block the next one until it is acknowledged.
+struct Outlook {
+    bool ordering = false;  // this role or the other one makes an order anyway
+    double load = 0.0;      // the peak until an order that follows this one can be ready
 };
+
+using ClaimRule = ReplicaClaim (*)(const Facts&, const Outlook&, const PlannerConfig&);
+
+// Of equal claims, the first gives the reason.
+[[nodiscard]] PerRole<Recommendation> recommend(std::span<const ClaimRule>, const PerRole<Facts>&,
+                                                const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -10,24 +10,26 @@ constexpr double carried_memory_s = 3.0 * 86'400.0;  // outlasts a quiet weekend
 
 }  // namespace
 
-Capacity CapacityStage::run(const Demand& demand, const Cost& cost, const RoleTick& tick,
+Capacity CapacityStage::run(const Demand& demand, const Cost& cost, double usable_share, const RoleTick& tick,
                             const PlannerConfig& config) const {
     Capacity c = initial_capacity(cost, demand.swing, config);
     c.carried = carried_;
+    c.usable_share = usable_share;
     if (!tick.rules.has(Rule::headroom)) c.deviations = c.prompt_share = 0.0;
     if (requests_ >= 1.0 && !c.unreachable) c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
     return c;
 }
 
-void apply_burst_floor(Demand& demand, Capacity& capacity) {
+std::pair<Demand, Capacity> with_burst_floor(Demand demand, const Capacity& capacity) {
     Capacity full = capacity;
     full.utilization = capacity.utilization.value_or(1.0);
-    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast)) return;
-    capacity = full;
+    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast))
+        return {demand, capacity};
     demand.basis = DemandBasis::bursts;
     demand.forecast = demand.burst_floor;
     demand.load_until_next_order = std::max(demand.load_until_next_order, demand.burst_floor);
     demand.margin = 0.0;
+    return {demand, full};
 }
 
 Misses estimated_misses(const Work& work) {

@@ -1,8 +1,10 @@
-// Stage 2: what does one replica sustain within the targets?
+// What does one replica sustain within the targets?
 //
 // An engine at its limit meets the targets only on average. Queueing theory gives the headroom that random
 // arrivals need.
 #pragma once
+
+#include <utility>
 
 #include "plan/pipeline/decide/error_budget.hpp"
 #include "plan/pipeline/demand/demand.hpp"
@@ -13,8 +15,9 @@ namespace dynaplan::plan::pipeline {
 // The misses of one measuring interval that more replicas would prevent, without any outcomes.
 [[nodiscard]] Misses estimated_misses(const Work&);
 
-// Raises the forecast to the burst floor. That is a peak with its noise, so it needs no headroom.
-void apply_burst_floor(Demand&, Capacity&);
+// The forecast and its capacity, or the burst floor if that needs more. The floor is a peak with its noise,
+// so it needs no headroom.
+[[nodiscard]] std::pair<Demand, Capacity> with_burst_floor(Demand, const Capacity&);
 
 class CapacityStage {
 public:
@@ -22,7 +25,8 @@ public:
     // interval says nothing about the margin.
     void measure(const Work&, double decode_passes, const std::optional<Misses>&, const Demand&,
                  const RoleTick&, const PlannerConfig&);
-    [[nodiscard]] Capacity run(const Demand&, const Cost&, const RoleTick&, const PlannerConfig&) const;
+    [[nodiscard]] Capacity run(const Demand&, const Cost&, double usable_share, const RoleTick&,
+                               const PlannerConfig&) const;
     [[nodiscard]] const ErrorBudget& budget() const { return budget_; }
     [[nodiscard]] ErrorBudget& budget() { return budget_; }
 

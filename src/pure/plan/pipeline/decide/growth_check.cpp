@@ -17,9 +17,7 @@ bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Sympto
 
 bool settled(const GrowthInput& r) { return !r.starting() && !r.tick->restraint.load_growth_blocked; }
 
-bool in_unexplained_breach(const GrowthInput& r) {
-    return r.tick->breach && settled(r) && !r.tick->overloaded;
-}
+bool in_unexplained_breach(const GrowthInput& r) { return r.breach && settled(r) && !r.overloaded(); }
 
 Levels tolerated_levels(GrowthCheck::Roles roles, const Observation& recent, const PlannerConfig& config) {
     constexpr double disagreeing_share = 0.01;  // the reading has its own tolerance
@@ -200,13 +198,13 @@ PerRole<bool> GrowthCheck::suspects(Symptom symptom, Roles roles, bool first_try
         };
     };
     const auto named = [&](const GrowthInput& r) {
-        return symptom == Symptom::late_requests ? r.shows_late || r.tick->breach : r.level[symptom] > 0.0;
+        return symptom == Symptom::late_requests ? r.shows_late || r.breach : r.level[symptom] > 0.0;
     };
 
     const bool of_engines = symptom == Symptom::late_requests || symptom == Symptom::saturation;
     if (of_engines && choose(named)) return chosen;
     const auto full = [&](const GrowthInput& r) {
-        return r.tick->overloaded || r.tick->ready == Replicas{0} || at_its_limit(r);
+        return r.overloaded() || r.tick->ready == Replicas{0} || at_its_limit(r);
     };
     if (first_try && choose(full)) return chosen;
     if (symptom == Symptom::late_requests) {
@@ -237,6 +235,7 @@ void GrowthCheck::begin(Symptom symptom, Roles roles) {
 Growth GrowthCheck::of(const GrowthInput& r) const {
     const RoleTick& tick = *r.tick;
     Growth g;
+    g.usable_share = usable_share(tick, r.demand->load);
     // Late requests may be about to start a trial.
     if (present(Symptom::late_requests) && late_s_ > 0.0 && r.level[Symptom::late_requests] > 0.0)
         g.at_least = tick.ready;
@@ -255,7 +254,7 @@ Growth GrowthCheck::of(const GrowthInput& r) const {
             g.hold = Hold{tick.role, Reason::growth_ineffective, wait.until - wait.length, wait.until};
     }
     g.breach_is_baseline =
-        baselines_[Symptom::late_requests] > 0.0 && !present(Symptom::late_requests) && !tick.overloaded;
+        baselines_[Symptom::late_requests] > 0.0 && !present(Symptom::late_requests) && !r.overloaded();
     return g;
 }
 

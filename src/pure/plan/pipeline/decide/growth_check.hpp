@@ -26,9 +26,10 @@ struct GrowthInput {
     bool shows_late = false;  // its own engines account for most of the late requests
     bool refused = false;     // a budget or the maximum stopped the last order
     Replicas minimum{};
+    bool breach = false;  // of its engines: sudden and severe, or lasting
 
     [[nodiscard]] double usable_engines() const { return capacity->usable_share * tick->ready_engines(); }
-    [[nodiscard]] bool overloaded() const { return tick->overloaded; }
+    [[nodiscard]] bool overloaded() const { return demand->overloaded; }
     [[nodiscard]] bool starting() const { return tick->ready < tick->counted_replicas; }
 };
 
@@ -37,6 +38,7 @@ struct Growth {
     std::optional<Symptom> symptom;  // of the open trial
     double level = 0.0;
     Replicas at_least{};
+    double usable_share = 1.0;        // of an engine
     bool breach_is_baseline = false;  // the engines miss their targets, and replicas did not help
     std::vector<BaselineResult> baselines;
     std::optional<Hold> hold;
@@ -92,7 +94,9 @@ public:
     // The unit of load has changed, possibly because a batch limit came or went.
     void scale(Role, double factor, bool by_batch_limit);
 
-    [[nodiscard]] double usable_share(Role role, double load) const { return limit_[role].share_at(load); }
+    [[nodiscard]] double usable_share(const RoleTick& tick, double load) const {
+        return tick.rules.has(Rule::learned_limit) ? limit_[tick.role].share_at(load) : 1.0;
+    }
     // The symptom is above what the targets allow.
     [[nodiscard]] bool seen(Symptom s) const { return level_now(s) > tolerated_[s]; }
     // For how long the symptom has been seen, with pauses of less than a minute.

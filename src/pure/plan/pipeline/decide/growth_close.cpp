@@ -68,7 +68,7 @@ TrialSample GrowthCheck::sample_after(const GrowthInput& input, Roles roles) con
             .peak = std::max(window_.peak(seconds)[symptom], window_.mean(0.0).level[symptom]),
             .gone = gone,
             .complete = seconds >= outcome_window_s + std::min(roles.back().demand->request_s, max_request_s),
-            .overloaded = input.tick->overloaded || mostly_backlogged(*input.tick) || explained_s_ > 0.0};
+            .overloaded = input.overloaded() || mostly_backlogged(*input.tick) || explained_s_ > 0.0};
 }
 
 TrialHistory GrowthCheck::history_of(Symptom symptom, const GrowthInput& input) const {
@@ -166,7 +166,7 @@ void GrowthCheck::learn_limits(Verdict verdict, Roles roles) {
         const double utilization = late ? std::midpoint(before.utilization, after.utilization)
                                         : std::max(before.utilization, after.utilization);
         // A guess does not build on the replicas of an earlier one.
-        if (verdict == Verdict::helped || usable_share(role, 0.0) >= 1.0 ||
+        if (verdict == Verdict::helped || limit_[role].share_at(0.0) >= 1.0 ||
             (late && limit_[role].found_at() > 0.0))
             limit_[role].learn(utilization, r.demand->served, verdict == Verdict::helped);
         // Batches confirm or refute such a limit by themselves, so it needs no test.

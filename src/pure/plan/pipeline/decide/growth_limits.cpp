@@ -18,7 +18,7 @@ bool GrowthCheck::came_by_itself(Symptom symptom, Roles roles) const {
     bool explained = false;
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
-        if (r.tick->overloaded ||
+        if (r.overloaded() ||
             limit_[role].reached_at(window_.utilization_with(symptom, role, onset_window_s)))
             return false;
         explained = explained || limit_explains(symptom, role);

@@ -95,11 +95,11 @@ Replicas GrowthCheck::largest_order(const GrowthInput& r, Roles roles) const {
     if (ready == Replicas{0}) return small_trial;
     const bool retry = baselines_.wait(trial_->symptom).level > 0.0 && !is_news(trial_->symptom, roles);
     Replicas by_size = tick.replicas_for((retry ? 1.0 + retry_growth_share : max_growth_factor) * engines);
-    if (tick.overloaded) by_size = std::max(by_size, ready + small_trial);
+    if (r.overloaded()) by_size = std::max(by_size, ready + small_trial);
     // Nothing counts the work that these hide, and the role's work says nothing about its hottest engine.
     if (!r.demand->measured || tick.fleet.breach || tick.fleet.hot || trial_->symptom == Symptom::saturation)
         return by_size;
-    if (!warmed_up() && !tick.overloaded && ready > small_role) return ready;
+    if (!warmed_up() && !r.overloaded() && ready > small_role) return ready;
     const Role role = tick.role;
     const double factor =
         (calm_work_[role] > 0.0 || limit_[role].found_at() > 0.0 ? max_work_factor : first_work_factor) /
@@ -139,7 +139,7 @@ void GrowthCheck::order(Roles roles) {
         // growth.
         if (!tick.restraint.ready_unknown) trial.ready[role] = std::min(trial.ready[role], tick.ready);
         if (tick.fleet.in_flight.pinned()) trial.still_batch[role] = tick.fleet.in_flight.held();
-        trial.overloaded[role] = tick.overloaded && seen(Symptom::late_requests);
+        trial.overloaded[role] = r.overloaded() && seen(Symptom::late_requests);
         double& used = trial.before.utilization[role] = window_.utilization_with(trial.symptom, role, span);
         // Requests stay late for a while after the load that delayed them has gone.
         if (late) used = std::max(used, earlier[role]);

@@ -22,14 +22,13 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
     return std::nullopt;
 }
 
-}  // namespace
-
-Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTick& tick,
-          const PlannerConfig& config, std::vector<Hold>& holds) {
+Held held_count(StageResult in, bool ready_suffice, const std::optional<Hold>& missing, const Facts& facts,
+                const PlannerConfig& config) {
+    const RoleTick& tick = facts.tick;
+    const Demand& demand = facts.demand;
     const Restraint& restraint = tick.restraint;
     std::optional<Reason> blind = restraint.shrink_blocked;
-    if (const std::optional<Hold> missing = missing_data(demand, tick, config)) {
-        holds.push_back(*missing);
+    if (missing) {
         blind = missing->reason;
         const bool waits = tick.gateway_silent_since && in.reason == Reason::scale_down_stabilizing;
         if (in.replicas == tick.counted_replicas && (missing->reason == Reason::engines_stuck || waits))
@@ -71,6 +70,15 @@ Held hold(StageResult in, bool ready_suffice, const Demand& demand, const RoleTi
     if (restraint.growth_at_least && in.replicas > desired)
         in.replicas = std::max(in.replicas, *restraint.growth_at_least + (in.replicas - desired));
     return {in};
+}
+
+}  // namespace
+
+Held hold(StageResult in, bool ready_suffice, const Facts& facts, const PlannerConfig& config) {
+    const std::optional<Hold> missing = missing_data(facts.demand, facts.tick, config);
+    Held held = held_count(in, ready_suffice, missing, facts, config);
+    held.missing_data = missing;
+    return held;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,21 +1,20 @@
-// Stage 5: does an open decision, a pause, standby or missing data forbid the change?
+// Does an open decision, a pause, standby or missing data forbid the change?
 #pragma once
 
-#include <vector>
+#include <optional>
 
-#include "plan/pipeline/demand/demand.hpp"
+#include "plan/pipeline/decide/facts.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 struct Held {
     StageResult result;
-    bool frozen = false;   // not even the minimum or the budget may change the count
-    bool cancels = false;  // takes back a pending change, and may supersede the open decision
+    bool frozen = false;                 // not even the minimum or the budget may change the count
+    bool cancels = false;                // takes back a pending change, and may supersede the open decision
+    std::optional<Hold> missing_data{};  // the planner's guard does not know of this hold
 };
 
-// Appends the holds that the planner's guard does not know of.
 // The input counts working replicas. The result is a desired count, which includes unavailable ones.
-[[nodiscard]] Held hold(StageResult, bool ready_suffice, const Demand&, const RoleTick&, const PlannerConfig&,
-                        std::vector<Hold>&);
+[[nodiscard]] Held hold(StageResult, bool ready_suffice, const Facts&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -8,14 +8,15 @@ constexpr int step_factor = 3;  // the default limit of one decision, as a facto
 
 // A minimum of 0 means 1 while requests arrive, and while nothing could wake the role. Disrupted replicas
 // come on top.
-Replicas minimum_of(const LimitInput& in, const PlannerConfig& config) {
-    const RoleTick& tick = *in.tick;
-    const bool may_sleep = config.policy.scale_to_zero != ScaleToZero::never && in.can_wake.value_or(true) &&
-                           (in.idle || tick.desired() == Replicas{0});
+Replicas minimum_of(Replicas count, std::optional<bool> can_wake, const Facts& facts,
+                    const PlannerConfig& config) {
+    const RoleTick& tick = facts.tick;
+    const bool may_sleep = config.policy.scale_to_zero != ScaleToZero::never && can_wake.value_or(true) &&
+                           (facts.demand.traffic.idle || tick.desired() == Replicas{0});
     const Replicas least =
         std::max({config.minimum(tick.role), tick.restraint.minimum_at_least.value_or(Replicas{0}),
                   tick.restraint.min_replicas, Replicas{may_sleep ? 0 : 1}});
-    const bool runs = std::max(least, in.held.result.replicas) > Replicas{0};
+    const bool runs = std::max(least, count) > Replicas{0};
     return runs ? std::max(least + tick.disrupted, tick.restraint.min_available) : least;
 }
 
@@ -27,15 +28,16 @@ void clamp_to(Limited& out, Replicas count, ClampStage clamp, Reason reason) {
     out.clamps.push_back(clamp);
 }
 
-Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
-    const RoleTick& tick = *in.tick;
-    Limited out{in.held.result, {}, {}};
-    if (in.held.frozen) return out;
+Limited limit_role(const Held& held, std::optional<Replicas> at_once, std::optional<bool> can_wake,
+                   const Facts& facts, const PlannerConfig& config) {
+    const RoleTick& tick = facts.tick;
+    Limited out{held.result, {}, {}};
+    if (held.frozen) return out;
     const Replicas known =
         std::max({tick.desired(), tick.ready, tick.restraint.growth_at_least.value_or(tick.ready)});
     const Replicas lowest = step_range(tick.desired(), config).first;
     const Replicas highest =
-        std::max(step_range(known, config).second, in.at_once ? *in.at_once + tick.unavailable : Replicas{0});
+        std::max(step_range(known, config).second, at_once ? *at_once + tick.unavailable : Replicas{0});
     clamp_to(out, std::clamp(out.result.replicas, lowest, highest), ClampStage::step, Reason::step_capped);
     // More replicas than desired may be ready, such as those of another leader. A role that is behind keeps
     // them.
@@ -43,7 +45,8 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
         tick.fleet.breach || (tick.fleet.backlogged > 0 && out.result.replicas > tick.desired());
     if (behind && out.result.replicas != tick.desired() && out.result.replicas < tick.ready)
         out.result = {tick.ready, Reason::latency_breach};
-    if (const Replicas minimum = minimum_of(in, config); out.result.replicas < minimum) {
+    if (const Replicas minimum = minimum_of(held.result.replicas, can_wake, facts, config);
+        out.result.replicas < minimum) {
         if (tick.restraint.ready_unknown && out.result.replicas == tick.desired()) {
             out.result.reason = Reason::engines_missing;  // the real fleet may be larger than the minimum
         } else {
@@ -52,8 +55,8 @@ Limited limit_role(const LimitInput& in, const PlannerConfig& config) {
     }
     const bool zero_wanted = config.policy.scale_to_zero != ScaleToZero::never &&
                              config.minimum(tick.role) == Replicas{0} &&
-                             (in.resting || tick.desired() == Replicas{0});
-    if (zero_wanted && !in.can_wake.value_or(false) && out.result.replicas == Replicas{1} &&
+                             (facts.demand.basis == DemandBasis::idle || tick.desired() == Replicas{0});
+    if (zero_wanted && !can_wake.value_or(false) && out.result.replicas == Replicas{1} &&
         (out.result.reason == Reason::minimum_applied || out.result.reason == Reason::no_change))
         out.result.reason = Reason::wake_unavailable;
     return out;

@@ -47,7 +47,6 @@ struct Market {
     std::vector<Offer> offers;
     PoolIndex reference;        // in the configuration
     bool all_too_slow = false;  // of the pools that are measured
-    bool closed = false;        // no count may change
     bool supersedes = false;    // a change replaces a decision that is not acknowledged
     bool keeps_all = false;     // engines are missing, so no replica goes for the sake of another
     bool advises = false;       // nobody carries the counts out, so they are the final mixture

@@ -51,9 +51,9 @@ Claim claim_of(const PooledRole& role, const Counts& target, Resource r) {
     const Market& market = *role.market;
     Claim claim;
     claim.held = amounts_with(market, [](const PoolView& pool) { return pool.desired + pool.stuck; })[r];
-    const double all = market.closed ? claim.held : amounts_of(market.offers, target)[r];
+    const double all = role.closed ? claim.held : amounts_of(market.offers, target)[r];
     claim.up_to.fill(all);
-    if (market.closed || all <= 0.0) return claim;
+    if (role.closed || all <= 0.0) return claim;
     double least = 0.0;
     claim.replica = all;
     for (std::size_t i = 0; i < target.size(); ++i) {
@@ -113,7 +113,7 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         used[role] =
             in_use(market, counts_of(market, [](const PoolView& pool) { return pool.desired + pool.stuck; }));
         least_gpus -=
-            (market.closed ? used[role] : amounts_of(market.offers, out[role].proposal.plan))[gpu_resource];
+            (own.closed ? used[role] : amounts_of(market.offers, out[role].proposal.plan))[gpu_resource];
         for (const Resource r : budgeted) {
             budget[r] -= own.foreign[r];
             terminating[r] += amounts_with(market, std::mem_fn(&PoolView::terminating))[r];
@@ -148,7 +148,7 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
             result.proposal = own.mix->propose(market, own.demand, room);
         if (result.proposal.capacity < static_cast<double>(own.demand.wanted.count()) - replica_rounding)
             result.limited_by = limit_reason(market, unlimited, result.proposal, room);
-        if (market.closed) continue;
+        if (own.closed) continue;
         used[role] = in_use(market, result.proposal.target);
         // What is too little for one more replica of this role may be enough for the next one.
         const Amounts ordered = amounts_of(market.offers, result.proposal.target);

@@ -11,8 +11,9 @@ struct PooledRole {
     const MixStage* mix = nullptr;  // null: the mode does not have the role
     const Market* market = nullptr;
     MixDemand demand;
-    Needs needs;        // in replicas of the reference pool
-    Amounts foreign{};  // used by workers that belong to no pool
+    Needs needs;          // in replicas of the reference pool
+    Amounts foreign{};    // used by workers that belong to no pool
+    bool closed = false;  // no count may change
 };
 
 struct PooledResult {
@@ -22,7 +23,7 @@ struct PooledResult {
 };
 
 [[nodiscard]] Amounts budget_of(const PlannerConfig&);
-// A role whose market is closed keeps its counts.
+// A closed role keeps its counts.
 [[nodiscard]] PerRole<PooledResult> limit_pools(PerRole<PooledRole>, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

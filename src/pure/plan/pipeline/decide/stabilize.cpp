@@ -43,6 +43,15 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
 }
 
+Seconds window_of(const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
+    if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
+    double seconds = std::max(min_window_s, window_startups * tick.startup.count());
+    // Without FPMs, readings come minutes apart, and one is not enough.
+    if (!demand.measured && demand.traffic.floor)
+        seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
+    return Seconds{std::min(max_window_s, seconds)};
+}
+
 }  // namespace
 
 void StabilizeStage::track_changes(const RoleTick& tick) {
@@ -55,38 +64,31 @@ void StabilizeStage::track_changes(const RoleTick& tick) {
         enough_.add(tick.now, tick.counted_replicas);
 }
 
-Seconds StabilizeStage::window(const Demand& demand, const RoleTick& tick,
-                               const PlannerConfig& config) const {
-    if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
-    double seconds = std::max(min_window_s, window_startups * tick.startup.count());
-    // Without FPMs, readings come minutes apart, and one is not enough.
-    if (!demand.measured && demand.traffic.floor)
-        seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
-    return Seconds{std::min(max_window_s, seconds)};
-}
-
-StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capacity& capacity,
-                                const RoleTick& tick, const PlannerConfig& config) {
+Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& facts,
+                               const PlannerConfig& config) {
+    const StageResult in = recommended.result;
+    const RoleTick& tick = facts.tick;
+    const Demand& demand = facts.demand;
+    const Capacity& capacity = facts.capacity;
     track_changes(tick);
-    const Seconds window = this->window(demand, tick, config);
+    const Seconds window = window_of(demand, tick, config);
     const Replicas enough =
-        std::max(enough_now(demand, capacity, tick, config), demand.last_need.value_or(Replicas{0}));
+        std::max(enough_now(demand, capacity, tick, config), facts.last_need.value_or(Replicas{0}));
     // The window holds only needs. If it held counts, a symptom that recurs would keep any count for good.
     enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
     // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
     if (in.replicas > tick.counted_replicas)
-        enough_.add(
-            tick.now,
-            std::min(in.replicas, tick.replicas_for(capacity.engines_for(demand.load_until_next_order))));
+        enough_.add(tick.now,
+                    std::min(in.replicas, tick.replicas_for(capacity.engines_for(recommended.order_load))));
     enough_.forget_before(tick.now - std::max(Seconds{max_window_s}, window));
     shrank_from_.forget_before(tick.now - minute);
-    next_.reset();
     asked_ = in.replicas;
-    if (in.replicas >= tick.counted_replicas) return in;
+    if (in.replicas >= tick.counted_replicas) return {in, window};
     if (config.load_scaling_down_sensitivity == 0)
-        return {tick.counted_replicas, Reason::scale_down_disabled};
-    if (demand.traffic.idle) return {in.replicas, Reason::scale};  // policy.idle_windows was the wait
-    if (tick.counted_replicas == Replicas{1}) return {tick.counted_replicas, Reason::no_change};
+        return {{tick.counted_replicas, Reason::scale_down_disabled}, window};
+    if (demand.traffic.idle)
+        return {{in.replicas, Reason::scale}, window};  // policy.idle_windows was the wait
+    if (tick.counted_replicas == Replicas{1}) return {{tick.counted_replicas, Reason::no_change}, window};
 
     StageResult out{std::max(in.replicas, Replicas{1}), in.reason};
     const auto keep = [&](Replicas count, Reason reason) {
@@ -109,12 +111,11 @@ StageResult StabilizeStage::run(StageResult in, const Demand& demand, const Capa
     if (demand.measured && tried > std::max(by_rate, out.replicas))
         by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});
     if (tick.ready >= tick.counted_replicas) keep(by_rate, Reason::step_capped);
-    if (waits && out.replicas == tick.counted_replicas) {
-        next_ = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;
-        if (by_rate >= tick.counted_replicas)
-            next_ = std::max(*next_, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
-    }
-    return out;
+    if (!waits || out.replicas != tick.counted_replicas) return {out, window};
+    TimePoint next = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;
+    if (by_rate >= tick.counted_replicas)
+        next = std::max(next, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
+    return {out, window, next};
 }
 
 }  // namespace dynaplan::plan::pipeline

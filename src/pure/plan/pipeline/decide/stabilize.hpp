@@ -1,4 +1,4 @@
-// Stage 4: may the role scale down? It does only if
+// May the role scale down? It does only if
 //
 // 1. the remaining replicas carry the forecast,
 // 2. that has been true for the whole window,
@@ -9,17 +9,20 @@
 #include <vector>
 
 #include "plan/fleet/recent_peak.hpp"
-#include "plan/pipeline/decide/capacity.hpp"
+#include "plan/pipeline/decide/facts.hpp"
+#include "plan/pipeline/decide/recommendation.hpp"
 
 namespace dynaplan::plan::pipeline {
 
+struct Stabilized {
+    StageResult result;
+    Seconds window{0.0};
+    std::optional<TimePoint> scale_down_at{};  // when the next one is allowed, if the load stays as it is
+};
+
 class StabilizeStage {
 public:
-    [[nodiscard]] StageResult run(StageResult, const Demand&, const Capacity&, const RoleTick&,
-                                  const PlannerConfig&);
-    [[nodiscard]] Seconds window(const Demand&, const RoleTick&, const PlannerConfig&) const;
-    // When the next scale-down is allowed, if the load stays as it is.
-    [[nodiscard]] std::optional<TimePoint> next_scale_down() const { return next_; }
+    [[nodiscard]] Stabilized run(const Recommendation&, const Facts&, const PlannerConfig&);
     // The evidence for a scale-down has a gap.
     void resume() { last_count_.reset(); }
 
@@ -39,7 +42,6 @@ private:
     std::optional<Replicas> last_count_;
     RecentPeak shrank_from_;
     Replicas asked_{};  // by the last recommendation
-    std::optional<TimePoint> next_;
 };
 
 }  // namespace dynaplan::plan::pipeline

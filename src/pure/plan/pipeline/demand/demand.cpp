@@ -222,6 +222,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     if (d.traffic.idle) d.basis = DemandBasis::idle;
     if (!d.measured) return d;
 
+    d.overloaded = served_ >= full_share * tick.ready_engines();
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     if (tick.unserved || tick.gateway_silent_since) d.hidden_load = series_.highest();
     // A minimum of 0 says that the first requests after a pause may wait.
@@ -235,6 +236,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         return d;
     }
     d.load = series_.level();
+    d.overloaded = d.overloaded || d.load >= full_share * tick.ready_engines();
     d.swing = swing(tick);
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;

@@ -1,4 +1,4 @@
-// Stage 1: how much work will arrive when a replica that is ordered now is ready?
+// How much work will arrive when a replica that is ordered now is ready?
 //
 // Arriving load is the load that was served plus the growth of the backlog. The forecast is its level, or a
 // trend or period that has predicted better. The margin is the gain times the error of past forecasts.
@@ -20,8 +20,9 @@ namespace dynaplan::plan::pipeline {
 struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
-    bool jumping = false;  // the next interval will show the size of a jump
-    bool capped = false;   // the engines have recently looked capped by a router
+    bool overloaded = false;  // the measured load fills the ready replicas
+    bool jumping = false;     // the next interval will show the size of a jump
+    bool capped = false;      // the engines have recently looked capped by a router
     double load = 0.0;
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
@@ -35,7 +36,6 @@ struct Demand {
     double burst_floor = 0.0;
     double hidden_load = 0.0;            // what the engines got before a gateway began to hold requests back
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
-    std::optional<Replicas> last_need;   // of the last load, while too few replicas serve to measure it
     std::optional<double> rps;
     std::optional<TimePoint> unheard_since;  // too few of the ready engines report
     Seconds horizon{0.0};

@@ -37,8 +37,6 @@ struct RoleTick {
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     FleetSummary fleet;
-    bool overloaded = false;            // the measured load fills the ready replicas
-    bool breach = false;                // of the fleet: sudden and severe, or lasting
     double released = 0.0;              // requests that have just left a queue in front of the engines
     double backlog_share = 0.0;         // of the requests from prefill, by which its queue has just fallen
     bool unserved = false;              // requests wait in front of the engines, or are rejected

@@ -8,18 +8,18 @@ namespace {
 Reason summary_of(const RoleStages& c) {
     const auto [count, reason] = c.limited.result;
     if (reason == Reason::safety_limit) return reason;
-    if (c.recommended.result.reason == Reason::scale_from_zero && count > c.tick.desired())
+    if (c.recommended.result.reason == Reason::scale_from_zero && count > c.facts.tick.desired())
         return Reason::scale_from_zero;
-    if (count == c.tick.desired()) {
+    if (count == c.facts.tick.desired()) {
         const bool content = reason == Reason::no_change || reason == Reason::minimum_applied ||
                              reason == Reason::floor_applied || reason == Reason::scale;
-        if (c.capacity.unreachable && c.demand.basis != DemandBasis::idle &&
+        if (c.facts.capacity.unreachable && c.facts.demand.basis != DemandBasis::idle &&
             (content || reason == Reason::insufficient_data ||
              c.recommended.result.reason == Reason::scale_down))
             return Reason::sla_unreachable;
         return content ? Reason::no_change : reason;
     }
-    if (count < c.tick.desired())
+    if (count < c.facts.tick.desired())
         return reason == Reason::budget_capped || reason == Reason::scale ? reason : Reason::scale_down;
     return reason == Reason::latency_breach || reason == Reason::backlog || reason == Reason::unserved_demand
                ? Reason::scale_up
@@ -28,53 +28,61 @@ Reason summary_of(const RoleStages& c) {
 
 // Where only the minimum or a traffic reading moved the role, the load reason still says what is missing.
 Reason load_reason_of(const RoleStages& c, const PlannerConfig& config) {
-    if (!config.enable_load_scaling && !c.tick.restraint.closed) return Reason::disabled;
-    if (c.demand.measured || c.tick.fleet.breach || c.limited.result.replicas == c.tick.desired())
+    if (!config.enable_load_scaling && !c.facts.tick.restraint.closed) return Reason::disabled;
+    if (c.facts.demand.measured || c.facts.tick.fleet.breach ||
+        c.limited.result.replicas == c.facts.tick.desired())
         return summary_of(c);
-    return c.tick.fleet.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data;
+    return c.facts.tick.fleet.engines == 0 ? Reason::no_fpm_data : Reason::insufficient_data;
 }
 
 // Which role speaks for the deployment.
 int urgency_of(const RoleStages& c) {
     const Replicas count = c.limited.result.replicas;
-    if (count != c.tick.desired()) return count > c.tick.desired() ? 4 : 3;
-    if (c.recommended.result.replicas > c.tick.counted_replicas || c.growth.hold || c.safety) return 2;
+    if (count != c.facts.tick.desired()) return count > c.facts.tick.desired() ? 4 : 3;
+    if (c.recommended.result.replicas > c.facts.tick.counted_replicas || c.facts.growth.hold ||
+        c.limited.safety)
+        return 2;
     return summary_of(c) == Reason::no_change ? 0 : 1;
 }
 
 DemandBasis basis_of(const RoleStages& c) {
     if (c.recommended.from_traffic) return DemandBasis::traffic;
-    if (c.growth.symptom == Symptom::saturation) return DemandBasis::saturation;
-    const bool unserved = c.growth.symptom == Symptom::rejections || c.growth.symptom == Symptom::queue;
-    return unserved && c.demand.measured ? DemandBasis::unserved : c.demand.basis;
+    if (c.facts.growth.symptom == Symptom::saturation) return DemandBasis::saturation;
+    const bool unserved =
+        c.facts.growth.symptom == Symptom::rejections || c.facts.growth.symptom == Symptom::queue;
+    return unserved && c.facts.demand.measured ? DemandBasis::unserved : c.facts.demand.basis;
 }
 
 Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence,
                  const std::optional<MeasuredOutcomes>& measured) {
     Stages s;
     s.demand.basis = basis_of(c);
-    s.demand.horizon = c.demand.horizon;
-    s.demand.traffic_disagrees = c.demand.traffic.disagrees && c.growth.symptom != Symptom::traffic_count;
-    if (c.demand.measured) {
-        s.demand.load = c.demand.load / c.tick.ranks;
-        s.demand.forecast = c.demand.forecast / c.tick.ranks;
-        s.demand.margin = c.demand.margin / c.tick.ranks;
-        if (c.demand.burst_floor > 0.0) s.demand.burst_floor = c.demand.burst_floor / c.tick.ranks;
+    s.demand.horizon = c.facts.demand.horizon;
+    s.demand.traffic_disagrees =
+        c.facts.demand.traffic.disagrees && c.facts.growth.symptom != Symptom::traffic_count;
+    if (c.facts.demand.measured) {
+        s.demand.load = c.facts.demand.load / c.facts.tick.ranks;
+        s.demand.forecast = c.facts.demand.forecast / c.facts.tick.ranks;
+        s.demand.margin = c.facts.demand.margin / c.facts.tick.ranks;
+        if (c.facts.demand.burst_floor > 0.0)
+            s.demand.burst_floor = c.facts.demand.burst_floor / c.facts.tick.ranks;
         s.demand.margin_parts = MarginParts{.error = *s.demand.margin};
-        s.demand.forecast_error = c.demand.error;
-        if (c.demand.forecast > 0.0)
-            s.capacity.utilization = c.demand.forecast / c.capacity.engines_for(c.demand.forecast);
+        s.demand.forecast_error = c.facts.demand.error;
+        if (c.facts.demand.forecast > 0.0)
+            s.capacity.utilization =
+                c.facts.demand.forecast / c.facts.capacity.engines_for(c.facts.demand.forecast);
     }
     s.capacity.bottleneck = cost.bottleneck;
-    if (c.capacity.usable_share < 1.0) s.capacity.learned_limit = c.capacity.usable_share;
-    s.capacity.gain = c.tick.gain;
-    if (c.growth.symptom) s.trial = {*c.growth.symptom, c.growth.level, c.recommended.on_trial};
-    s.baselines = c.growth.baselines;
-    s.demand.waiting = evidence.waiting(c.tick.role);
+    if (c.facts.capacity.usable_share < 1.0) s.capacity.learned_limit = c.facts.capacity.usable_share;
+    s.capacity.gain = c.facts.tick.gain;
+    if (c.facts.growth.symptom)
+        s.trial = {*c.facts.growth.symptom, c.facts.growth.level, c.recommended.on_trial};
+    s.baselines = c.facts.growth.baselines;
+    s.demand.waiting = evidence.waiting(c.facts.tick.role);
     s.demand.rejected_rps = evidence.rejected_rps();
     s.demand.rejected_at_engines = evidence.rejected_at_engines();
-    const bool hidden = c.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
-    if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.capacity.attainment;
+    const bool hidden = c.facts.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
+    if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.facts.capacity.attainment;
     if (measured && measured->attainment) {
         s.capacity.attainment = measured->attainment;
         s.capacity.attainment_source = AttainmentSource::measured;
@@ -82,11 +90,11 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
         s.capacity.attainment_source = AttainmentSource::unknown;
     }
     s.recommend = c.recommended.result;
-    s.stabilize = c.stabilized;
+    s.stabilize = c.stabilized.result;
     s.hold = c.held.result;
     s.limit = c.limited.result;
-    s.safety = c.safety;
-    s.schedule = c.recommended.scheduled.range;
+    s.safety = c.limited.safety;
+    s.schedule = c.recommended.range;
     return s;
 }
 
@@ -104,13 +112,13 @@ void write_measurements(const Meter& meter, double tokens_per_pass, Stages& s) {
 
 void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pass,
                      const PlannerConfig& config, RoleWhy& why, TickResult& out) {
-    const FleetSummary& fleet = c.tick.fleet;
+    const FleetSummary& fleet = c.facts.tick.fleet;
     if (fleet.ttft.count > 0.0) out.diagnostics.estimated_ttft = Seconds{fleet.ttft.most};
     if (fleet.pass.count > 0.0) out.diagnostics.estimated_itl = Seconds{fleet.pass.most / tokens_per_pass};
     if (cost.ttft_unreachable()) why.best_reachable = out.best_reachable_ttft = Seconds{cost.best.ttft};
     if (cost.itl_unreachable())
         why.best_reachable = out.best_reachable_itl = Seconds{cost.best.pass / tokens_per_pass};
-    const bool prefill = c.tick.role == Role::prefill;
+    const bool prefill = c.facts.tick.role == Role::prefill;
     const Spread& spread = prefill ? fleet.ttft : fleet.pass;
     if (spread.count <= 0.0) return;
     why.estimate_max = Seconds{spread.most / (prefill ? 1.0 : tokens_per_pass)};
@@ -123,14 +131,14 @@ void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pa
 
 void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidence, double tokens_per_pass,
                 const PlannerConfig& config, TickResult& out) {
-    const RoleTick& tick = c.tick;
+    const RoleTick& tick = c.facts.tick;
     const Role role = tick.role;
-    const TrafficAdvice& traffic = c.demand.traffic;
+    const TrafficAdvice& traffic = c.facts.demand.traffic;
     RoleWhy& why = out.why.role[role].emplace();
     why.stages = stages_of(c, meter.cost(), evidence, out.measured);
     write_measurements(meter, tokens_per_pass, *why.stages);
-    if (c.limited.result.reason == c.stabilized.reason && tick.counted_replicas > config.minimum(role))
-        why.stages->scale_down_at = c.scale_down_at;
+    if (c.limited.result.reason == c.stabilized.result.reason && tick.counted_replicas > config.minimum(role))
+        why.stages->scale_down_at = c.stabilized.scale_down_at;
     if (auto& breach = why.stages->breach = tick.fleet.cause; breach && breach->kind == BreachKind::itl)
         *breach = {BreachKind::itl, breach->value / tokens_per_pass, breach->limit / tokens_per_pass};
     why.ready = tick.ready;
@@ -140,29 +148,29 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     why.engines_left_out = tick.fleet.silent + tick.fleet.stuck;
     why.engines_untrusted = meter.model().engines_untrusted();
     write_estimates(c, meter.cost(), tokens_per_pass, config, why, out);
-    why.demand_rps = c.demand.rps;
+    why.demand_rps = c.facts.demand.rps;
     if (meter.cost().per_request > 0.0)
         why.engine_rps = tick.ranks * traffic.request_scale / meter.cost().per_request;
     if (CapacityResult& capacity = why.stages->capacity; capacity.extrapolated_from && why.engine_rps) {
-        capacity.rps_min = *why.engine_rps * c.capacity.carried;
+        capacity.rps_min = *why.engine_rps * c.facts.capacity.carried;
         capacity.rps_max = *why.engine_rps * meter.cost().doubt;
     }
-    if (traffic.floor && (c.recommended.from_traffic || !c.demand.measured)) {
+    if (traffic.floor && (c.recommended.from_traffic || !c.facts.demand.measured)) {
         why.demand_rps = traffic.rps;
         why.engine_rps = traffic.replica_rps;
     }
     why.load_reason = load_reason_of(c, config);
     why.load_desired = c.recommended.result.replicas;
-    if (c.recommended.needed)
-        why.floor = why.throughput_desired = std::max(*c.recommended.needed, config.minimum(role));
+    if (c.facts.needed) why.floor = why.throughput_desired = std::max(*c.facts.needed, config.minimum(role));
     why.clamps = c.limited.clamps;
     if (c.recommended.from_traffic && config.enable_load_scaling)
         why.clamps.insert(why.clamps.begin(), ClampStage::floor);
     if (c.held.result.replicas != c.recommended.result.replicas + tick.unavailable)
         why.clamps.insert(why.clamps.begin(), ClampStage::guard);
-    if (c.stabilized.replicas > c.recommended.result.replicas) why.needed = c.stabilized.replicas;
-    const bool wanted_change = c.recommended.result.replicas != tick.counted_replicas || c.growth.hold ||
-                               tick.restraint.closed || c.safety;
+    if (c.stabilized.result.replicas > c.recommended.result.replicas)
+        why.needed = c.stabilized.result.replicas;
+    const bool wanted_change = c.recommended.result.replicas != tick.counted_replicas ||
+                               c.facts.growth.hold || tick.restraint.closed || c.limited.safety;
     if (c.limited.result.replicas == tick.desired() && wanted_change) why.held = c.limited.result.reason;
 
     out.diagnostics.engine_rps[role] = why.engine_rps;
@@ -170,23 +178,23 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     out.diagnostics.throughput_lower_bound[role] = why.floor.value_or(Replicas{1});
     out.asked[role] = c.recommended.result.replicas + tick.unavailable;
     out.without_budget[role] = c.limited.without_budget;
-    out.needs[role] = c.needs;
+    out.needs[role] = c.allocated.needs;
     out.engines_silent += tick.fleet.silent;
     out.engines_stuck += tick.fleet.stuck;
     out.hot_engine[role] = tick.fleet.hot;
     out.slow_engine[role] = tick.fleet.slow;
-    if (c.growth.hold) out.holds.push_back(*c.growth.hold);
+    if (c.facts.growth.hold) out.holds.push_back(*c.facts.growth.hold);
 }
 
-void write_decision(const PerRole<RoleStages>& stages, const ScheduledTick& tick, const PlannerConfig& config,
+void write_decision(const TickStages& stages, const ScheduledTick& tick, const PlannerConfig& config,
                     TickResult& out) {
     Diagnostics& d = out.diagnostics;
     ScalingTarget target;
     bool changed = false;
     int urgency = -1;
     for (const Role role : roles_in(config.mode)) {
-        const RoleStages& c = stages[role];
-        const bool moves = c.limited.result.replicas != c.tick.desired();
+        const RoleStages c = stages[role];
+        const bool moves = c.limited.result.replicas != c.facts.tick.desired();
         if (moves || config.policy.equal_decision == EqualDecision::reference)
             target[role] = c.limited.result.replicas;
         changed = changed || moves;
@@ -201,12 +209,12 @@ void write_decision(const PerRole<RoleStages>& stages, const ScheduledTick& tick
             d.load_decision_reason_of[role] = load_reason;
         if (config.mode == Mode::agg)
             d.load_decision_reason_of.prefill =
-                c.tick.fleet.ttft.count > 0.0 ? load_reason : Reason::insufficient_data;
+                c.facts.tick.fleet.ttft.count > 0.0 ? load_reason : Reason::insufficient_data;
         if (!tick.run_throughput) continue;
         const Reason sized = config.enable_load_scaling ? Reason::set_lower_bound : Reason::scale;
-        const Reason reason = !c.demand.traffic.read ? Reason::traffic_unknown
-                              : c.recommended.needed ? sized
-                                                     : Reason::model_not_ready;
+        const Reason reason = !c.facts.demand.traffic.read ? Reason::traffic_unknown
+                              : c.facts.needed             ? sized
+                                                           : Reason::model_not_ready;
         out.why.role[role]->throughput_reason = reason;
         if (config.mode == Mode::disagg) d.throughput_decision_reason_of[role] = reason;
         if (!d.throughput_decision_reason || reason != sized) d.throughput_decision_reason = reason;

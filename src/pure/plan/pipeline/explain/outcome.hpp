@@ -1,41 +1,44 @@
 // Writes the stages' results into the answer of a tick: the decision, its explanation and the diagnostics.
 #pragma once
 
-#include "plan/pipeline/decide/limit.hpp"
-#include "plan/pipeline/decide/mix.hpp"
-#include "plan/pipeline/decide/recommend.hpp"
+#include "plan/pipeline/decide/allocation.hpp"
+#include "plan/pipeline/decide/stabilize.hpp"
 
 namespace dynaplan::plan::pipeline {
 
-// One role on its way through the stages.
+// What each stage has made of one role.
 struct RoleStages {
-    RoleTick tick;
-    Market market;  // empty without pools
-    Work work;      // of the measuring interval that this tick ended, if any
-    Demand demand;
-    Capacity capacity;
-    Needs needs;
-    Misses misses;  // of `work`, that more replicas might prevent
-    Growth growth;
-    Recommendation recommended;
-    StageResult stabilized;
-    std::optional<TimePoint> scale_down_at;
-    Held held;
-    Limited limited;
-    bool cut_by_budget = false;  // or by the maximum
-    std::optional<SafetyResult> safety;
+    const Facts& facts;
+    const Recommendation& recommended;
+    const Stabilized& stabilized;
+    const Held& held;
+    const Allocated& allocated;
+    const Limited& limited;  // of the decision, like the next one
+    const PooledResult& pooled;
+};
 
-    [[nodiscard]] bool has_room() const { return demand.measured && !tick.overloaded && !tick.fleet.breach; }
+struct TickStages {
+    const PerRole<Facts>& facts;
+    const PerRole<Recommendation>& recommended;
+    const PerRole<Stabilized>& stabilized;
+    const PerRole<Held>& held;
+    const PerRole<Allocated>& allocated;
+    const PerRole<Decided>& decided;
+
+    [[nodiscard]] RoleStages operator[](Role r) const {
+        return {facts[r],     recommended[r],     stabilized[r],    held[r],
+                allocated[r], decided[r].limited, decided[r].pooled};
+    }
 };
 
 // Call with TickResult::measured set.
 void write_role(const RoleStages&, const Meter&, const Evidence&, double tokens_per_pass,
                 const PlannerConfig&, TickResult&);
 // Call after write_role() for each role of the mode.
-void write_decision(const PerRole<RoleStages>&, const ScheduledTick&, const PlannerConfig&, TickResult&);
+void write_decision(const TickStages&, const ScheduledTick&, const PlannerConfig&, TickResult&);
 // With pools, call these afterwards, in the same way.
-void write_pools(const RoleStages&, const MixProposal&, const MixStage&, const Meter&, const TickInput&,
-                 const PlannerConfig&, TickResult&);
-void write_pool_decision(const PerRole<RoleStages>&, const TickInput&, const PlannerConfig&, TickResult&);
+void write_pools(const RoleStages&, const MixStage&, const Meter&, const TickInput&, const PlannerConfig&,
+                 TickResult&);
+void write_pool_decision(const TickStages&, const TickInput&, const PlannerConfig&, TickResult&);
 
 }  // namespace dynaplan::plan::pipeline

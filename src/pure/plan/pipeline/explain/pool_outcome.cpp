@@ -10,9 +10,10 @@ constexpr double millions_per_token_hour =
 
 }  // namespace
 
-void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStage& mix, const Meter& meter,
-                 const TickInput& in, const PlannerConfig& config, TickResult& out) {
-    const Role role = c.tick.role;
+void write_pools(const RoleStages& c, const MixStage& mix, const Meter& meter, const TickInput& in,
+                 const PlannerConfig& config, TickResult& out) {
+    const Role role = c.facts.tick.role;
+    const MixProposal& proposal = c.pooled.proposal;
     RoleWhy& why = *out.why.role[role];
     Stages& stages = *why.stages;
     const double tokens =
@@ -20,10 +21,10 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
     why.ready = stages.limit.replicas = Replicas{0};
     if (const PoolIndex reference = meter.pools().reference())
         stages.reference_pool = config.pools[*reference].name;
-    stages.pools.reserve(c.market.pools.size());
+    stages.pools.reserve(c.facts.market.pools.size());
     std::optional<TimePoint> short_since;
-    for (std::size_t i = 0; i < c.market.pools.size(); ++i) {
-        const PoolView& pool = c.market.pools[i];
+    for (std::size_t i = 0; i < c.facts.market.pools.size(); ++i) {
+        const PoolView& pool = c.facts.market.pools[i];
         const PoolFacts& facts = in.pools[pool.index];
         const PoolSpeed& speed = meter.pools().all()[pool.index];
         PoolResult& r = stages.pools.emplace_back();
@@ -34,7 +35,8 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
         r.reason = proposal.reasons[i];
         r.price = config.pools[pool.index].price;
         if (speed.request_load > 0.0 && !pool.too_slow)
-            r.replica_rps = std::max(1.0, speed.ranks) * c.demand.traffic.request_scale / speed.request_load;
+            r.replica_rps =
+                std::max(1.0, speed.ranks) * c.facts.demand.traffic.request_scale / speed.request_load;
         if (r.price && r.replica_rps && tokens > 0.0)
             r.price_per_million_tokens = *r.price / (*r.replica_rps * tokens * millions_per_token_hour);
         r.startup = facts.startup;
@@ -49,7 +51,7 @@ void write_pools(const RoleStages& c, const MixProposal& proposal, const MixStag
         out.holds.push_back({role, Reason::pools_unavailable, *short_since, std::nullopt});
 }
 
-void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in, const PlannerConfig& config,
+void write_pool_decision(const TickStages& stages, const TickInput& in, const PlannerConfig& config,
                          TickResult& out) {
     const bool resized = std::exchange(out.scale_to, std::nullopt).has_value();
     ScalingTarget sums;
@@ -59,12 +61,12 @@ void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in,
         const Stages& own = *out.why.role[role]->stages;
         sums[role] = own.limit.replicas;
         for (std::size_t i = 0; i < own.pools.size(); ++i) {
-            const Replicas desired = in.pools[stages[role].market.pools[i].index].desired;
+            const Replicas desired = in.pools[stages.facts[role].market.pools[i].index].desired;
             changed = changed || own.pools[i].replicas != desired;
             falls_back = falls_back ||
                          (own.pools[i].reason == PoolReason::fallback && own.pools[i].replicas > desired);
         }
-        out.cancels = out.cancels || stages[role].market.supersedes;
+        out.cancels = out.cancels || stages.facts[role].market.supersedes;
     }
     if (!changed) return;
     out.scale_to = sums;
@@ -72,7 +74,7 @@ void write_pool_decision(const PerRole<RoleStages>& stages, const TickInput& in,
     for (const Role role : roles_in(config.mode)) {
         const std::vector<PoolResult>& own = out.why.role[role]->stages->pools;
         for (std::size_t i = 0; i < own.size(); ++i)
-            out.pools[stages[role].market.pools[i].index] = {own[i].name, own[i].replicas};
+            out.pools[stages.facts[role].market.pools[i].index] = {own[i].name, own[i].replicas};
     }
     if (out.reason == Reason::safety_limit) return;
     if (resized && (!falls_back || out.reason == Reason::scale_from_zero)) return;

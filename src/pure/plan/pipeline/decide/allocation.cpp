@@ -1,0 +1,74 @@
+#include "plan/pipeline/decide/allocation.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+// A role's only pool has the count of a role without pools.
+PooledResult only_pool(const Market& market, const Allocated& allocated, Replicas target) {
+    const Replicas wish = allocated.limited.without_budget;
+    const auto gpus = [&](std::optional<Replicas> count) {
+        return static_cast<double>(std::min(count.value_or(wish), wish).count()) *
+               market.offers.front().takes[gpu_resource];
+    };
+    const std::int64_t count = target.count();
+    const PoolView& pool = market.pools.front();
+    const bool lacks_stock = pool.is_short && count > pool.ready + pool.disrupted;
+    const PoolReason reason = lacks_stock     ? PoolReason::unavailable
+                              : target < wish ? PoolReason::budget
+                              : count == 0    ? PoolReason::not_needed
+                                              : PoolReason::cheapest;
+    PooledResult named;
+    named.gpus.up_to = {0.0, gpus(allocated.needs.present), gpus(allocated.needs.forecast), gpus(wish)};
+    named.proposal = {{count}, {count}, {reason}, static_cast<double>(count), lacks_stock};
+    return named;
+}
+
+}  // namespace
+
+Needs needs_of(const Facts& facts, const Recommendation& recommended) {
+    const RoleTick& tick = facts.tick;
+    const Demand& demand = facts.demand;
+    if (!facts.load_needs.present || !facts.load_needs.forecast) return facts.load_needs;
+    // Far above what its engines serve, a role's load is inferred from queues, and too rough to rank by.
+    Replicas present = std::min(*facts.load_needs.present, tick.ready + std::max(tick.ready, Replicas{2}));
+    Replicas forecast = *facts.load_needs.forecast;
+    // A role without a replica stops the other one too.
+    present =
+        std::max({present, recommended.scheduled.value_or(present), Replicas{demand.traffic.idle ? 0 : 1}});
+    // While the replicas have room, the last load is only expected to return.
+    Replicas& tier = facts.has_room() ? forecast : present;
+    tier = std::max(tier, facts.last_need.value_or(tier));
+    // The load reads low while a backlog drains.
+    present = std::max(
+        present, tick.fleet.breach ? tick.ready : std::min(tick.ready, tick.replicas_for(demand.served)));
+    // Full engines that turn requests away show no more load than they serve.
+    if (demand.overloaded && (facts.breach || facts.growth.symptom)) {
+        present = std::max(present, tick.ready + Replicas{1});
+        forecast = std::max(forecast, recommended.result.replicas);
+    }
+    return {present + tick.unavailable, std::max(forecast, present) + tick.unavailable, tick.unavailable};
+}
+
+Decided decision_of(const Facts& facts, const Allocated& allocated, const Safe& safe) {
+    Decided decided{allocated.limited, allocated.mixed.value_or(PooledResult{})};
+    StageResult& result = decided.limited.result;
+    if (safe.change) {
+        decided.limited.safety = safe.change;
+        result.reason = Reason::safety_limit;
+    }
+    if (allocated.mixed) {
+        decided.pooled.proposal.target = safe.targets;
+        return decided;
+    }
+    result.replicas = Replicas{safe.targets.front()};
+    if (facts.market.pools.empty()) return decided;
+    decided.pooled = only_pool(facts.market, allocated, result.replicas);
+    const Replicas wish = allocated.limited.without_budget;
+    if (decided.pooled.proposal.lacks_stock && wish == facts.tick.desired() && result.replicas == wish &&
+        !allocated.limited_otherwise)
+        result.reason = Reason::pools_unavailable;
+    return decided;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,41 @@
+// What a role claims from a budget, what it gets, and the decision that follows.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "plan/pipeline/decide/facts.hpp"
+#include "plan/pipeline/decide/limit.hpp"
+#include "plan/pipeline/decide/pool_limits.hpp"
+#include "plan/pipeline/decide/recommendation.hpp"
+#include "plan/pipeline/decide/safety.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// The parts of a role's count that rank above spare replicas. Any other claim is spare.
+[[nodiscard]] Needs needs_of(const Facts&, const Recommendation&);
+
+struct Allocated {
+    Limited limited;
+    Needs needs;
+    bool closed = false;                // no count may change
+    bool cut_by_budget = false;         // or by the maximum
+    bool limited_otherwise = false;     // than by the division of max_gpu_budget
+    std::vector<Workload> workloads;    // the role, or each of its pools
+    std::optional<PooledResult> mixed;  // with a choice of pools
+};
+
+// The counts of the workloads after the safety limits.
+struct Safe {
+    Counts targets;
+    std::optional<SafetyResult> change;
+};
+
+struct Decided {
+    Limited limited;
+    PooledResult pooled;  // empty without pools
+};
+
+[[nodiscard]] Decided decision_of(const Facts&, const Allocated&, const Safe&);
+
+}  // namespace dynaplan::plan::pipeline

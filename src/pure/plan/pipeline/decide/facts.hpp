@@ -1,0 +1,37 @@
+// What is known of one role at a tick. The stages that decide get these as constants.
+#pragma once
+
+#include "plan/pipeline/decide/growth_check.hpp"
+#include "plan/pipeline/decide/mix.hpp"
+#include "plan/pipeline/measure/evidence.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// What the inventory and the engines have reported.
+struct Reports {
+    RoleTick tick;
+    Market market;  // empty without pools
+    Work work;      // of the measuring interval that this tick ended, if any
+};
+
+// The load and the capacity that follow from the reports. Symptoms have their whole level.
+struct Measurement : Reports {
+    Demand demand;
+    Capacity capacity;
+    Needs load_needs;     // of the present load and of the forecast, without the burst floor
+    bool breach = false;  // of the engines: sudden and severe, or lasting
+
+    [[nodiscard]] bool has_room() const {
+        return demand.measured && !demand.overloaded && !tick.fleet.breach;
+    }
+};
+
+// The same with what trials have found. A breach that replicas did not cure is no breach here.
+struct Facts : Measurement {
+    Misses misses;  // of `work`, that more replicas might prevent
+    Growth growth;
+    std::optional<Replicas> needed;     // for the demand alone; empty if it is unknown
+    std::optional<Replicas> last_need;  // of the last load, while too few replicas serve to measure it
+};
+
+}  // namespace dynaplan::plan::pipeline
