@@ -88,7 +88,7 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
         const bool told = listed() && !inventory.ready;
         s.fleet.startup().counted(told ? std::min(ready, workers.reported) : ready, !heard_again, now);
         // Replay compares the classic policy's state with checkpoints of releases that stored no more.
-        if (classic_) s.fleet.startup().keep_latest_only();
+        classic_ ? s.fleet.startup().keep_latest_only() : s.fleet.startup().expire(now);
     }
     // The new survivors have not shown anything yet.
     if (s.looked && ready != s.ready) s.changed_at = s.no_room_at = s.not_ample_at = now;

@@ -120,6 +120,7 @@ void PoolFleets::measure_start(Pool& pool, bool complete, TimePoint now) {
         pool.starts.forget_orders();
     if (pool.starts.highest_order() == Replicas{0}) return;
     pool.starts.counted(fleet.ready(), complete, now);
+    pool.starts.expire(now);
     pool.startup = pool.starts.median();
 }
 

@@ -38,6 +38,11 @@ public:
             open_.erase(open_.begin());
         }
     }
+    // Call after counted(), so that new starts get their time. Those of earlier releases get it here too.
+    void expire(TimePoint now) {
+        ended_at_.resize(recent_.size(), now);
+        while (recent_.size() > convincing_starts && now - ended_at_.front() > oldest_start) forget_oldest();
+    }
     void keep_latest_only() {
         if (measured_) recent_.assign(convincing_starts, *measured_);
     }
@@ -72,7 +77,7 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(open_, measured_);
-        a.added(recent_);
+        a.added(recent_, ended_at_);
         if constexpr (Archive::reading) {  // earlier releases planned with their last measurement
             if (recent_.empty()) keep_latest_only();
         }
@@ -87,15 +92,21 @@ private:
     }
     void remember(Seconds time) {
         recent_.push_back(std::min(time, most(high())));
-        if (recent_.size() > starts_kept) recent_.erase(recent_.begin());
+        if (recent_.size() > starts_kept) forget_oldest();
     }
+    void forget_oldest() {
+        recent_.erase(recent_.begin());
+        if (!ended_at_.empty()) ended_at_.erase(ended_at_.begin());
+    }
+    static constexpr Seconds oldest_start{6.0 * 3600.0};  // nodes have the image by then, or are other nodes
     static constexpr std::size_t open_most = 64;
     static constexpr std::size_t starts_kept =
         16;  // very likely includes a kind of start that occurs one time in five
     static constexpr std::size_t starts_per_outlier = 10;  // gives the 90th percentile
     std::vector<std::pair<Replicas, TimePoint>> open_;     // counts and times rise
     std::optional<Seconds> measured_;
-    std::vector<Seconds> recent_;  // oldest first
+    std::vector<Seconds> recent_;      // oldest first
+    std::vector<TimePoint> ended_at_;  // of those, if they expire
 };
 
 }  // namespace dynaplan::plan

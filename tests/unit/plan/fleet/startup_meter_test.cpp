@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "core/archive.hpp"
+
 using namespace dynaplan;
 using namespace dynaplan::plan;
 
@@ -39,4 +41,41 @@ TEST_CASE("start-up: what was taken back is not waited for, engines that are hea
     CHECK(m.measured() == Seconds{110.0});
     order(m, 2, 400.0);
     CHECK(m.waiting(at_seconds(500.0)) == Seconds{0.0});
+}
+
+TEST_CASE("start-up: a slow start is forgotten after hours, once quicker ones have followed it") {
+    StartupMeter m;
+    const auto start = [&](double at, double seconds) {
+        order(m, 3, at);
+        m.counted(Replicas{3}, true, at_seconds(at + seconds));
+        m.expire(at_seconds(at + seconds));
+    };
+    start(0.0, 900.0);
+    SUBCASE("it counts for as long as too few have followed") {
+        start(3600.0, 120.0);
+        m.expire(at_seconds(1e6));
+        CHECK(m.high() == Seconds{900.0});
+    }
+    SUBCASE("also if the last of them is long ago") {
+        for (const double at : {1000.0, 2000.0, 3000.0}) start(at, 120.0);
+        m.expire(at_seconds(4.0 * 3600.0));
+        CHECK(m.high() == Seconds{900.0});
+        m.expire(at_seconds(7.0 * 3600.0));
+        CHECK(m.high() == Seconds{120.0});
+    }
+    SUBCASE("the starts that an earlier release stored age from the upgrade") {
+        StateWriter out{0, Layout::prefixed};
+        std::vector<std::pair<Replicas, TimePoint>> open;
+        std::optional<Seconds> measured{120.0};
+        std::vector<Seconds> recent{Seconds{900.0}, Seconds{120.0}, Seconds{120.0}, Seconds{120.0}};
+        out(open, measured, recent);
+        const std::string bytes = out.take();
+        StateReader in{bytes, Layout::prefixed};
+        m = {};
+        m.archive(in);
+        m.expire(at_seconds(1e6));
+        CHECK(m.high() == Seconds{900.0});
+        m.expire(at_seconds(1e6 + 7.0 * 3600.0));
+        CHECK(m.high() == Seconds{120.0});
+    }
 }
