@@ -239,4 +239,16 @@ TEST_CASE("incident: a load that drops to zero for ten minutes is served again, 
     }
 }
 
+TEST_CASE("incident: bursts that recur are met behind a quota that always rejects a few requests") {
+    for (const double load : {3.0, 8.0}) {
+        CAPTURE(load);
+        const Deployment p = plain_fleet(load, 3.0 * hour_s);
+        Disturbance bursts{.kind = Kind::spike, .begin_s = onset_s, .end_s = p.length_s, .size = 2.5};
+        bursts.recur(14.0 * minute_s, 90.0, 0.3);
+        const Disturbance quota{.kind = Kind::quota, .end_s = p.length_s, .size = 0.02};
+        CHECK(Outcome{p, {bursts, quota}}.percent_in_time(hour_s) >
+              Outcome{p, {bursts}}.percent_in_time(hour_s) - 1.0);
+    }
+}
+
 }  // namespace dynaplan::unattended

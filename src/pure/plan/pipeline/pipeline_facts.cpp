@@ -167,7 +167,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.request_load =
         (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
-    tick.unserved = growth_.seen(Symptom::queue) || growth_.seen(Symptom::rejections);
+    tick.unserved = growth_.present(Symptom::queue) || growth_.present(Symptom::rejections);
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
     // Nobody can use a role before its first replica is ready, so that time does not count as idle.
     if (tick.ready == Replicas{0} && tick.unavailable + tick.restraint.blocked == Replicas{0})

@@ -37,10 +37,10 @@ struct RoleTick {
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one
     Restraint restraint;
     FleetSummary fleet;
-    double released = 0.0;              // requests that have just left a queue in front of the engines
-    double backlog_share = 0.0;         // of the requests from prefill, by which its queue has just fallen
-    bool unserved = false;              // requests wait in front of the engines, or are rejected
-    bool uncovering = false;            // the load may rise only because a trial lets more requests in
+    double released = 0.0;       // requests that have just left a queue in front of the engines
+    double backlog_share = 0.0;  // of the requests from prefill, by which its queue has just fallen
+    bool unserved = false;    // more requests than the baseline wait in front of the engines, or are rejected
+    bool uncovering = false;  // the load may rise only because a trial lets more requests in
     bool wakes_by_other_means = false;  // than traffic readings
     bool awaited = false;  // within the idle time, a request went unserved or nothing could serve
     std::optional<TimePoint> gateway_silent_since;  // or passes nothing; until a deadline
