@@ -70,6 +70,7 @@ public:
             return 100.0 * run_.steps[i].role.decode.capacity.attainment.value_or(0.0);
         });
     }
+    [[nodiscard]] double last_gain() const { return run_.steps.back().role.decode.capacity.gain.value(); }
     [[nodiscard]] int trials() const {
         int count = 0;
         for (std::size_t i = 1; i < run_.steps.size(); ++i)
@@ -248,6 +249,17 @@ TEST_CASE("incident: bursts that recur are met behind a quota that always reject
         const Disturbance quota{.kind = Kind::quota, .end_s = p.length_s, .size = 0.02};
         CHECK(Outcome{p, {bursts, quota}}.percent_in_time(hour_s) >
               Outcome{p, {bursts}}.percent_in_time(hour_s) - 1.0);
+    }
+}
+
+TEST_CASE("incident: the gain forgets a peak although a few requests are always late or rejected") {
+    const Deployment p = plain_fleet(12.0, 10.0 * hour_s);
+    const Disturbance peak{.kind = Kind::spike, .begin_s = hour_s, .end_s = hour_s + 300.0, .size = 1.8};
+    const double usual = Outcome{p, {peak}}.last_gain();
+    for (const Kind kind : {Kind::late_requests, Kind::quota}) {
+        const Disturbance steady{.kind = kind, .end_s = p.length_s, .size = 0.02};
+        INFO(steady.describe());
+        CHECK(Outcome{p, {peak, steady}}.last_gain() < usual + 0.5);
     }
 }
 

@@ -124,13 +124,14 @@ void Pipeline::feed_back(const TickStages& stages) {
         const bool shown = c.demand.load >= full_share * c.tick.ready_engines() || little_room ||
                            (growth_.lasted_s(Symptom::queue) <= 0.0 &&
                             (c.demand.overloaded || shows_late(c, misses.ttft + misses.itl)));
-        const bool telling = !growth_.misses_are_baseline() && !state(role).refused;
+        const Misses excess = growth_.above_baseline(misses);
+        const bool telling = !state(role).refused;
         state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes,
-                                     telling ? std::optional{shown ? misses : Misses{}} : std::nullopt,
+                                     telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
                                      c.demand, c.tick, config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
-        const double missed = telling ? std::min(1.0, misses.ttft + misses.itl) : 0.0;
+        const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;
         if (!config_.pools.empty())
             state(role).capacity.budget().charge(c.market.elapsed, down ? 1.0 : missed, c.market.after_loss,
                                                  role, config_);

@@ -55,7 +55,9 @@ TEST_CASE("trial: for a hot engine, the order follows the share of late requests
     small.demand.load = small.demand.served = 4.4;
     small.run(60, Symptom::late_requests, 0.0);
     CHECK(small.run(400, Symptom::late_requests, 0.2) == 10);
-    REQUIRE(small.check.misses_are_baseline());
+    REQUIRE(!small.check.present(Symptom::late_requests));
+    CHECK(small.check.above_baseline({0.2, 0.0}).ttft == doctest::Approx(0.0));
+    CHECK(small.check.above_baseline({0.5, 0.0}).ttft == doctest::Approx(0.3));
     CHECK(small.run(600, Symptom::late_requests, 0.2) == 7);
 
     CheckedRole oversized{6};

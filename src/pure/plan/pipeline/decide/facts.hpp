@@ -3,7 +3,6 @@
 
 #include "plan/pipeline/decide/growth_check.hpp"
 #include "plan/pipeline/decide/mix.hpp"
-#include "plan/pipeline/measure/evidence.hpp"
 
 namespace dynaplan::plan::pipeline {
 

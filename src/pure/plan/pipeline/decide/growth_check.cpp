@@ -53,12 +53,10 @@ bool GrowthCheck::clearly_above(Symptom s, double known) const {
 
 bool GrowthCheck::present(Symptom s) const { return clearly_above(s, baselines_[s]); }
 
-bool GrowthCheck::misses_are_baseline() const {
-    const auto any = [](const auto& test) {
-        return std::ranges::any_of(std::array{Symptom::rejections, Symptom::queue, Symptom::late_requests},
-                                   test);
-    };
-    return any([&](Symptom s) { return baselines_[s] > 0.0; }) && !any([&](Symptom s) { return present(s); });
+Misses GrowthCheck::above_baseline(const Misses& misses) const {
+    const double known = baselines_[Symptom::rejections] + baselines_[Symptom::late_requests];
+    const double share = std::max(0.0, 1.0 - ratio(known, misses.ttft + misses.itl));
+    return {share * misses.ttft, share * misses.itl};
 }
 
 bool GrowthCheck::uncovers_demand(TimePoint now, Seconds startup) const {

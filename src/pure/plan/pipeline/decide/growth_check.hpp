@@ -14,6 +14,7 @@
 #include "plan/pipeline/decide/verdict.hpp"
 #include "plan/pipeline/demand/demand.hpp"
 #include "plan/pipeline/demand/headroom.hpp"
+#include "plan/pipeline/measure/evidence.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -103,8 +104,8 @@ public:
     [[nodiscard]] double lasted_s(Symptom s) const { return lasted_s_[s]; }
     // The symptom is clearly above its baseline.
     [[nodiscard]] bool present(Symptom) const;
-    // Requests miss, and no more of them than a trial has failed to prevent.
-    [[nodiscard]] bool misses_are_baseline() const;
+    // Without the share of requests that trials have failed to keep from missing.
+    [[nodiscard]] Misses above_baseline(const Misses&) const;
     // The engines' load may rise only because a trial lets more requests reach them.
     [[nodiscard]] bool uncovers_demand(TimePoint now, Seconds startup) const;
 
