@@ -11,6 +11,7 @@ test('plan', plan_test, suite: 'unit')
 test('plan state', executable('planner_state_test', 'planner_state_test.cpp', include_directories: include_directories('../..'),
   dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
 test('plan pools', executable('pools_test', 'pipeline/breach_test.cpp', 'pipeline/obstacles_test.cpp', 'pipeline/pools_test.cpp', 'pipeline/safety_test.cpp',
+  'pipeline/request_cost_test.cpp',
   dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
 test('plan last load', executable('last_load_test', 'pipeline/last_load_test.cpp', dependencies: [plan_dep, test_dep]),
   suite: 'unit', timeout: 300)

@@ -277,7 +277,7 @@ void DemandStage::scale(double factor) {
     score_.scale(factor);
     bursts_.scale(factor);
     last_load_.scale(factor);
-    request_cost_.load *= factor;
+    request_cost_.scale(factor);
 }
 
 }  // namespace dynaplan::plan::pipeline

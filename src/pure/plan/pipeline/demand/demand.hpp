@@ -66,12 +66,14 @@ public:
         Dropped<double> gone;
         Dropped<std::vector<double>> gone_list;
         Dropped<bool> gone_flag;
+        double earlier_evidence = 0.0;
         a(series_, cycles_, days_, gone_list, Dropped<std::vector<std::pair<double, double>>>{}, gone,
           served_, random_swing_, hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_,
           blind_s_, carried_, ever_measured_, unheard_since_, silent_);
         a.added(gone_list, gone, gone, gone, gone, gone, gone, tokens_per_s_, busy_share_, request_s_,
-                request_cost_.load, request_cost_.evidence, gone_flag, gone_flag, bursts_, score_,
-                last_load_);
+                request_cost_.load, earlier_evidence, gone_flag, gone_flag, bursts_, score_, last_load_,
+                request_cost_.evidence);
+        if (earlier_evidence > 0.0) request_cost_.convert_evidence(earlier_evidence);
     }
 
 private:
