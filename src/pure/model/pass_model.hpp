@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/engine.hpp"
-#include "model/pass_store.hpp"
+#include "model/speed_watch.hpp"
 
 namespace dynaplan::model {
 
@@ -64,12 +64,15 @@ private:
         bool refilling = false;  // the old fit answers until the cleared store has enough samples
         PassFit fit;
         PassStore store;
+        SpeedWatch speed;
         template <class Archive>
         void archive(Archive& a) {
             a(seen, fitted_at, refilling, fit, store);
+            a.added(speed);
         }
     };
     void audit(Kind&, const PassSample&);
+    void follow_speed(Kind&);
     bool refit(Kind&);
 
     std::uint64_t min_observations_;

@@ -23,7 +23,7 @@ PassStore::PassStore(std::int64_t capacity, std::int64_t buckets)
 
 void PassStore::add(const PassSample& sample) {
     const std::size_t buckets = next_in_bucket_.size();
-    const std::size_t per_bucket = buckets == 0 ? 0 : slots_.size() / 2 / buckets;
+    const std::size_t per_bucket = bucket_size();
     const std::size_t ring = buckets * per_bucket;
     PassSample displaced = std::exchange(slots_[ring + added_++ % (slots_.size() - ring)], sample);
     if (displaced.seconds > 0.0 && per_bucket > 0) {

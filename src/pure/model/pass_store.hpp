@@ -20,6 +20,17 @@ public:
     [[nodiscard]] std::int64_t size() const { return size_; }
     // Includes unused slots.
     [[nodiscard]] std::span<const PassSample> slots() const { return slots_; }
+    // Likewise, in no order.
+    [[nodiscard]] std::span<const PassSample> newest() const {
+        return slots().subspan(next_in_bucket_.size() * bucket_size());
+    }
+    // Multiplies the time of each sample by `factor_of` it.
+    template <class Factor>
+    void rescale(const Factor& factor_of) {
+        for (PassSample& sample : slots_) {
+            if (sample.seconds > 0.0) sample.seconds *= factor_of(sample);
+        }
+    }
 
     // A store of other dimensions loads too: its samples are added one by one.
     template <class Archive>
@@ -31,6 +42,9 @@ public:
     }
 
 private:
+    [[nodiscard]] std::size_t bucket_size() const {
+        return next_in_bucket_.empty() ? 0 : slots_.size() / 2 / next_in_bucket_.size();
+    }
     void resize(std::size_t capacity, std::size_t buckets);
 
     std::vector<PassSample> slots_;  // the buckets, then the ring of the newest samples

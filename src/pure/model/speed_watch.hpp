@@ -1,0 +1,34 @@
+// Notices that an engine has become slower or faster, and rescales the samples from before.
+//
+// A steady load renews only the samples of its own pass sizes. A fit through those and the old ones would
+// take a change of speed for a change of the fixed cost, and would move the capacity the wrong way. So the
+// newest samples are compared with an earlier fit, for as long as the load stays the same. At another load, a
+// difference could be an error of that fit.
+#pragma once
+
+#include "model/pass_store.hpp"
+
+namespace dynaplan::model {
+
+class SpeedWatch {
+public:
+    // Call before each refit, with the fit that is in use. Returns the factor by which the pass time has
+    // changed, or 1.
+    double follow(PassStore&, const PassFit&);
+    // The samples have been rescaled from outside.
+    void scale(double factor) { slowdown_ *= factor; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(reference_, slowdown_, size_, rate_, changed_);
+    }
+
+private:
+    PassFit reference_;
+    double slowdown_ = 1.0;  // of the samples, over that fit
+    double size_ = 0.0;      // of a pass, as that fit's seconds
+    double rate_ = 0.0;      // decode tokens per second
+    bool changed_ = false;   // the rest of a gradual change may follow
+};
+
+}  // namespace dynaplan::model
