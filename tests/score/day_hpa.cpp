@@ -72,8 +72,8 @@ Tally run_hpa(Day day, const DayHpa& settings) {
     unattended::Fleet fleet{d, day.disturbances};
     const unattended::Engines& engines = fleet.engines(Role::decode).pools().front();
     trial::Hpa hpa{{.target = settings.utilization,
-                    .min_replicas = Replicas{settings.minimum},
-                    .max_replicas = Replicas{settings.maximum},
+                    .min_replicas = Replicas{std::max(settings.minimum, d.min_replicas)},
+                    .max_replicas = Replicas{std::max(settings.maximum, d.min_replicas)},
                     .scale_down_window = Seconds{settings.window_s}},
                    fleet.target(Role::decode)};
     const auto steps_per_sync = static_cast<std::size_t>(trial::Hpa::sync_period.count() / step_s);

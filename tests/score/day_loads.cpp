@@ -54,7 +54,12 @@ std::vector<Load> wandering_days() {
             load_of("wander-slow-start", daily_wave(6.0, {0.15, 300.0}, 300.0))};
 }
 
-std::vector<Load> small_days() { return {load_of("small-day", daily_wave(2.0, {0.15, 300.0}, 120.0))}; }
+std::vector<Load> small_days() {
+    const Day day = daily_wave(2.0, {0.15, 300.0}, 120.0);
+    Day uneven = day;
+    uneven.deployment.startup_spread = 0.8;
+    return {load_of("small-day", day), load_of("small-uneven-starts", uneven)};
+}
 
 std::vector<Load> bursty_days() {
     Day periodic = Day{2.5, {}, 120.0}.predicted().lasting(2.0 * hour_s, 10.0 * hour_s);
