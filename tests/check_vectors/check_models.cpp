@@ -14,8 +14,8 @@
 #include "model/capacity.hpp"
 #include "model/engine_model.hpp"
 #include "model/estimate.hpp"
+#include "plan/classic/budget.hpp"
 #include "plan/fleet/roster.hpp"
-#include "plan/sizing/budget.hpp"
 #include "support/welford.hpp"
 
 namespace dynaplan::check_vectors {

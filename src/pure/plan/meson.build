@@ -5,11 +5,11 @@ plan_sources += files('fleet/dialect.cpp', 'fleet/guard.cpp', 'fleet/guard_decis
 
 plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
 
-plan_sources += files('sizing/allocator.cpp', 'sizing/budget.cpp', 'sizing/queueing.cpp', 'sizing/replica_need.cpp', 'sizing/signal.cpp')
+plan_sources += files('sizing/allocator.cpp', 'sizing/queueing.cpp')
 
 plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp', 'classic/patience.cpp',
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
-  'classic/throughput_pass.cpp', 'classic/vote.cpp')
+  'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
 plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_last_load.cpp',
   'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp')

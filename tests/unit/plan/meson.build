@@ -4,7 +4,7 @@ plan_test_units = custom_target(command: unify, output: units.format('plan_test'
     'fleet/startup_meter_test.cpp', 'fleet/tracker_test.cpp', 'pipeline/evidence_test.cpp', 'pipeline/forecast_test.cpp',
     'pipeline/batch_limits_test.cpp', 'pipeline/growth_test.cpp', 'pipeline/policy_test.cpp', 'pipeline/trial_memory_test.cpp',
     'pipeline/margin_test.cpp', 'pipeline/verdict_test.cpp',
-    'selection_test.cpp', 'sizing/allocator_test.cpp', 'sizing/budget_test.cpp', 'sizing/fleet_limits_test.cpp',
+    'selection_test.cpp', 'sizing/allocator_test.cpp', 'classic/budget_test.cpp', 'sizing/fleet_limits_test.cpp',
     'fleet/rolling_update_test.cpp', 'fleet/startup_plan_test.cpp', 'fleet/unready_kept_test.cpp'))
 plan_test = executable('plan_test', plan_test_units, dependencies: [plan_dep, test_dep])
 test('plan', plan_test, suite: 'unit')

@@ -7,9 +7,9 @@
 
 #include "core/config.hpp"
 #include "core/tick.hpp"
+#include "plan/classic/budget.hpp"
 #include "plan/classic/load_pass.hpp"
 #include "plan/classic/throughput_pass.hpp"
-#include "plan/sizing/budget.hpp"
 
 namespace dynaplan::plan {
 

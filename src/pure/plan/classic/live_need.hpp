@@ -1,8 +1,8 @@
 // How many replicas the arrivals of this moment need by the time that capacity which is ordered now serves
 // (policy `demand: reports`). Throughput scaling asks once in a window; this is asked at each load tick.
 //
-// What a replica carries comes from the models (plan/sizing/replica_need), smoothed over the last minute, and
-// is never used to the full:
+// What a replica carries comes from the models (plan/classic/replica_need), smoothed over the last minute,
+// and is never used to the full:
 //   prefill  the fewest replicas with which at most 3 % of the prompts wait too long for the TTFT target.
 //            Waits: Sakasegawa's approximation of the M/M/n queue, stretched by the burstiness of the
 //            arrivals and the spread of the prompts' lengths, as counts, tokens and queues show them. Under
@@ -17,9 +17,9 @@
 
 #include "core/config.hpp"
 #include "core/tick.hpp"
+#include "plan/classic/replica_need.hpp"
 #include "plan/demand/arrival_meter.hpp"
 #include "plan/sizing/queueing.hpp"
-#include "plan/sizing/replica_need.hpp"
 
 namespace dynaplan::plan {
 

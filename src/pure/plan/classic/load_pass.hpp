@@ -11,9 +11,9 @@
 #include "core/config.hpp"
 #include "core/tick.hpp"
 #include "model/role_model.hpp"
+#include "plan/classic/role_facts.hpp"
 #include "plan/classic/vote.hpp"
 #include "plan/fleet/roster.hpp"
-#include "plan/sizing/role_facts.hpp"
 
 namespace dynaplan::plan {
 

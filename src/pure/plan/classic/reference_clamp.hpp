@@ -6,8 +6,8 @@
 
 #include "core/config.hpp"
 #include "core/tick.hpp"
+#include "plan/classic/budget.hpp"
 #include "plan/classic/load_pass.hpp"
-#include "plan/sizing/budget.hpp"
 
 namespace dynaplan::plan {
 

@@ -15,12 +15,12 @@
 #include "core/config.hpp"
 #include "core/tick.hpp"
 #include "model/role_model.hpp"
+#include "plan/classic/budget.hpp"
 #include "plan/classic/final_clamp.hpp"
 #include "plan/classic/load_pass.hpp"
 #include "plan/classic/reference_clamp.hpp"
 #include "plan/classic/throughput_pass.hpp"
 #include "plan/scaling_policy.hpp"
-#include "plan/sizing/budget.hpp"
 #include "plan/sizing/latency_audit.hpp"
 
 namespace dynaplan::plan {

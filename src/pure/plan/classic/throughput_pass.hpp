@@ -15,8 +15,8 @@
 #include "forecast/base/predictor.hpp"
 #include "plan/classic/live_need.hpp"
 #include "plan/classic/load_pass.hpp"
+#include "plan/classic/replica_need.hpp"
 #include "plan/demand/demand_forecast.hpp"
-#include "plan/sizing/replica_need.hpp"
 
 namespace dynaplan::plan {
 

@@ -14,8 +14,8 @@
 #include "core/config.hpp"
 #include "core/effect.hpp"
 #include "core/tick.hpp"
+#include "plan/classic/signal.hpp"
 #include "plan/fleet/roster.hpp"
-#include "plan/sizing/signal.hpp"
 
 namespace dynaplan::plan {
 

@@ -1,4 +1,4 @@
-#include "plan/sizing/signal.hpp"
+#include "plan/classic/signal.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -21,8 +21,8 @@
 #include "core/result.hpp"
 #include "core/traffic.hpp"
 #include "model/recent_lengths.hpp"
+#include "plan/classic/role_facts.hpp"
 #include "plan/demand/demand_forecast.hpp"
-#include "plan/sizing/role_facts.hpp"
 #include "profile/sizing.hpp"
 
 namespace dynaplan::plan {

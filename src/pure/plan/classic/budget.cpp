@@ -1,4 +1,4 @@
-#include "plan/sizing/budget.hpp"
+#include "plan/classic/budget.hpp"
 
 #include <algorithm>
 #include <cmath>

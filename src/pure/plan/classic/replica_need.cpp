@@ -1,4 +1,4 @@
-#include "plan/sizing/replica_need.hpp"
+#include "plan/classic/replica_need.hpp"
 
 #include <algorithm>
 #include <chrono>
