@@ -95,7 +95,7 @@ void PassModel::audit(Kind& kind, const PassSample& sample) {
         for (Kind* each : {&decode_, &prefill_}) {
             if (changed) {
                 each->store.clear();
-                each->speed = {};
+                each->speed.reset();
                 each->refilling = each->fit.ready();
             }
             each->seen = std::min(each->seen, static_cast<std::uint64_t>(capacity));
@@ -104,20 +104,16 @@ void PassModel::audit(Kind& kind, const PassSample& sample) {
     trusted_ = within;
 }
 
-// The other kind of pass changes alike. It needs help only if it has become too rare to notice that itself.
-void PassModel::follow_speed(Kind& kind) {
-    const double change = kind.speed.follow(kind.store, kind.fit);
-    Kind& other = &kind == &decode_ ? prefill_ : decode_;
-    if (change == 1.0 || other.refilling || !other.fit.ready() || other.fitted_at >= kind.fitted_at) return;
-    other.store.rescale([&](const PassSample&) { return change; });
-    other.speed.scale(change);
-    other.fit = PassFit::of(other.store.slots());
+void PassModel::elapse(double seconds) {
+    for (Kind* kind : {&decode_, &prefill_}) {
+        if (!kind->speed && kind->seen > settled_passes && error_max_ > 0.0) kind->speed.emplace();
+        if (kind->speed && kind->speed->follow(seconds, kind->store, kind->fit)) refit(*kind);
+    }
 }
 
 bool PassModel::refit(Kind& kind) {
     if (passes_ < min_observations_) return false;
     if (kind.refilling && 4 * kind.store.size() < std::ssize(kind.store.slots())) return false;
-    if (kind.seen > settled_passes && error_max_ > 0.0) follow_speed(kind);
     kind.refilling = false;
     kind.fitted_at = passes_;
     kind.fit = PassFit::of(kind.store.slots());

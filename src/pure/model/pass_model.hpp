@@ -28,6 +28,8 @@ public:
     // Returns true if a fit changed.
     bool observe(const PassSample&);
     void refit();
+    // Lets old samples follow a lasting change of speed.
+    void elapse(double seconds);
 
     [[nodiscard]] const PassFit& with_prefill() const { return prefill_.fit; }
     [[nodiscard]] const PassFit& without_prefill() const { return decode_.fit; }
@@ -64,7 +66,7 @@ private:
         bool refilling = false;  // the old fit answers until the cleared store has enough samples
         PassFit fit;
         PassStore store;
-        SpeedWatch speed;
+        std::optional<SpeedWatch> speed;
         template <class Archive>
         void archive(Archive& a) {
             a(seen, fitted_at, refilling, fit, store);
@@ -72,7 +74,6 @@ private:
         }
     };
     void audit(Kind&, const PassSample&);
-    void follow_speed(Kind&);
     bool refit(Kind&);
 
     std::uint64_t min_observations_;
@@ -113,6 +114,8 @@ public:
     // this one is known to be, so that a mix of GPU types does not blur the role's model.
     Observed observe(EngineIndex, const PassSample&, double slower = 1.0);
     void forget(EngineIndex);
+    // Only the role's model is used far from the present load, so only its old samples matter.
+    void elapse(double seconds) { typical_.elapse(seconds); }
 
     [[nodiscard]] const PassModel& typical() const { return typical_; }
     [[nodiscard]] const Engine* find(EngineIndex engine) const {

@@ -2,6 +2,7 @@
 // to buckets by pass size, so that the current load does not push out what was seen at other loads.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <vector>
@@ -24,11 +25,16 @@ public:
     [[nodiscard]] std::span<const PassSample> newest() const {
         return slots().subspan(next_in_bucket_.size() * bucket_size());
     }
-    // Multiplies the time of each sample by `factor_of` it.
+    // Multiplies the times in each bucket, and in each equally long run of the newest samples, by `factor_of`
+    // their slots.
     template <class Factor>
     void rescale(const Factor& factor_of) {
-        for (PassSample& sample : slots_) {
-            if (sample.seconds > 0.0) sample.seconds *= factor_of(sample);
+        const std::size_t size = std::max<std::size_t>(1, bucket_size());
+        for (std::size_t first = 0; first < slots_.size(); first += size) {
+            const std::span<PassSample> group =
+                std::span{slots_}.subspan(first, std::min(size, slots_.size() - first));
+            const double factor = factor_of(group);
+            for (PassSample& sample : group) sample.seconds *= factor;
         }
     }
 

@@ -12,15 +12,13 @@ namespace dynaplan::model {
 
 class SpeedWatch {
 public:
-    // Call before each refit, with the fit that is in use. Returns the factor by which the pass time has
-    // changed, or 1.
-    double follow(PassStore&, const PassFit&);
-    // The samples have been rescaled from outside.
-    void scale(double factor) { slowdown_ *= factor; }
+    // Takes the time since the last call, and the fit that is in use. Returns whether it has rescaled the
+    // samples.
+    bool follow(double elapsed_s, PassStore&, const PassFit&);
 
     template <class Archive>
     void archive(Archive& a) {
-        a(reference_, slowdown_, size_, rate_, changed_);
+        a(reference_, slowdown_, size_, rate_, unchecked_s_, other_load_s_, differs_s_, change_, changed_);
     }
 
 private:
@@ -28,7 +26,11 @@ private:
     double slowdown_ = 1.0;  // of the samples, over that fit
     double size_ = 0.0;      // of a pass, as that fit's seconds
     double rate_ = 0.0;      // decode tokens per second
-    bool changed_ = false;   // the rest of a gradual change may follow
+    double unchecked_s_ = 0.0;
+    double other_load_s_ = 0.0;
+    double differs_s_ = 0.0;  // for how long passes have been slower, or faster
+    double change_ = 1.0;     // the least factor in that time
+    bool changed_ = false;    // the rest of a gradual change may follow
 };
 
 }  // namespace dynaplan::model

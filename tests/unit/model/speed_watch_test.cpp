@@ -2,6 +2,7 @@
 #include <cmath>
 #include <functional>
 #include <random>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -32,6 +33,13 @@ public:
                             (slowdown * (fixed_s + request_s * full_batch)) -
                         1.0);
     }
+    [[nodiscard]] std::vector<double> large_samples() const {
+        std::vector<double> seconds;
+        for (const PassSample& sample : model_.typical().samples()) {
+            if (sample.shape.batch > full_batch / 2.0) seconds.push_back(sample.seconds);
+        }
+        return seconds;
+    }
 
 private:
     static constexpr double fixed_s = 8e-3;
@@ -43,6 +51,7 @@ private:
         const double seconds =
             slowdown * (fixed_s + request_s * batch) * (1.0 + noise_ * (2.0 * uniform() - 1.0));
         model_.observe(EngineIndex{0}, {shape_of(batch), seconds});
+        model_.elapse(0.25);  // four scraped engines
     }
 
     double noise_;
@@ -57,12 +66,22 @@ TEST_CASE("pass model: old samples of other batch sizes follow a change of speed
                 INFO("slowdown ", slowdown, ", noise ", noise, ", over ", rollout, " passes");
                 QuietFleet fleet{noise};
                 fleet.run(10'000, [](int) { return 1.0; });
+                const double before = fleet.error(1.0);
                 fleet.run(60'000,
                           [&](int i) { return std::lerp(1.0, slowdown, std::min(1.0, 1.0 * i / rollout)); });
-                CHECK(fleet.error(slowdown) < 0.04);
+                CHECK(fleet.error(slowdown) < before + 0.04);
             }
         }
     }
+}
+
+TEST_CASE("pass model: a slowdown of a few minutes leaves old samples alone") {
+    QuietFleet fleet{0.0};
+    fleet.run(20'000, [](int) { return 1.0; });
+    const std::vector<double> before = fleet.large_samples();
+    fleet.run(20'000, [](int i) { return i % 10'000 < 1200 ? 1.15 : 1.0; });
+    CHECK(!before.empty());
+    CHECK(fleet.large_samples() == before);
 }
 
 TEST_CASE("pass model: noise and passing slowdowns do not move old samples for good") {

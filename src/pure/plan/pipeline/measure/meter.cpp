@@ -175,6 +175,7 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
 }
 
 Work Meter::close(Seconds elapsed) {
+    model_.elapse(elapsed.count());
     const double kept = std::exp(-elapsed / policy_.averages_window);
     // Stalls count as work, but spread out so that one of them does not look like a burst.
     const double stalls = open_.passes > 0.0 ? stalled_ * (1.0 - kept) : 0.0;
