@@ -44,6 +44,14 @@ def git(*arguments: str) -> bytes:
     return done.stdout
 
 
+def leave_out_safety_limits(folder: Path) -> None:
+    """The fluid fleet records when a safety limit acts. Release 0.3.0 has none."""
+    for name, old, new in (("run.hpp", "struct RoleStep {", "struct SafetyResult { Reason limit; Replicas proposed; }; struct RoleStep {"),
+                           ("run.cpp", "why->stages->safety", "std::optional<SafetyResult>{}")):
+        file = folder / "tests/sim/unattended" / name
+        file.write_text(file.read_text().replace(old, new))
+
+
 def build_commit(commit: str) -> Path:
     folder = ROOT / "build/score-commits" / git("rev-parse", "--short", f"{commit}^{{commit}}").decode().strip()
     if not folder.exists():
@@ -51,6 +59,8 @@ def build_commit(commit: str) -> Path:
             archive.extractall(folder)
     for path in SHARED_WITH_COMMITS:
         shutil.copytree(ROOT / path, folder / path, dirs_exist_ok=True)
+    if "SafetyResult" not in (folder / "src/pure/core/stages.hpp").read_text():
+        leave_out_safety_limits(folder)
     (folder / "tests/meson.build").write_text("subdir('sim/liveness')\nsubdir('sim/unattended')\nsubdir('score')\n")
     return build(folder)
 
