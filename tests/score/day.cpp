@@ -32,26 +32,12 @@ RunResult run_policy(Day day) {
 
 }  // namespace
 
-Day::Day(double peak, Wander wander, double startup_s) {
-    unattended::Deployment& d = deployment;
-    d.mode = Mode::agg;
-    d.source = unattended::Source::frontend;
-    d.ttft_s = 1.0;
-    d.itl_s = 0.04;
-    d.isl = 1000.0;
-    d.osl = 300.0;
-    d.speed = {{}, {.fixed_s = 8e-3, .request_s = 2e-4, .prompt_s = 0.02}};
-    d.slots = 256.0;
-    d.shape = unattended::Shape::level;
-    d.lowest_share = 1.0;
-    d.set_peak_load(peak);
-    d.wander = wander.deviation;
-    d.wander_memory_s = wander.memory_s;
-    d.startup_s = startup_s;
-    d.startup_spread = d.quick_starts = 0.0;
-    d.acknowledges_when_ready = false;
-    d.fits_predictors = false;
-    d.slo_attainment = 99.0;
+Day::Day(double peak, Wander wander, double startup_s) : deployment{unattended::plain_deployment(0)} {
+    deployment.set_peak_load(peak);
+    deployment.wander = wander.deviation;
+    deployment.wander_memory_s = wander.memory_s;
+    deployment.startup_s = startup_s;
+    deployment.slo_attainment = 99.0;
 }
 
 Day& Day::following(std::vector<double> rates) {

@@ -35,7 +35,7 @@ struct Day {
     Day& predicted();
     [[nodiscard]] Day seeded(std::uint64_t seed, std::uint64_t rules_left_out = 0) const;
 
-    unattended::Deployment deployment{0};
+    unattended::Deployment deployment;
     std::vector<unattended::Disturbance> disturbances;
     double unscored_s = 0.0;  // at the beginning
 };

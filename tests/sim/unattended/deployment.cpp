@@ -57,6 +57,25 @@ Deployment::Deployment(std::uint64_t number) : seed{number} {
     fits_predictors = random.chance(0.1);
 }
 
+Deployment plain_deployment(std::uint64_t seed) {
+    Deployment p{seed};
+    p.mode = Mode::agg;
+    p.source = Source::frontend;
+    p.ttft_s = 1.0;
+    p.itl_s = 0.04;
+    p.isl = 1000.0;
+    p.osl = 300.0;
+    p.speed = {{}, {.fixed_s = 8e-3, .request_s = 2e-4, .prompt_s = 0.02}};
+    p.slots = 256.0;
+    p.shape = Shape::level;
+    p.lowest_share = 1.0;
+    p.peak_rate = 10.0;
+    p.startup_s = 120.0;
+    p.startup_spread = p.quick_starts = 0.0;
+    p.acknowledges_when_ready = p.fits_predictors = false;
+    return p;
+}
+
 void Deployment::set_peak_load(double replicas) {
     double replicas_per_rps = 0.0;
     for (const Role role : roles_in(mode)) replicas_per_rps += 1.0 / capacity(role);

@@ -124,4 +124,8 @@ struct Deployment {
     bool scraped = true;  // a run without a planner is quicker without the engines' reports
 };
 
+// A level load of one replica, behind a frontend. The replicas are aggregated, carry 10 requests/s each, and
+// start in 120 s.
+Deployment plain_deployment(std::uint64_t seed);
+
 }  // namespace dynaplan::unattended

@@ -18,25 +18,11 @@ namespace {
 
 constexpr double onset_s = 30.0 * minute_s;
 
-// A level load on aggregated replicas that carry 10 requests/s each and start in 120 s.
 Deployment plain_fleet(double load, double length_s) {
-    Deployment p{1};
-    p.mode = Mode::agg;
-    p.source = Source::frontend;
-    p.ttft_s = 1.0;
-    p.itl_s = 0.04;
-    p.isl = 1000.0;
-    p.osl = 300.0;
-    p.speed = {{}, {.fixed_s = 8e-3, .request_s = 2e-4, .prompt_s = 0.02}};
-    p.slots = 256.0;
+    Deployment p = plain_deployment(1);
     p.equal_batches = true;
-    p.shape = Shape::level;
-    p.lowest_share = 1.0;
-    p.peak_rate = 10.0 * load;
+    p.peak_rate *= load;
     p.length_s = length_s;
-    p.startup_s = 120.0;
-    p.startup_spread = p.quick_starts = 0.0;
-    p.acknowledges_when_ready = p.fits_predictors = false;
     p.gpu_budget = std::llround(20.0 * load);  // keeps a runaway cheap
     return p;
 }
