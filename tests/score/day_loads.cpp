@@ -24,9 +24,9 @@ Day working_day(double peak, double lowest_share = 0.3) {
     return Day{peak, slight_wander, 120.0}.daily(lowest_share, 8.0 * hour_s).lasting(hour_s, 12.0 * hour_s);
 }
 
-Load upgrade(const char* name, Day day, double slowness) {
+Load upgrade(const char* name, Day day, double slowness, std::optional<double> slots = {}) {
     day.deployment.upgrade = {
-        .at_s = 3.0 * hour_s, .slowness = slowness, .startup_s = day.deployment.startup_s};
+        .at_s = 3.0 * hour_s, .slowness = slowness, .startup_s = day.deployment.startup_s, .slots = slots};
     day.with({.kind = Kind::rolling_update, .begin_s = 3.0 * hour_s, .end_s = 4.0 * hour_s, .size = 0.1});
     return load_of(name, day.lasting(3.0 * hour_s, 9.0 * hour_s));
 }
@@ -74,7 +74,13 @@ std::vector<Load> symptom_days() {
     Day late = working_day(12.0);
     late.with({.kind = Kind::late_requests, .end_s = day_s, .size = 0.02});
     late.with({.kind = Kind::spike, .begin_s = hour_s, .end_s = hour_s + 300.0, .size = 1.8});
-    return {load_of("bursts-behind-quota", quota), load_of("always-some-late", late)};
+
+    // Only the constant batch shows that a router holds requests back.
+    Day hidden = working_day(6.0).lasting(hour_s, 8.0 * hour_s);
+    hidden.deployment.source = unattended::Source::none;
+    hidden.with({.kind = Kind::replica_limit, .end_s = day_s, .size = 40.0, .queue_s = 30.0});
+    return {load_of("bursts-behind-quota", quota), load_of("always-some-late", late),
+            load_of("hidden-limit-per-replica", hidden)};
 }
 
 std::vector<Load> upgrade_days() {
@@ -83,7 +89,10 @@ std::vector<Load> upgrade_days() {
     falling.deployment.rates.resize(54, 0.3);
     falling.deployment.rates.push_back(1.0);
     falling.deployment.min_replicas = 6;
-    return {upgrade("slower-engine", working_day(10.0), 1.2),
+    Day few_slots = working_day(10.0);
+    few_slots.deployment.slots = 32.0;
+    few_slots.deployment.tells_slots = false;
+    return {upgrade("more-slots", few_slots, 1.0, 256.0), upgrade("slower-engine", working_day(10.0), 1.2),
             upgrade("faster-engine", working_day(10.0), 0.8), upgrade("slower-engine-at-night", falling, 1.2),
             upgrade("faster-engine-at-night", falling, 0.8)};
 }

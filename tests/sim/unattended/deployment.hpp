@@ -49,12 +49,13 @@ struct StockOut {
     std::int64_t replicas = 0;
 };
 
-// From this time on, a pool has another speed, start-up time and price.
+// From this time on, a pool has another speed, start-up time and price, and possibly other slots.
 struct PoolChange {
     double at_s = 0.0;
     double slowness = 1.0;
     double startup_s = 0.0;
     double price = 0.0;
+    std::optional<double> slots{};
 };
 
 struct Pool {
@@ -93,6 +94,7 @@ struct Deployment {
     double osl = 0.0;
     PerRole<Speed> speed;
     double slots = 0.0;          // max_num_seqs
+    bool tells_slots = true;     // in the model card of each engine
     bool equal_batches = false;  // all engines run the mean batch, and their gauges show it
 
     Shape shape = Shape::level;

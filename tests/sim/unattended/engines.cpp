@@ -197,10 +197,9 @@ void Engines::send(Engine& engine, const PassTotals& t, double queued) {
 }
 
 EngineJoined Engines::joined(const Engine& engine) const {
-    return {role_,
-            {engine.id, 0},
-            {{}, std::llround(pass_tokens), std::llround(p_.slots), {}, {}},
-            pool_.config.name};
+    Capabilities card{{}, std::llround(pass_tokens), {}, {}, {}};
+    if (p_.tells_slots) card.max_num_seqs = std::llround(p_.slots);
+    return {role_, {engine.id, 0}, card, pool_.config.name};
 }
 
 void Engines::announce() const {
@@ -251,6 +250,7 @@ void Engines::change(const PoolChange& later) {
     relative.slowness = later.slowness / pool_.slowness;
     relative.startup_s = later.startup_s;
     p_ = p_.in_pool(relative);
+    p_.slots = later.slots.value_or(p_.slots);
     speed_ = p_.speed[role_];
     pool_.slowness = later.slowness;
     pool_.startup_s = later.startup_s;
