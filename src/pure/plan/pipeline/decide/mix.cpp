@@ -40,6 +40,7 @@ Replicas counted(Offers offers, const Counts& counts, double rounding) {
 
 void MixStage::configure(const PlannerConfig& config, Role role) {
     role_ = role;
+    rules_ = {config.rules_left_out};
     config_ = config.pools;
     match_pools(records_, config_);
 }

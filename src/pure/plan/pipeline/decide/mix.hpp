@@ -121,6 +121,7 @@ private:
     [[nodiscard]] Counts probes_of(const Market&, const Counts& plan, bool at_any_price) const;
 
     Role role_{};
+    Rules rules_;
     std::vector<PoolConfig> config_;
     std::vector<PoolRecord> records_;  // of all pools; those of the other role stay empty
     std::optional<Replicas> granted_;

@@ -303,7 +303,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     Wanted wanted = wanted_of(demand);
     const Mixture open = cheapest_mixture(offers, wanted, room.limit);
     p.plan = open.counts;
-    if (covers && wanted.capacity > 0.0) {
+    if (covers && wanted.capacity > 0.0 && rules_.has(Rule::loss_cover)) {
         Wanted safe = wanted;
         safe.after_loss = std::min(covered_load_, wanted.capacity);
         if (Mixture covered = cheapest_mixture(offers, safe, room.limit); covered.missing <= 0.0) {
@@ -344,7 +344,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     }
     for (std::size_t i = 0; i < offers.size(); ++i) placement.raise(i, std::min(p.plan[i], kept[i]));
     placement.raise(kept);
-    if (kept[largest] > 0) placement.keep_some(largest);
+    if (kept[largest] > 0 && rules_.has(Rule::keep_stuck)) placement.keep_some(largest);
     for (std::size_t i = 0; i < offers.size(); ++i) {
         const PoolView& pool = market.pools[i];
         if (kept[i] > 0) placement.raise(i, std::min({kept[i] + pool.unready_kept, pool.desired, pool.most}));
@@ -356,7 +356,8 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         const PoolView& pool = market.pools[i];
         placement.raise(i, std::min(pool.desired, pool.may_come ? asks[i] : lacks ? offers[i].most : 0));
     }
-    const PoolIndex bridge = bridge_of(market, p.plan, serving < covered_load_);
+    const PoolIndex bridge =
+        rules_.has(Rule::bridge) ? bridge_of(market, p.plan, serving < covered_load_) : std::nullopt;
     const Counts staying = target;
     placement.raise(p.plan);
     if (bridge && lacks) {
@@ -365,7 +366,8 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
         placement.raise(*bridge, std::min(offers[*bridge].most, count));
     }
     const Counts bridged = target;
-    if (target == staying) make_way(market, p.plan, wanted, demand.load, target);
+    if (target == staying && rules_.has(Rule::make_way))
+        make_way(market, p.plan, wanted, demand.load, target);
     const bool made_way = target != bridged;
     if (!made_way) {
         // One replica for each comes first: it shows when the pool has stock again.

@@ -22,7 +22,12 @@ enum class Rule : std::uint8_t {
     trials,
     learned_limit,
     dead_band,
-    last_load
+    last_load,
+    learned_batch_limit,
+    bridge,
+    make_way,
+    keep_stuck,
+    loss_cover
 };
 inline constexpr std::array rule_names{"trend",
                                        "recurrence",
@@ -39,8 +44,13 @@ inline constexpr std::array rule_names{"trend",
                                        "trials",
                                        "learned_limit",
                                        "dead_band",
-                                       "last_load"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::last_load) + 1);
+                                       "last_load",
+                                       "learned_batch_limit",
+                                       "bridge",
+                                       "make_way",
+                                       "keep_stuck",
+                                       "loss_cover"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::loss_cover) + 1);
 
 struct Rules {
     std::uint64_t left_out = 0;  // bits
