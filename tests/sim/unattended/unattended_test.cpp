@@ -61,6 +61,7 @@ void check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
     std::vector<std::string> broken = broken_pool_rules(deployment, disturbed);
     broken.insert(broken.end(), of_twin.begin(), of_twin.end());
     CHECK(twin.violation + disturbed.violation == "");
+    CHECK(first_safety_limit(twin).value_or("") == "");
     if (timeline_s > 0.0 && !of_twin.empty())
         print_pool_timeline(std::cout << "undisturbed: ", calm, twin, timeline_s);
     if (timeline_s > 0.0) {
@@ -78,7 +79,7 @@ void check_pools(std::uint64_t seed, const Deployment& calm, const Run& twin) {
 
 }  // namespace
 
-TEST_CASE("pools stay within their limits, and the state stays sound") {
+TEST_CASE("pools stay within their limits, and no safety limit acts on undisturbed ones") {
     const std::uint64_t first = setting("UNATTENDED_FIRST", 0);
     const std::uint64_t seeds = setting("UNATTENDED_POOL_SEEDS", 30);
     Run twin;
@@ -87,6 +88,12 @@ TEST_CASE("pools stay within their limits, and the state stays sound") {
         if (seed == first || seed % pool_seeds_per_twin == 0) twin = run(calm, {});
         check_pools(seed, calm, twin);
     }
+}
+
+TEST_CASE("pools: a probe during a move costs no replica that serves") {
+    Deployment deployment = pooled_deployment(64 / pool_seeds_per_twin);
+    deployment.length_s = hour_s;
+    CHECK(first_safety_limit(run(deployment, {})).value_or("") == "");
 }
 
 TEST_CASE("a move is a rise of one pool and a fall of another") {

@@ -98,10 +98,9 @@ private:
     Amounts reserved_{};
 };
 
-// The probe of a slow pool holds the others down only for a minute, so nothing makes up for it.
-bool is_slow_probe(const Market& market, const Counts& plan, std::size_t i) {
-    return market.pools[i].hoped && market.pools[i].desired <= 1 && plan[i] == 0 &&
-           market.offers[i].level < 1.0;
+// A probe stays whatever the plan is, and holds the others down only for a minute. So it counts for nothing.
+bool is_probe(const Market& market, const Counts& plan, std::size_t i) {
+    return market.pools[i].hoped && market.pools[i].desired <= 1 && plan[i] == 0;
 }
 
 // The ready replicas that stay until the plan's are ready. The dearest go first.
@@ -111,7 +110,7 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
     std::vector<std::size_t> leaving;
     for (std::size_t i = 0; i < plan.size(); ++i) {
         kept[i] = std::min(market.pools[i].serving(), market.pools[i].most);
-        if (is_slow_probe(market, plan, i)) kept[i] = 0;
+        if (is_probe(market, plan, i)) kept[i] = 0;
         if (kept[i] > plan[i]) leaving.push_back(i);
     }
     if (leaving.empty() || market.keeps_all) return kept;
@@ -149,7 +148,7 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
     PoolIndex leaving;
     for (std::size_t i = 0; i < plan.size(); ++i) {
         const PoolView& pool = market.pools[i];
-        ready[i] = is_slow_probe(market, plan, i) ? 0 : std::min(target[i], pool.ready);
+        ready[i] = is_probe(market, plan, i) ? 0 : std::min(target[i], pool.ready);
         if (target[i] < pool.ready || ((!pool.is_short || pool.may_come) && pool.desired != pool.ready))
             return;
         if (ready[i] > plan[i]) leaving = i;
