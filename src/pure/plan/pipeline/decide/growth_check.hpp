@@ -55,7 +55,6 @@ struct Trial {
     Observation before;
     Levels before_peak;
     double settled_s = 0.0;             // since all ordered replicas were ready
-    double paused_s = 0.0;              // the symptom has been absent, until the fleet grew
     double highest = 0.0;               // level of the symptom
     PerRole<bool> overloaded;           // before the fleet grew
     PerRole<double> still_batch;        // likewise; 0 if the batches varied
@@ -63,7 +62,8 @@ struct Trial {
     template <class Archive>
     void archive(Archive& a) {
         a(symptom, since, seconds, suspect, ready, target, before, before_peak, settled_s);
-        a.added(paused_s, highest, overloaded, still_batch, held_at);
+        Dropped<double> gone;
+        a.added(gone, highest, overloaded, still_batch, held_at);
     }
 };
 

@@ -33,8 +33,7 @@ TrialSample GrowthCheck::sample_before(Role role) const {
             .utilization = seen.utilization[role],
             .level = seen.level[trial.symptom],
             .peak = trial.before_peak[trial.symptom],
-            .gone = trial.before_peak[trial.symptom] <= tolerated_[trial.symptom] ||
-                    (trial.paused_s > swing_window_s && trial.still_batch[role] <= 0.0),
+            .gone = trial.before_peak[trial.symptom] <= tolerated_[trial.symptom],
             .overloaded = trial.overloaded[role]};
 }
 

@@ -122,11 +122,9 @@ void GrowthCheck::order(Roles roles) {
     const bool late = trial.symptom == Symptom::late_requests;
     const double span = std::min(outcome_window_s, trial.seconds + window_.mean(0.0).seconds);
     // A pause of the symptom says nothing about its cause.
-    const Observation last = window_.mean(0.0);
-    const bool pauses =
-        trial.before.level[trial.symptom] > 0.0 && last.level[trial.symptom] <= tolerated_[trial.symptom];
-    trial.paused_s = pauses ? trial.paused_s + last.seconds : 0.0;
-    if (pauses) return;
+    if (trial.before.level[trial.symptom] > 0.0 &&
+        window_.mean(0.0).level[trial.symptom] <= tolerated_[trial.symptom])
+        return;
     const PerRole<double> earlier = std::exchange(trial.before, window_.mean(span)).utilization;
     trial.before_peak = window_.peak(span);
     const bool can_grow = std::ranges::any_of(roles, [&](const GrowthInput& r) {
