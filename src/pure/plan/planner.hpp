@@ -129,6 +129,12 @@ public:
     // The whole state with the configuration in force, as versioned plain bytes.
     [[nodiscard]] std::string save();
     [[nodiscard]] static Result<Planner> load(std::string_view state);
+    // The checkpoint's section `fleet`.
+    template <class Archive>
+    void archive(Archive& a) {
+        a(tracker_, guard_, agenda_, unmeasured_arrivals_);
+        archive_progress(a);
+    }
 
 private:
     friend class StoredState;  // reads and writes checkpoints
@@ -179,11 +185,6 @@ private:
     [[nodiscard]] std::vector<PoolFacts> look_at_pools(TickInput&);
     [[nodiscard]] std::vector<ObstacleResult> obstacles_of(Role) const;
 
-    template <class Archive>
-    void archive(Archive& a) {
-        a(tracker_, guard_, agenda_, unmeasured_arrivals_);
-        archive_progress(a);
-    }
     template <class Archive>
     void archive_progress(Archive& a) {
         a(early_, started_, now_, announced_, next_proposal_, breach_, observed_, repeated_, outliers_,

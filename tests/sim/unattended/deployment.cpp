@@ -134,6 +134,7 @@ PlannerConfig Deployment::config() const {
     c.max_endpoint = max_replicas;
     c.max_gpu_budget = gpu_budget;
     for (const Pool& pool : pools) c.pools.push_back(pool.config);
+    c.capabilities.decode.max_num_seqs = configured_slots;
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
     return c;
 }

@@ -93,9 +93,10 @@ struct Deployment {
     double isl = 0.0;
     double osl = 0.0;
     PerRole<Speed> speed;
-    double slots = 0.0;          // max_num_seqs
-    bool tells_slots = true;     // in the model card of each engine
-    bool equal_batches = false;  // all engines run the mean batch, and their gauges show it
+    double slots = 0.0;                            // max_num_seqs
+    bool tells_slots = true;                       // in the model card of each engine
+    std::optional<std::int64_t> configured_slots;  // in the planner's `capabilities`
+    bool equal_batches = false;                    // all engines run the mean batch, and their gauges show it
 
     Shape shape = Shape::level;
     double peak_rate = 0.0;

@@ -66,6 +66,8 @@ public:
         return std::move(loaded->planner);
     }
 
+    [[nodiscard]] std::string checkpoint() { return planner_.save(); }
+
     PerRole<RoleStep> said;
     std::map<std::string, PoolResult> said_of_pool;
     PerRole<double> most_ready;
@@ -170,6 +172,7 @@ Run run(const Deployment& deployment, std::vector<Disturbance> disturbances,
         if (step.has_trial() && now_s >= warm_up_s) restart_during_trial(r.disturbances, now_s);
         if (std::fmod(now_s, checkpoint_interval_s) == 0.0) process.save_and_load(at_seconds(now_s));
     }
+    r.checkpoint = process.checkpoint();
     if (r.violation.empty() && !loop.violations().empty())
         r.violation = "decisions: " + loop.violations().front();
     return r;

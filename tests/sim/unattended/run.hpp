@@ -50,7 +50,8 @@ struct Step {
 struct Run {
     std::vector<Disturbance> disturbances;  // as they happened
     std::vector<Step> steps;
-    std::string violation;  // the first of a rule that holds after every tick
+    std::string violation;     // the first of a rule that holds after every tick
+    std::string checkpoint{};  // at the end
 };
 
 // Ends early if `hopeless` returns true after a step.

@@ -66,6 +66,8 @@ public:
                                                  const ScheduledRequests&) const override;
     void save(PolicySection, StateWriter&) override;
     void load(PolicySection, StateReader&) override;
+    template <class Archive>
+    void archive(PolicySection, Archive&);
 
 private:
     struct RoleState {
@@ -152,8 +154,6 @@ private:
 
     void scale_load(Role, double factor, bool by_batch_limit = false);
     void apply_targets();
-    template <class Archive>
-    void archive(PolicySection, Archive&);
 
     PlannerConfig config_;
     std::span<const Role> roles_;  // of the mode, prefill first
@@ -177,5 +177,19 @@ private:
     double calm_s_ = 0.0;                     // without a breach
     double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
 };
+
+template <class Archive>
+void Pipeline::archive(PolicySection section, Archive& a) {
+    Dropped<Role> gone;
+    switch (section) {
+        case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
+        case PolicySection::forecasts: return a(traffic_.forecast());
+        case PolicySection::policy:
+            a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
+              acknowledged_after_, ttft_audit_, itl_audit_);
+            return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
+                           absence_);
+    }
+}
 
 }  // namespace dynaplan::plan::pipeline

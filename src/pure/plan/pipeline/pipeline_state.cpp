@@ -131,20 +131,6 @@ std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> e
     return seconds > 0.0 ? std::optional{Seconds{seconds}} : std::nullopt;
 }
 
-template <class Archive>
-void Pipeline::archive(PolicySection section, Archive& a) {
-    Dropped<Role> gone;
-    switch (section) {
-        case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
-        case PolicySection::forecasts: return a(traffic_.forecast());
-        case PolicySection::policy:
-            a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
-              acknowledged_after_, ttft_audit_, itl_audit_);
-            return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_);
-    }
-}
-
 void Pipeline::save(PolicySection section, StateWriter& out) { archive(section, out); }
 void Pipeline::load(PolicySection section, StateReader& in) {
     archive(section, in);

@@ -12,7 +12,7 @@ public:
         constexpr double mild_breach_s = 20.0;
         if (!tick.fleet.breach) {
             breach_since_.reset();
-            return false;
+            return sudden_ = false;
         }
         const bool begins = !breach_since_;
         if (begins) breach_since_ = tick.now;

@@ -42,6 +42,10 @@ void GrowthCheck::test_limits(Roles roles, bool calm, double seconds) {
         limit_[role].age(seconds, r.demand->served);
         if (calm && r.tick->ready > Replicas{0}) limit_[role].observe(recent().utilization[role]);
     }
+    const RoleTick& tick = *roles.front().tick;
+    const bool has_limit = limit_.prefill.found_at() + limit_.decode.found_at() > 0.0;
+    if (ended_ && !has_limit && tick.now - ended_->at > tick.startup + Seconds{level_window_s})
+        ended_.reset();
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -41,6 +41,7 @@ void PoolRecord::observe(const PoolFacts& facts, Replicas stuck, bool speed_know
     const double kept = 1.0 / (1.0 + elapsed / supply_memory_s);
     stock_outs *= kept;
     losses *= kept;
+    lost_share = at_risk();
     used_s = kept * used_s + (ready > Replicas{0} ? elapsed : 0.0);
     if (ready > Replicas{0} && !speed_known) unmeasured_s += elapsed;
 }

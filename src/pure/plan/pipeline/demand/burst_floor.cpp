@@ -25,6 +25,7 @@ void BurstFloor::add(double load, double level, double foreseen, double noise, d
         burst.passed = burst.passed || burst_factor * std::max(load, level) < burst.peak;
     }
     // The last two say when the next one is due.
+    if (!bursts_.empty() && bursts_.back().age_s > patience_gaps * longest_pause_s) bursts_.clear();
     if (bursts_.size() > 2 && bursts_.front().age_s > burst_memory_s) bursts_.erase(bursts_.begin());
     if (load <= burst_factor * foreseen + burst_deviations * noise) return;
     if (!bursts_.empty() && bursts_.back().age_s > longest_pause_s) bursts_.clear();

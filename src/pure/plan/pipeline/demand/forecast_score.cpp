@@ -14,7 +14,8 @@ constexpr double prior_weight_s = 1200.0;  // of evidence count as much as the p
 constexpr double jump_errors = 4.0;        // times the mean error; more is a jump, and counts as this much
 constexpr double jump_share = 0.25;        // of the load; the same, however large the mean error is
 constexpr double skill_window_s = 900.0;   // of foreseen rises; several of them
-constexpr double least_error = 0.005;      // lets the error grow from 0
+constexpr double skill_memory_s = 28800.0;  // without such rises, a method gets another chance
+constexpr double least_error = 0.005;       // lets the error grow from 0
 
 // Only rises beyond the usual error are scored, since the margin covers the others.
 void score(double& skill, double forecast, double level, double load, double error, double step_s) {
@@ -34,6 +35,8 @@ std::optional<double> ForecastScore::add(double load, const Forecasts& next, std
     const double forecast =
         std::max({due.level, trend_counts() ? due.trend : 0.0, period_counts() ? due.period : 0.0});
     const double usual = std::max(error(prior), least_error);
+    for (double* skill : {&trend_skill_, &period_skill_})
+        *skill += (first_skill - *skill) * step_s / skill_memory_s;
     score(trend_skill_, due.trend, due.level, load, usual, step_s);
     score(period_skill_, due.period, due.level, load, usual, step_s);
     // Errors are weighted by the load, so a quiet night leaves the mean as it is.

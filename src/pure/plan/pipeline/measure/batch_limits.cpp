@@ -15,7 +15,8 @@ constexpr double still_share = 0.95;      // of that time at one batch size mean
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
 constexpr double cap_valid_s = 6000.0;  // finding it again takes a trial, and larger batches end it at once
-constexpr double confirming_s = 15.0;   // at the limit; the top of a batch that varies freely is rarer
+constexpr double longest_expired_s = 86400.0;  // has a daily peak, which would have reached the limit
+constexpr double confirming_s = 15.0;          // at the limit; the top of a batch that varies freely is rarer
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
 constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
 constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
@@ -94,8 +95,9 @@ void BatchLimits::close(double elapsed, bool expire) {
     if (reached_s_ > 0.0) reached_s_ *= std::exp(-elapsed / max_evidence_s);
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     // An expired number of slots returns if batches reach it again before any has passed it.
-    if (valid_s_ <= 0.0)
-        learned_ = {.sequences = peak_.sequences > learned_.sequences ? 0.0 : learned_.sequences};
+    expired_s_ = valid_s_ <= 0.0 && learned_.sequences > 0.0 ? expired_s_ + elapsed : 0.0;
+    const bool may_return = peak_.sequences <= learned_.sequences && expired_s_ < longest_expired_s;
+    if (valid_s_ <= 0.0) learned_ = {.sequences = may_return ? learned_.sequences : 0.0};
     mean_valid_s_ = mean_limit_ + mean_kv_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
     if (mean_valid_s_ <= 0.0) mean_limit_ = mean_kv_ = mean_valid_s_ = 0.0;
     if (expire) peak_ = std::exchange(recent_, {});

@@ -36,7 +36,7 @@ public:
         a(peak_, recent_, learned_, valid_s_, blocked_s_, at_peak_s_);
         // Earlier releases took a batch that only stood still for a limit, so theirs must be found again.
         if constexpr (Archive::reading) proved_ = false;
-        a.added(mean_limit_, mean_valid_s_, reached_s_, proved_, mean_kv_);
+        a.added(mean_limit_, mean_valid_s_, reached_s_, proved_, mean_kv_, expired_s_);
         if (!proved_) valid_s_ = std::min(valid_s_, confirmed_valid_s);
     }
 
@@ -51,10 +51,11 @@ private:
 
     void learn(double EngineLimits::*which, double limit, double seconds);
 
-    EngineLimits peak_;     // the largest batch that has not expired
-    EngineLimits recent_;   // the part that outlasts the next expiry
-    EngineLimits learned_;  // the batch at which requests had to wait
-    double valid_s_ = 0.0;  // until `learned_` expires
+    EngineLimits peak_;       // the largest batch that has not expired
+    EngineLimits recent_;     // the part that outlasts the next expiry
+    EngineLimits learned_;    // the batch at which requests had to wait
+    double valid_s_ = 0.0;    // until `learned_` expires
+    double expired_s_ = 0.0;  // since then
     double blocked_s_ = 0.0;
     double at_peak_s_ = 0.0;  // of those seconds, with the largest number of requests
     double mean_limit_ =

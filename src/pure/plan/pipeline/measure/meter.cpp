@@ -194,7 +194,7 @@ Work Meter::close(Seconds elapsed) {
         mix_.add(work);
         batch_ += (work.decodes / work.passes - batch_) *
                   std::min(1.0, ratio(work.elapsed, std::min(worked_s_, swing_window_s)));
-        largest_batch_ = std::max(largest_batch_, batch_);
+        largest_batch_.add(batch_, work.elapsed);
     }
     const Cost before = cost_;
     update_cost();
@@ -329,7 +329,7 @@ void Meter::update_cost() {
     }
     cost_.limits.pass_prompts = pass_prompts;
     cost_.overhead = dialect_.overhead();
-    cost_.seen_batch = largest_batch_;
+    cost_.seen_batch = largest_batch_.size;
     cost_.pace = pools_.slowdown(pools_.reference());
     if (!pools_.empty()) price_as_reference(traits);
     cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},

@@ -8,6 +8,7 @@
 #include "core/config.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
+#include "plan/pipeline/measure/largest_batch.hpp"
 #include "plan/pipeline/measure/pool_speeds.hpp"
 #include "plan/pipeline/measure/rules.hpp"
 #include "plan/pipeline/measure/slot_limit.hpp"
@@ -95,7 +96,7 @@ public:
         return ratio(mix_.requests - mix_.siblings, mix_.requests, 1.0);
     }
     // The largest mean batch that the engines have kept up for some time.
-    [[nodiscard]] double largest_batch() const { return largest_batch_; }
+    [[nodiscard]] double largest_batch() const { return largest_batch_.size; }
     // Writes the limits of a card that scraped engines contradict.
     void find_wrong_limits(CapacityResult&) const;
     // The cost of requests of these lengths by the model alone.
@@ -110,8 +111,7 @@ public:
           targets_, hit_rate_, tokens_per_pass_);
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
-                largest_batch_);
-        if (Archive::reading || !pools_.empty()) a.added(pools_);
+                largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s);
     }
 
 private:
@@ -206,7 +206,7 @@ private:
     double context_ = 0.0;
     double pass_tokens_ = 0.0;  // the largest pass that a scraped engine has proved
     double batch_ = 0.0;        // the mean of the last seconds
-    double largest_batch_ = 0.0;
+    LargestBatch largest_batch_;
     double expiry_s_ = 0.0;  // since the largest batches last expired
     Targets targets_;
     double hit_rate_ = 0.0;
