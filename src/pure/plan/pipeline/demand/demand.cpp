@@ -181,6 +181,14 @@ double DemandStage::prior_error(const RoleTick& tick) const {
     return drift_share * std::sqrt(horizon_s(tick) / level_window_s) * randomness(tick);
 }
 
+// Forecasts also miss by the noise of random arrivals, for which the role has its headroom.
+double DemandStage::error_beyond_noise(double load, const RoleTick& tick) const {
+    constexpr double noise_deviations = 0.5;  // its mean distance is 0.8, but scrapes overstate the noise
+    const double error = score_.error(prior_error(tick));
+    const double noise = noise_deviations * ratio(std::min(swing(tick), random_swing_), std::sqrt(load));
+    return std::sqrt(std::max(0.0, error * error - noise * noise));
+}
+
 std::optional<double> DemandStage::recurring(double seconds) const {
     if (!score_.period_counts()) return std::nullopt;
     return std::max(cycles_.peak_ahead(seconds), days_.peak_ahead(seconds));
@@ -243,7 +251,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
     const double likely = expected(d.load, horizon, tick);
-    d.error = std::max(score_.error(prior_error(tick)), capacity_error * randomness(tick));
+    d.error = std::max(error_beyond_noise(d.load, tick), capacity_error * randomness(tick));
     // A role that has to order anyway gets its whole margin.
     const double measured_s = step_s_ * static_cast<double>(series_.size());
     const double settled = d.load > tick.ready_engines() ? 1.0 : std::min(1.0, measured_s / first_margin_s);

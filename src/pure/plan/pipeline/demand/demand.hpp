@@ -32,7 +32,7 @@ struct Demand {
     double swing = 0.0;       // standard deviation at a load of 1
     double forecast = 0.0;    // within the horizon
     double margin = 0.0;      // the part of `forecast` for its error
-    double error = 0.0;       // of past forecasts, as a share of the load
+    double error = 0.0;       // of past forecasts beyond random arrivals, as a share of the load
     double burst_floor = 0.0;
     double hidden_load = 0.0;            // what the engines got before a gateway began to hold requests back
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
@@ -88,6 +88,7 @@ private:
     [[nodiscard]] double swing(const RoleTick&) const;
     [[nodiscard]] double randomness(const RoleTick&) const;
     [[nodiscard]] double prior_error(const RoleTick&) const;
+    [[nodiscard]] double error_beyond_noise(double load, const RoleTick&) const;
     void add_step(double load, const RoleTick&);
     void skip(double seconds);
     [[nodiscard]] bool end_at_last_report(Work&, const FleetSummary&, TimePoint now);
