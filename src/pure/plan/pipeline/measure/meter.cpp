@@ -85,6 +85,7 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     if (!pools_.teaches(e.pool)) seen.typical = model_.predict(std::nullopt, facts.shape);
     if (facts.seconds > 0.0 && seen.typical <= 0.0)
         seen = model_.observe(report.engine, {facts.shape, facts.seconds / slower}, e.slowdown);
+    copy_slowdown(report.engine);
     seen.own *= slower;
     // A prediction for a shape that was never seen can be far off.
     double seconds = facts.seconds > 0.0 && !seen.outlier
@@ -202,9 +203,8 @@ Work Meter::close(Seconds elapsed) {
     return work;
 }
 
-double Meter::slowdown_of(EngineIndex index) const {
-    const auto* modelled = model_.find(index);
-    return modelled != nullptr ? modelled->slowdown : 1.0;
+void Meter::copy_slowdown(EngineIndex index) {
+    if (const auto* modelled = model_.find(index)) engines_[number_of(index)].modelled = modelled->slowdown;
 }
 
 void Meter::close_engines(const Work& work) {
@@ -222,9 +222,8 @@ void Meter::close_engines(const Work& work) {
     double known_cap = 0.0;
     double lowest_peak = HUGE_VAL;
     double clients = 0.0;
-    for (std::uint32_t i = 0; i < engines_.size(); ++i) {
-        const Engine& e = engines_[i];
-        if (e.working) slowdowns.push_back(slowdown_of(EngineIndex{i}));
+    for (const Engine& e : engines_) {
+        if (e.working) slowdowns.push_back(e.modelled);
         clients += ratio(e.held_s, std::max(e.busy_s, engine_s - 2.0 * e.last_s));
         arrivals += std::max(0.0, e.arrivals);
         // The engine's own slots say nothing about a router in front of it.
@@ -240,14 +239,13 @@ void Meter::close_engines(const Work& work) {
     const double kept = retained(work.elapsed, policy_.averages_window.count(), worked_s_);
     const double gain = 1.0 - std::exp(-work.elapsed / policy_.averages_window.count());
     const double share_gain = gain / 2.0 * std::min(1.0, even);
-    for (std::uint32_t i = 0; i < engines_.size(); ++i) {
-        Engine& e = engines_[i];
+    for (Engine& e : engines_) {
         e.decode_time *= kept;
         e.decodes *= kept;
         e.busy_s = e.held_s = 0.0;
         e.batch.close(work.elapsed, expire);
 
-        e.pace += gain * (ratio(slowdown_of(EngineIndex{i}), typical) - e.pace);
+        e.pace += gain * (ratio(e.modelled, typical) - e.pace);
         const bool distinct = e.pace > distinct_pace_factor || e.pace < 1.0 / distinct_pace_factor;
         e.slowdown = e.working && distinct ? std::max(e.pace, least_slowdown) : 1.0;
         const double own = std::max(0.0, std::exchange(e.arrivals, 0.0));

@@ -104,7 +104,7 @@ public:
     [[nodiscard]] model::FleetPassModel& model() { return model_; }
     [[nodiscard]] const model::FleetPassModel& model() const { return model_; }
 
-    // Without the model, which has its own checkpoint section.
+    // Without the model, whose checkpoint section is read first.
     template <class Archive>
     void archive(Archive& a) {
         a(dialect_, engines_, cost_, open_, mix_, worked_s_, stalled_, Dropped<std::array<double, 18>>{},
@@ -112,6 +112,9 @@ public:
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s);
+        if constexpr (Archive::reading) {
+            for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
+        }
     }
 
 private:
@@ -131,7 +134,9 @@ private:
         PoolIndex pool;         // the planner assigns it again after a load
         bool working = false;   // has run a pass
         bool at_limit = false;  // of slots or KV cache
-        double pace = 1.0;      // pass time over that of a typical engine, for about a minute
+        double modelled =
+            1.0;            // the model's slowdown of it; a copy spares each tick a walk through the models
+        double pace = 1.0;  // pass time over that of a typical engine, for about a minute
         double slowdown = 1.0;  // the same if it clearly differs from 1
         double share = 0.0;     // of the recent requests, over an even share
         double arrivals = 0.0;  // in this interval,
@@ -177,9 +182,9 @@ private:
     void close_engines(const Work&);
     void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
     void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
-    void find_outliers(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
-                       FleetSummary&);
-    [[nodiscard]] double slowdown_of(EngineIndex) const;
+    void find_hot_engines(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
+                          FleetSummary&);
+    void copy_slowdown(EngineIndex);
     [[nodiscard]] EngineLimits known_limits(const Engine&) const;
 
     void update_sharing(const Work& mix);

@@ -148,9 +148,11 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     const double busy = mix_.unqueued > 0.0 ? ratio(mix_.first_token_s, mix_.unqueued) - cost_.prompt_s : 0.0;
     std::int64_t breaching = 0;
     std::int64_t severe = 0;
-    bool outliers = false;
+    bool any_alone = false;
+    double slowest = slow_engine_factor;
     for (PoolSpeed& pool : pools_.all()) pool.reporting = pool.heard = pool.stuck = 0;
-    for (const EngineObservation& report : reports) {
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        const EngineObservation& report = reports[i];
         const Dialect::Engine* facts = dialect_.find(report.engine);
         if (facts == nullptr || number_of(report.engine) >= engines_.size()) continue;
         Engine& e = engines_[number_of(report.engine)];
@@ -162,6 +164,10 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
                 dialect_.drop_queue(report.engine);
             ++s.silent;
             continue;
+        }
+        if (e.modelled > slowest) {
+            slowest = e.modelled;
+            s.slow = i;
         }
         s.heard_at = std::max(s.heard_at.value_or(report.heard_at), report.heard_at);
         if (const Seconds still = now - facts->passed_at;
@@ -188,20 +194,20 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         breaching += l.breach ? 1 : 0;
         if (breaching == s.engines) s.cause = cause_of(l);
         severe += l.severe ? 1 : 0;
-        outliers = outliers || l.breach || e.alone_since || slowdown_of(report.engine) > slow_engine_factor;
+        any_alone = any_alone || l.breach || e.alone_since;
     }
     s.backlogged = severe;
+    if (s.engines <= 1 || !cost_.known) s.slow.reset();
     if (breaching < s.engines) s.cause.reset();
     s.breach = s.engines > 0 && breaching == s.engines;
     s.severe = s.breach && severe == s.engines;
-    if (outliers) find_outliers(reports, breaching, now, s);
+    if (any_alone) find_hot_engines(reports, breaching, now, s);
     return s;
 }
 
-void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64_t breaching, TimePoint now,
-                          FleetSummary& s) {
+void Meter::find_hot_engines(std::span<const EngineObservation> reports, std::int64_t breaching,
+                             TimePoint now, FleetSummary& s) {
     const bool minority = 2 * breaching <= s.engines;
-    double slowest = slow_engine_factor;
     for (std::size_t i = 0; i < reports.size(); ++i) {
         if (number_of(reports[i].engine) >= engines_.size()) continue;
         Engine& e = engines_[number_of(reports[i].engine)];
@@ -213,11 +219,6 @@ void Meter::find_outliers(std::span<const EngineObservation> reports, std::int64
             e.hot = false;
         }
         if (!s.hot && e.hot) s.hot = i;
-        const double slowdown = slowdown_of(reports[i].engine);
-        if (slowdown > slowest && s.engines > 1 && now - reports[i].heard_at < policy_.engine_silent) {
-            slowest = slowdown;
-            s.slow = i;
-        }
     }
 }
 

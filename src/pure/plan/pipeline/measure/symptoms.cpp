@@ -12,10 +12,17 @@ void SymptomWindow::add(const Observation& interval) {
 void SymptomWindow::keep_last(double seconds) {
     intervals_.erase(intervals_.begin(),
                      intervals_.begin() + static_cast<std::ptrdiff_t>(first_within(seconds)));
+    sum_up();
 }
 
 void SymptomWindow::scale_utilization(Role role, double factor) {
     for (Observation& interval : intervals_) interval.utilization[role] *= factor;
+    sum_up();
+}
+
+void SymptomWindow::sum_up() {
+    last_ = mean_of(first_within(0.0), intervals_.size());
+    all_ = mean_of(0, intervals_.size());
 }
 
 // An interval counts by its middle, so that jitter of the ticks does not decide.
@@ -27,7 +34,9 @@ std::size_t SymptomWindow::first_within(double seconds) const {
 }
 
 Observation SymptomWindow::mean(double seconds) const {
-    return mean_of(first_within(seconds), intervals_.size());
+    const std::size_t first = first_within(seconds);
+    if (first == 0) return all_;
+    return first + 1 == intervals_.size() ? last_ : mean_of(first, intervals_.size());
 }
 
 Levels SymptomWindow::peak(double seconds) const {

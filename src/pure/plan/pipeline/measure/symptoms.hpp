@@ -65,6 +65,7 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(intervals_);
+        if constexpr (Archive::reading) sum_up();
     }
 
 private:
@@ -72,8 +73,12 @@ private:
     [[nodiscard]] std::size_t first_within(double seconds) const;
 
     [[nodiscard]] Observation mean_of(std::size_t first, std::size_t end) const;
+    void sum_up();
 
     std::vector<Observation> intervals_;  // oldest first
+    // The two means that each tick asks for many times.
+    Observation last_;
+    Observation all_;
 };
 
 }  // namespace dynaplan::plan::pipeline
