@@ -240,8 +240,14 @@ bool SharedBudget::look(std::size_t member) {
     return true;
 }
 
+// Advice may never be followed, so it gets only the GPUs that no deployment would order.
+bool SharedBudget::ranks_last(const Seat& seat) const {
+    const auto seat_orders = [](const Seat& any) { return orders(any.member.service); };
+    return !seat_orders(seat) && std::ranges::any_of(seats_, seat_orders);
+}
+
 // What the last tick wants, and the GPUs that are on their way out. Returns false before the first tick.
-bool SharedBudget::update_wants(const Seat& seat, budget::Ask& ask) {
+bool SharedBudget::update_wants(const Seat& seat, budget::Ask& ask) const {
     const plan::Planner& planner = seat.member.service->planner();
     ask.terminating = {};
     for (const Role role : roles_in(planner.config().mode)) {
@@ -258,6 +264,10 @@ bool SharedBudget::update_wants(const Seat& seat, budget::Ask& ask) {
             own->present = std::max(now, std::min(own->running, std::ranges::max(seat.recent_needs[role])));
         }
         own->forecast = needs.forecast ? std::max(needs.forecast, own->present) : std::nullopt;
+        if (ranks_last(seat)) {
+            for (std::optional<Replicas>* tier : {&own->present, &own->forecast})
+                *tier = std::min(tier->value_or(own->wanted), own->target);
+        }
         ask.terminating = ask.terminating + planner.gpu_use(role).terminating;
     }
     return true;
@@ -439,7 +449,7 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat) const {
             d.load_decision_reason.value_or(d.throughput_decision_reason.value_or(Reason::no_change));
     }
     seat.rps_per_gpu = rps_per_gpu(service, seat.rps_per_gpu);
-    ask.value = seat.member.weight * seat.rps_per_gpu;
+    ask.value = ranks_last(seat) ? 0.0 : seat.member.weight * seat.rps_per_gpu;
     return ask;
 }
 

@@ -99,7 +99,8 @@ private:
     [[nodiscard]] Gpus ceiling(std::size_t member) const;
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool update_ask(std::size_t member);
-    [[nodiscard]] static bool update_wants(const Seat&, budget::Ask&);
+    [[nodiscard]] bool ranks_last(const Seat&) const;
+    [[nodiscard]] bool update_wants(const Seat&, budget::Ask&) const;
     void tell(std::size_t member, const budget::Ask&);
     void observe_leaders();
     [[nodiscard]] budget::Permission permission_for(std::size_t member, Gpus targets);

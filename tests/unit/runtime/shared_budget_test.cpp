@@ -61,10 +61,12 @@ struct Deployment {
     HangingStore store;
     Rig rig;
     std::vector<std::string> workers{name + "0"};
+    std::optional<std::int64_t> kv;  // of each pass, whatever the others have
 };
 
 struct Pool {
-    explicit Pool(std::int64_t most, const std::vector<PoolConfig>& pools_of_a = {}) {
+    explicit Pool(std::int64_t most, const std::vector<PoolConfig>& pools_of_a = {},
+                  double weight_of_a = 1.0) {
         budget::ArbiterConfig config;
         std::vector<SharedBudget::Member> members;
         for (const char* name : {"a", "b"}) {
@@ -72,7 +74,7 @@ struct Pool {
                 std::make_unique<Deployment>(name, all.empty() ? pools_of_a : std::vector<PoolConfig>{}));
             config.names.emplace_back(name);
             config.minimum.emplace_back(1);
-            members.push_back({&all.back()->rig.service, 1.0, std::nullopt});
+            members.push_back({&all.back()->rig.service, members.empty() ? weight_of_a : 1.0, std::nullopt});
         }
         config.most = Gpus{most};
         SharedBudget::Parts parts{clock,
@@ -93,7 +95,7 @@ struct Pool {
             clock.at += Seconds{1.0};
             for (const auto& d : all) {
                 d->rig.start = d->rig.clock.at;
-                d->rig.run(1.0, d->workers, kv);
+                d->rig.run(1.0, d->workers, d->kv.value_or(kv));
                 check();
                 d->obey();
             }
@@ -198,6 +200,18 @@ TEST_SUITE("unit") {
         pool.run(15.0, 1'000);
         REQUIRE(!service.coordinator().records().empty());
         CHECK(service.coordinator().records().front().decode == Replicas{12});
+    }
+
+    TEST_CASE("shared budget: advice keeps no GPU from a deployment that would use it") {
+        Pool pool{3, {}, 100.0};
+        Deployment& active = *pool.all[1];
+        REQUIRE(pool.all[0]->rig.service.reconfigure({{"advisory", true}}));
+        active.kv = 1'000;
+        pool.run(100.0, 500'000);
+        REQUIRE(pool.shared->arbiter().limit(0).count() == 2);
+        active.kv.reset();
+        pool.run(100.0, 500'000);
+        CHECK(active.target() == 2);
     }
 
     TEST_CASE("shared budget: a smaller one is asked back, one below the minimums is refused") {
