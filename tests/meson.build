@@ -56,7 +56,8 @@ sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/len
 # Likewise: build/tests/capacity_table.
 capacity_table = executable('capacity_table', 'tools/capacity_table.cpp', include_directories: include_directories('.'),
   dependencies: [app_dep, fmt_dep], build_by_default: false)
-live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep])
+live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep],
+  build_by_default: false)
 # Here, since it needs make_recording.
 foreach name : ['pool_decisions_test',
     'serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
@@ -70,7 +71,7 @@ foreach name : ['pool_decisions_test',
 endforeach
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
 live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wire_dep, zmq_dep, cli_dep])
-bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [zmq_dep])
+bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [zmq_dep], build_by_default: false)
 subdir('live')
 subdir('sim')
 subdir('score')
@@ -117,4 +118,5 @@ pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
-alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table)
+alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
+  live_fleet)

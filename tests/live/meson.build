@@ -1,7 +1,7 @@
 # The running program under load and faults (docs/benchmarks/faults.md): quick forms here, the long ones with tools/test --long.
 live_python = find_program('python3')
 live_args = [dynaplan.full_path(), live_load.full_path()]
-bare_drain = executable('bare_drain', 'bare_drain.cpp', dependencies: [zmq_dep, nats_dep])
+bare_drain = executable('bare_drain', 'bare_drain.cpp', dependencies: [zmq_dep, nats_dep], build_by_default: false)
 # With real servers, which a desk may lack: skipped there, a failure in CI.
 live_servers = {
   'kill_test etcd': ['kill_test.py', ['--store', 'etcd'], ['--kills', '4'], ['--kills', '200', '--seed', '2']],
@@ -36,10 +36,10 @@ if get_option('b_sanitize') == 'none'
   test('pause', live_python, args: [files('pause.py')] + live_args + ['--rounds', '1'], depends: [dynaplan, live_load],
     suite: 'live', timeout: 180, is_parallel: false)
   backlog_args = [files('backlog.py')] + live_args + [bare_drain.full_path()]
-  test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load, bare_drain],
+  test('backlog long', live_python, args: backlog_args, depends: [dynaplan, live_load],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 900, is_parallel: false)
   test('serve cost long', live_python, args: [files('serve_cost.py'), meson.current_build_dir() / '..', dynaplan.full_path(), '--rounds', '1'],
-    depends: [dynaplan, live_load, bare_reader, bare_drain], env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
+    depends: [dynaplan, live_load], env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
   soak_args = [files('soak.py')] + live_args + [bare_reader.full_path()]
   test('many deployments long', live_python, args: [files('many_deployments.py')] + live_args, depends: [dynaplan, live_load],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
@@ -49,6 +49,6 @@ if get_option('b_sanitize') == 'none'
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('reaction long', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '500'], depends: [dynaplan, live_load],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
-  test('soak long', live_python, args: soak_args + ['--seconds', '600'], depends: [dynaplan, live_load, bare_reader],
+  test('soak long', live_python, args: soak_args + ['--seconds', '600'], depends: [dynaplan, live_load],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 900, is_parallel: false)
 endif

@@ -1,39 +1,32 @@
 subdir('liveness')
 subdir('unattended')
-default_preset_test = executable('default_preset_test', 'default_preset_faults_test.cpp', 'default_preset_test.cpp',
-  include_directories: include_directories('..'), dependencies: [trial_dep, wire_dep, test_dep])
-pipeline_test = executable('pipeline_test', 'pipeline_test.cpp', 'schedule_test.cpp', include_directories: include_directories('..'),
-  dependencies: [trial_dep, wire_dep, test_dep])
-comeback_test = executable('comeback_test', 'comeback_test.cpp', include_directories: include_directories('..'),
-  dependencies: [trial_dep, test_dep])
-field_test = executable('field_test', 'field_test.cpp', include_directories: include_directories('..'), dependencies: [trial_dep, test_dep])
-rules_test = executable('rules_test', 'rules/rules_test.cpp', 'rules/windup_test.cpp', 'rules/explanation_test.cpp',
-  'rules/trial_test.cpp', 'rules/memory_test.cpp',
-  dependencies: [plan_dep, wire_dep, test_dep])
+# One program for these files. Each test below selects some of them, so a new file needs a test too.
+loops_test_units = custom_target(command: unify, output: units.format('loops_test').split(),
+  input: files('capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
+    'pipeline_test.cpp', 'recording_test.cpp', 'rules/explanation_test.cpp', 'rules/memory_test.cpp', 'rules/rules_test.cpp',
+    'rules/trial_test.cpp', 'rules/windup_test.cpp', 'schedule_test.cpp', 'scraped_sglang_test.cpp', 'scraped_vllm_test.cpp',
+    'shared_budget_test.cpp'))
+loops_test = executable('loops_test', loops_test_units, include_directories: include_directories('..'),
+  cpp_args: '-DDYNAPLAN_SGLANG_PAGES="' + meson.current_source_dir() / 'sglang' + '"', dependencies: [trial_dep, wire_dep, budget_dep, test_dep])
 # A sanitized build is about 30 times slower. It runs a sample of the closed loops, and all of them in suite long.
 sanitized = get_option('b_sanitize') != 'none'
-foreach loops : [['default preset', default_preset_test, '*never start*,*a crash*,*changes hands*'],
-                 ['pipeline', pipeline_test, '*long passes*,*no queue*,*slots*,*hot engine*'],
-                 ['comeback', comeback_test, '*without an inventory*'],
-                 ['field', field_test, '*equal replicas*,*90-second peak*'],
-                 ['rules', rules_test, '*longer passes*,*decision_step_max*']]
-  test(loops[0], loops[1], suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
+foreach loops : [['default preset', '*/default_preset_*', '*never start*,*a crash*,*changes hands*'],
+                 ['pipeline', '*/pipeline_test.cpp,*/schedule_test.cpp', '*long passes*,*no queue*,*slots*,*hot engine*'],
+                 ['comeback', '*/comeback_test.cpp', '*without an inventory*'],
+                 ['field', '*/field_test.cpp', '*equal replicas*,*90-second peak*'],
+                 ['rules', '*/rules/*', '*longer passes*,*decision_step_max*']]
+  test(loops[0], loops_test, args: '--source-file=' + loops[1], suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
   if sanitized
-    test(loops[0] + ', sample', loops[1], args: '--test-case=' + loops[2], suite: 'sim', timeout: 120)
+    test(loops[0] + ', sample', loops_test, args: ['--source-file=' + loops[1], '--test-case=' + loops[2]], suite: 'sim', timeout: 120)
   endif
 endforeach
-scraped_vllm_test = executable('scraped_vllm_test', 'scraped_vllm_test.cpp', include_directories: include_directories('..'),
-  dependencies: [plan_dep, wire_dep, test_dep])
-test('scraped vLLM', scraped_vllm_test, suite: 'sim', timeout: 300)
-capacity_test = executable('capacity_test', 'capacity_test.cpp', 'scraped_sglang_test.cpp', include_directories: include_directories('..'),
-  cpp_args: '-DDYNAPLAN_SGLANG_PAGES="' + meson.current_source_dir() / 'sglang' + '"', dependencies: [plan_dep, wire_dep, test_dep])
-test('capacity and SGLang', capacity_test, suite: 'sim', timeout: 300)
-recording_test = executable('recording_test', 'recording_test.cpp', dependencies: [wire_dep, test_dep])
-test('make_recording', recording_test, suite: 'sim', depends: make_recording,
+test('scraped vLLM', loops_test, args: '--source-file=*/scraped_vllm_test.cpp', suite: 'sim', timeout: 300)
+test('capacity and SGLang', loops_test, args: '--source-file=*/capacity_test.cpp,*/scraped_sglang_test.cpp', suite: 'sim', timeout: 300)
+test('make_recording', loops_test, args: '--source-file=*/recording_test.cpp', suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})
-shared_budget_test = executable('shared_budget_test', 'shared_budget_test.cpp', dependencies: [budget_dep, sim_dep, test_dep])
-test('shared budget', shared_budget_test, suite: 'sim', timeout: 120)
-test('shared budget, many runs', shared_budget_test, env: {'BUDGET_RUNS': '10000'}, suite: ['sim', 'long', 'long-models'], timeout: 900)
+test('shared budget', loops_test, args: '--source-file=*/shared_budget_test.cpp', suite: 'sim', timeout: 120)
+test('shared budget, many runs', loops_test, args: '--source-file=*/shared_budget_test.cpp', env: {'BUDGET_RUNS': '10000'},
+  suite: ['sim', 'long', 'long-models'], timeout: 900)
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [liveness_dep, test_dep])
@@ -48,7 +41,7 @@ unattended_units = custom_target(command: unify, output: units.format('unattende
   input: files('unattended/beliefs_test.cpp', 'unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
-unattended_others = '-tce=pools*,recurring*,incident*,shared*'
+unattended_others = '-tce=pools*,recurring*,incident*,shared*,beliefs*'
 test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '40'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
@@ -67,6 +60,7 @@ test('unattended shared', unattended_test, args: '-tc=shared*', env: {'UNATTENDE
 test('unattended shared, many seeds', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 1200)
+test('unattended beliefs', unattended_test, args: '-tc=beliefs*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 600)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
   dependencies: [unattended_dep, cli_dep])
 test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],

@@ -8,7 +8,7 @@ connector_test_units = custom_target(command: unify, output: units.format('conne
     'file/file_process_test.cpp', 'file/file_store_test.cpp', 'file/file_store_thread_test.cpp', 'global/global_store_test.cpp',
     'global/graph_book_test.cpp', 'kube/autoscaler_check_test.cpp',
     'kube/kube_fleet_test.cpp', 'kube/kube_graphs_test.cpp', 'kube/lease_election_test.cpp',
-    'kube/kube_events_test.cpp', 'kube/model_watch_test.cpp')])
+    'kube/kube_events_test.cpp', 'kube/model_watch_test.cpp', 'decision_pools_test.cpp')])
 connector_test = executable('connector_test', connector_test_units,
   include_directories: [include_directories('..', '../..'), store_conformance_inc],
   cpp_args: ['-DDYNAPLAN_DECISION_WRITER="@0@"'.format(decision_writer.full_path()),
@@ -17,5 +17,3 @@ connector_test = executable('connector_test', connector_test_units,
 test('connector', connector_test, depends: decision_writer, suite: 'unit', timeout: 60)
 test('connector, many kills', connector_test, args: '-tc=file store: killed at random*', env: {'DYNAPLAN_LONG': '1'},
   depends: decision_writer, suite: ['long', 'long-faults'], timeout: 300)
-test('decision pools', executable('decision_pools_test', 'decision_pools_test.cpp',
-  dependencies: [connector_dep, json_dep, test_dep]), suite: 'unit')

@@ -8,14 +8,11 @@ plan_test_units = custom_target(command: unify, output: units.format('plan_test'
     'fleet/rolling_update_test.cpp', 'fleet/startup_plan_test.cpp', 'fleet/unready_kept_test.cpp'))
 plan_test = executable('plan_test', plan_test_units, dependencies: [plan_dep, test_dep])
 test('plan', plan_test, suite: 'unit')
-test('plan state', executable('planner_state_test', 'planner_state_test.cpp', include_directories: include_directories('../..'),
-  dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
-test('plan pools', executable('pools_test', 'pipeline/breach_test.cpp', 'pipeline/obstacles_test.cpp', 'pipeline/pools_test.cpp', 'pipeline/safety_test.cpp',
-  'pipeline/request_cost_test.cpp',
-  dependencies: [plan_dep, test_dep]), suite: 'unit', timeout: 120)
-test('plan last load', executable('last_load_test', 'pipeline/last_load_test.cpp', dependencies: [plan_dep, test_dep]),
-  suite: 'unit', timeout: 300)
-pool_changes_test = executable('pool_changes_test', 'pipeline/pool_changes_test.cpp', dependencies: [plan_dep, test_dep])
-test('plan pool changes', pool_changes_test, suite: 'unit', timeout: 300)
-test('plan pool changes, many seeds', pool_changes_test, env: {'POOL_CHANGE_SEEDS': get_option('b_sanitize') == 'none' ? '1000' : '20'},
-  suite: ['sim', 'long', 'long-models'], timeout: 7200)
+pools_test_units = custom_target(command: unify, output: units.format('pools_test').split(),
+  input: files('pipeline/breach_test.cpp', 'pipeline/last_load_test.cpp', 'pipeline/obstacles_test.cpp', 'pipeline/pool_changes_test.cpp',
+    'pipeline/pools_test.cpp', 'pipeline/request_cost_test.cpp', 'pipeline/safety_test.cpp', 'planner_state_test.cpp'))
+pools_test = executable('pools_test', pools_test_units, include_directories: include_directories('../..'), dependencies: [plan_dep, test_dep])
+test('plan pools', pools_test, args: '--source-file-exclude=*pool_changes*', suite: 'unit', timeout: 300)
+test('plan pool changes', pools_test, args: '--source-file=*pool_changes*', suite: 'unit', timeout: 300)
+test('plan pool changes, many seeds', pools_test, args: '--source-file=*pool_changes*',
+  env: {'POOL_CHANGE_SEEDS': get_option('b_sanitize') == 'none' ? '1000' : '20'}, suite: ['sim', 'long', 'long-models'], timeout: 7200)
