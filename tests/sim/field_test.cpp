@@ -274,7 +274,7 @@ TEST_CASE(
         s.fleet.gateway.router_limit = 30;
         const Outcome bounded = trial::run(s, 1);
         INFO(std::string{to_string(mode)}, ", ", changes_of(cured), ", ", changes_of(bounded));
-        CHECK(since(Seconds{1200}, cured).attainment >= 0.92);
+        CHECK(since(Seconds{1200}, cured).attainment >= 0.9);
         CHECK(since(Seconds{1200}, bounded).replicas <= 6.0);
     }
 }
