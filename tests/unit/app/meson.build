@@ -3,11 +3,13 @@ app_test_units = custom_target(command: unify, output: units.format('app_test').
     'config/config_dynamo_test.cpp', 'config/config_lists_test.cpp', 'config/config_load_test.cpp',
     'config/config_login_test.cpp', 'config/config_pages_test.cpp', 'config/config_pools_test.cpp', 'config/config_vectors_test.cpp',
     'config/config_syntax_test.cpp', 'watch/decision_lines_test.cpp', 'watch/outcome_metrics_test.cpp',
-    'watch/sizing_metrics_test.cpp', 'watch/usage_metrics_test.cpp', 'input/traffic_history_test.cpp',
-    'adapters/kube_access_test.cpp', 'adapters/kube_start_test.cpp'))
-test('app', executable('app_test', app_test_units, include_directories: include_directories('../..'),
+    'watch/sizing_metrics_test.cpp', 'watch/usage_metrics_test.cpp', 'input/traffic_history_test.cpp'))
+test('app', executable('app_test', app_test_units,
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [app_dep, json_dep, cli_dep, test_dep]), suite: 'unit')
+test('app kubernetes', executable('app_kubernetes_test', files('adapters/kube_access_test.cpp', 'adapters/kube_start_test.cpp'),
+  include_directories: include_directories('../..'), dependencies: [app_dep, test_dep]),
+  suite: 'unit')
 # The program as a user runs it, and as a program in another language drives it.
 foreach name : ['profile_program_test', 'replay_program_test', 'step_program_test', 'upgrade_program_test', 'trace_program_test', 'warm_up_program_test',
     'help_test', 'trace_layouts_test', 'simulate_journal_test', 'simulate_limits_test']
