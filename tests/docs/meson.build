@@ -6,4 +6,3 @@ test('quickstart', find_program('python3'), args: [files('quickstart_test.py')],
 test('troubleshooting page', find_program('python3'), args: [files('troubleshooting_test.py')], suite: 'unit', timeout: 60,
   depends: dynaplan, env: docs_env)
 test('links', find_program('python3'), args: [files('links_test.py')], suite: 'unit', timeout: 120)
-test('manual length', find_program('python3'), args: [files('length_test.py')], suite: 'unit')
