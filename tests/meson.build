@@ -75,6 +75,9 @@ bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [z
 subdir('live')
 subdir('sim')
 subdir('score')
+# Not in that folder's file, which must also build against commits without the backtest.
+backtest_table = executable('backtest_table', 'score/backtest_table.cpp', include_directories: include_directories('.'),
+  link_with: score_lib, dependencies: [score_deps, backtest_dep], build_by_default: false)
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
@@ -119,4 +122,4 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet)
+  live_fleet, backtest_table)

@@ -32,7 +32,8 @@ PURE = {
     "trial": {"sim", "plan", "profile", "core"},
     "replay": {"plan", "budget", "decision", "wire", "core"},
     "report": {"plan", "model", "wire", "core"},
-    "usage": {"wire", "core"},
+    "backtest": {"wire", "core"},
+    "usage": {"backtest", "wire", "core"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {

@@ -136,7 +136,8 @@ Load load_of(std::string name, const Day& day) {
                 const unattended::Deployment deployment = day.seeded(seed).deployment;
                 unattended::print_timeline(out, deployment, unattended::run(deployment, day.disturbances),
                                            unattended::run(deployment, {}), every_s);
-            }};
+            },
+        .day = std::make_shared<const Day>(day)};
 }
 
 }  // namespace dynaplan::score

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -25,6 +26,8 @@ struct RunResult {
 
 using Seeds = std::vector<std::uint64_t>;
 
+struct Day;
+
 // Several threads may call the functions at once.
 struct Load {
     std::string name;
@@ -36,6 +39,7 @@ struct Load {
     std::function<std::vector<Figures>(const Seeds&)> tuned_hpa{};
     std::function<void(std::ostream&, std::uint64_t seed, double every_s)> print_timeline{};
     Seeds seeds{1, 2, 3, 4, 5};
+    std::shared_ptr<const Day> day{};  // if it runs on the fluid fleet
 };
 
 struct LoadClass {

@@ -38,10 +38,11 @@ foreach first : ['0', '5000']
     suite: ['sim', 'long', 'long-liveness'], timeout: 7200)
 endforeach
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
-  input: files('unattended/beliefs_test.cpp', 'unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
+  input: files('unattended/advice_test.cpp', 'unattended/beliefs_test.cpp',
+    'unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))
-unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, test_dep])
-unattended_others = '-tce=pools*,recurring*,incident*,shared*,beliefs*'
+unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, backtest_dep, test_dep])
+unattended_others = '-tce=pools*,recurring*,incident*,shared*,beliefs*,backtest*'
 test('unattended', unattended_test, args: unattended_others + (sanitized ? ',rare*' : ''), env: {'UNATTENDED_SEEDS': sanitized ? '3' : '40'},
   suite: 'sim', timeout: 600)
 test('unattended, many seeds', unattended_test, args: unattended_others, env: {'UNATTENDED_SEEDS': sanitized ? '40' : '2000'},
@@ -60,7 +61,7 @@ test('unattended shared', unattended_test, args: '-tc=shared*', env: {'UNATTENDE
 test('unattended shared, many seeds', unattended_test, args: '-tc=shared*', env: {'UNATTENDED_SHARED_SEEDS': sanitized ? '20' : '1000'},
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 1200)
-test('unattended beliefs', unattended_test, args: '-tc=beliefs*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 600)
+test('unattended beliefs', unattended_test, args: '-tc=beliefs*,backtest*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 600)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
   dependencies: [unattended_dep, cli_dep])
 test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],

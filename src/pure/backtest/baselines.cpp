@@ -1,0 +1,153 @@
+#include "backtest/baselines.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <numeric>
+
+#include "backtest/advice.hpp"
+#include "backtest/shadow_fleet.hpp"
+
+namespace dynaplan::backtest {
+
+namespace {
+
+constexpr std::array hpa_windows_s{300.0, 1800.0, 7200.0};
+constexpr std::array hpa_minimum_shares{0.0, 0.3, 0.55, 0.8};  // of the fixed fleet
+constexpr int hpa_bisections = 6;                              // to about 1.5 points of utilization
+constexpr double least_curable_share = 0.5;  // of the error budget, however many requests miss on any fleet
+
+ShadowRun run_fixed(const Course& course, double replicas) {
+    return run_shadow(course, [replicas](const Situation&) { return replicas; });
+}
+
+// With Kubernetes' defaults for the tolerance and for the size of a scale-up.
+ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
+    constexpr double tolerance = 0.1;
+    constexpr double least_scale_up = 4.0;  // replicas in 15 s, or as many as there are
+    SlidingExtreme<std::greater<>> wishes;
+    return run_shadow(course, [&](const Situation& s) {
+        const double exact = s.moment.seen / hpa.utilization;
+        const double wish =
+            std::abs(exact - s.replicas) <= tolerance * s.replicas ? s.replicas : std::ceil(exact);
+        const double highest = wishes.add(wish, s.now, s.now - hpa.window_s);
+        const bool free = s.now <= 0.0 || s.moment.seconds > step_s;
+        const double most = free ? wish : s.replicas + std::max(s.replicas, least_scale_up);
+        return std::max(hpa.minimum,
+                        wish > s.replicas ? std::min(wish, most) : std::min(s.replicas, highest));
+    });
+}
+
+// The fewest replicas that miss at most `allowed`, or else the most that are of any use.
+double smallest_fixed(const Course& course, double allowed) {
+    const double peak = std::ranges::max(course.moments, {}, &Moment::demand).demand;
+    double missing = std::ranges::min(course.moments, {}, &Moment::minimum).minimum - 1.0;
+    double reaching = std::max(missing + 1.0, std::min(std::ceil(peak), course.maximum));
+    for (double middle = std::ceil(std::midpoint(missing, reaching)); missing < middle && middle < reaching;
+         middle = std::ceil(std::midpoint(missing, reaching)))
+        (run_fixed(course, middle).missed <= allowed ? reaching : missing) = middle;
+    return reaching;
+}
+
+struct TunedRun {
+    ShadowRun run;
+    std::optional<HpaSettings> settings;
+};
+
+// Searches for the highest utilization that misses at most `allowed`.
+void tune_utilization(const Course& course, HpaSettings hpa, double allowed, TunedRun& best) {
+    double missing = 1.0;
+    double reaching = 0.1;
+    for (int i = 0; i < hpa_bisections; ++i) {
+        hpa.utilization = std::midpoint(missing, reaching);
+        ShadowRun run = run_hpa(course, hpa);
+        const bool reached = run.missed <= allowed;
+        const bool cheaper = run.replica_s < best.run.replica_s;
+        if (!reached && !cheaper) return;  // a lower utilization only costs more
+        (reached ? reaching : missing) = hpa.utilization;
+        if (reached && cheaper) best = {std::move(run), hpa};
+    }
+}
+
+TunedRun cheapest_hpa(const Course& course, const ShadowRun& fixed, double fixed_replicas, double allowed) {
+    TunedRun best{fixed, std::nullopt};
+    for (const double window_s : hpa_windows_s) {
+        double last_minimum = -1.0;
+        for (const double share : hpa_minimum_shares) {
+            const double minimum = std::ceil(share * fixed_replicas);
+            if (std::exchange(last_minimum, minimum) != minimum)
+                tune_utilization(course, {.window_s = window_s, .minimum = minimum}, allowed, best);
+        }
+    }
+    return best;
+}
+
+// A role that the deployment does not have has no replicas.
+Alternative alternative_of(const Series& series, const PerRole<ShadowRun>& runs,
+                           const Calibration& calibration) {
+    constexpr double hour_s = 3600.0;
+    Alternative sum{.attainment = (1.0 - calibration.incurable) * (1.0 - runs.prefill.missed) *
+                                  (1.0 - runs.decode.missed)};
+    for (std::size_t i = 0; i < series.points.size(); ++i) {
+        const auto& [step, terms, coarse] = series.points[i];
+        double gpus = -step.gpus;
+        double price = -step.cost_per_hour;
+        bool was_short = false;
+        for (const Role role : all_roles) {
+            if (runs[role].replicas.empty()) continue;
+            gpus += runs[role].replicas[i] * terms[role].replica_gpus;
+            price += runs[role].replicas[i] * terms[role].replica_price;
+            was_short = was_short || step.role[role].ready < step.role[role].load;
+        }
+        sum.more_gpu_s += gpus * step.seconds;
+        sum.more_cost += price * step.seconds / hour_s;
+        sum.saved_gpu_s += (was_short ? std::min(0.0, gpus) : gpus) * step.seconds;
+        sum.saved_cost += (was_short ? std::min(0.0, price) : price) * step.seconds / hour_s;
+    }
+    return sum;
+}
+
+// The share of its work that each role may miss.
+double allowed_misses(const Series& series, const Calibration& calibration) {
+    const double budget = series.error_budget();
+    const double roles = series.has(Role::prefill) && series.has(Role::decode) ? 2.0 : 1.0;
+    return std::max(budget - calibration.incurable, least_curable_share * budget) / roles;
+}
+
+}  // namespace
+
+Baselines baselines_of(const Series& series) {
+    Baselines found;
+    found.calibration = calibrate(series);
+    const double allowed = allowed_misses(series, found.calibration);
+    PerRole<ShadowRun> fixed;
+    PerRole<ShadowRun> tuned;
+    for (const Role role : all_roles) {
+        if (!series.has(role)) continue;
+        const Course course{series, role, found.calibration.load_factor};
+        const double replicas = smallest_fixed(course, allowed);
+        fixed[role] = run_fixed(course, replicas);
+        // Where a maximum puts the setting out of reach, an HPA may miss a little more than the fixed fleet.
+        const double goal = fixed[role].missed <= allowed ? allowed : fixed[role].missed + allowed;
+        TunedRun best = cheapest_hpa(course, fixed[role], replicas, goal);
+        tuned[role] = std::move(best.run);
+        found.fixed_replicas[role] = replicas;
+        found.hpa_settings[role] = best.settings;
+    }
+    found.fixed = alternative_of(series, fixed, found.calibration);
+    found.hpa = alternative_of(series, tuned, found.calibration);
+    return found;
+}
+
+Alternative advice_of(const Series& series) {
+    const Calibration calibration = calibrate(series);
+    PerRole<ShadowRun> runs;
+    for (const Role role : all_roles) {
+        if (series.has(role))
+            runs[role] = run_default_policy({series, role, calibration.load_factor},
+                                            allowed_misses(series, calibration));
+    }
+    return alternative_of(series, runs, calibration);
+}
+
+}  // namespace dynaplan::backtest

@@ -1,0 +1,35 @@
+#include "backtest/shadow_fleet.hpp"
+
+#include <cmath>
+
+namespace dynaplan::backtest {
+
+double ShadowQueue::serve(double demand, double ready, double seconds) {
+    constexpr double full_batch_factor = 1.1;  // batches beyond the ITL target work a queue off faster
+    constexpr double patience_s = 60.0;        // of a client in a queue
+    constexpr double late_wait_s = 1.0;        // batches absorb part of a shorter wait
+    if (!(ready > 0.0)) return demand > 0.0 ? 1.0 : 0.0;
+    if (waiting_ <= 0.0 && demand <= ready) return 0.0;
+    const double growth = demand > ready ? demand - ready : demand - full_batch_factor * ready;
+    const double before = waiting_;
+    waiting_ = std::clamp(before + growth * seconds, 0.0, patience_s * ready);
+    // A queue that is worked off delays only the requests until then.
+    const double lasting = waiting_ > 0.0 ? 1.0 : std::min(1.0, before / (-growth * seconds));
+    return lasting * std::min(1.0, (before + waiting_) / 2.0 / ready / late_wait_s);
+}
+
+Course::Course(const Series& series, Role role, double load_factor) : startup_s{series.startup_s} {
+    constexpr double peak_share = 0.5;  // of the headroom; the load is a mean, and its own noise is the rest
+    moments.reserve(series.points.size());
+    for (const Series::Point& point : series.points) {
+        const RoleTerms& terms = point.role[role];
+        const double load = point.step.role[role].load;
+        const double seen = point.coarse || moments.empty() ? load : moments.back().load;
+        const double demand = load_factor * load + peak_share * terms.headroom * std::sqrt(load);
+        moments.push_back({point.step.seconds, load, demand, seen, terms.headroom, std::ceil(terms.minimum)});
+        maximum = std::max(maximum, std::floor(terms.maximum));
+        work += load * point.step.seconds;
+    }
+}
+
+}  // namespace dynaplan::backtest

@@ -1,0 +1,99 @@
+// A shadow fleet is a rule, a start-up delay and a queue, run through the measured load of one role. It
+// yields the replicas that the rule would have paid for, and the work that would have missed the targets.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "backtest/series.hpp"
+
+namespace dynaplan::backtest {
+
+// The first value, by `Order`, among those that were in force after a time. Times never go back.
+template <class Order>
+class SlidingExtreme {
+public:
+    double add(double value, double until, double after) {
+        while (kept_.size() > first_ && !Order{}(kept_.back().first, value)) kept_.pop_back();
+        kept_.emplace_back(value, until);
+        while (first_ + 1 < kept_.size() && kept_[first_].second <= after) ++first_;
+        return kept_[first_].first;
+    }
+
+private:
+    std::vector<std::pair<double, double>> kept_;  // values, and until when they were in force
+    std::size_t first_ = 0;
+};
+
+// The work that waits for a role's replicas.
+class ShadowQueue {
+public:
+    // Returns the share of the work of this time that misses its targets.
+    double serve(double demand, double ready, double seconds);
+
+private:
+    double waiting_ = 0.0;  // replica-seconds
+};
+
+// One role's part of a point of a series. Loads are in replicas.
+struct Moment {
+    double seconds = 0.0;
+    double load = 0.0;
+    double demand = 0.0;  // the load with the calibration's factor, and with the peaks of random arrivals
+    double seen = 0.0;    // the load that an autoscaler knows when the moment begins
+    double headroom = 0.0;
+    double minimum = 0.0;
+};
+
+struct Course {
+    Course(const Series&, Role, double load_factor);
+
+    std::vector<Moment> moments;  // one for each point
+    double maximum = 0.0;         // the highest of the series, since a shared budget moves it
+    double startup_s = 0.0;
+    double work = 0.0;  // replica-seconds of the load
+};
+
+struct ShadowRun {
+    std::vector<double> replicas;  // ready or starting, at each moment
+    double replica_s = 0.0;
+    double missed = 0.0;  // share of the work
+};
+
+// What a rule knows when a moment begins.
+struct Situation {
+    const Moment& moment;
+    double now = 0.0;
+    double replicas = 0.0;  // 0 at the first moment, whose replicas are ready at once
+    double missed = 0.0;    // share of the last moment's work
+};
+
+// `rule` returns the replicas for a Situation. The fleet keeps the course's limits.
+template <class Rule>
+ShadowRun run_shadow(const Course& course, Rule rule) {
+    ShadowRun run;
+    run.replicas.reserve(course.moments.size());
+    SlidingExtreme<std::less<>> started;
+    ShadowQueue queue;
+    double now = 0.0;
+    double replicas = 0.0;
+    double missed = 0.0;
+    for (const Moment& moment : course.moments) {
+        replicas = std::max(moment.minimum,
+                            std::min(rule(Situation{moment, now, replicas, missed}), course.maximum));
+        const double ready =
+            started.add(replicas, now + moment.seconds, now + moment.seconds / 2.0 - course.startup_s);
+        missed = queue.serve(moment.demand, ready, moment.seconds);
+        run.replicas.push_back(replicas);
+        run.replica_s += replicas * moment.seconds;
+        run.missed += missed * moment.load * moment.seconds;
+        now += moment.seconds;
+    }
+    if (course.work > 0.0) run.missed /= course.work;
+    return run;
+}
+
+}  // namespace dynaplan::backtest
