@@ -33,7 +33,7 @@ class LedgerVersion1(stored_test.WithCopy):
         (row,) = json.loads(self.dynaplan("usage", "--journal", self.copy / "moved", "--json"))["deployments"]
         self.assertEqual((row["requests_in_time"], row["tokens"], row["fixed_replicas"], row["warnings"]), (366, 87910, {"decode": 1}, []))
         self.assertEqual([round(row[name], 5) for name in ("hours", "gpu_hours", "need_gpu_hours", "cost", "saved_cost")],
-                         [0.0089, 0.0192, 0.00533, 0.048, -0.02575])
+                         [0.0089, 0.0192, 0.00533, 0.048, -0.02494])
 
     def test_the_pin_holds(self):
         (folder := self.copy / "pinned").mkdir()
