@@ -671,6 +671,8 @@ components:
                     ready: {type: integer}
                     desired: {type: integer}
                     load: {type: number, nullable: true, description: In replicas.}
+                    advised: {type: integer, nullable: true, description: Only in advisory mode.}
+                    advised_pools: {type: object, additionalProperties: {type: integer}}
               gpus: {type: number, nullable: true}
               gpu_limit: {type: integer, nullable: true}
               cost_per_hour: {type: number, nullable: true}
@@ -706,7 +708,28 @@ components:
         fixed_cost: {type: number, nullable: true}
         saved_cost: {type: number, nullable: true}
         saved_cost_ratio: {type: number, nullable: true}
+        fixed_attainment: {type: number, nullable: true}
         fixed_replicas: {type: object, additionalProperties: {type: integer}}
+        hpa_gpu_hours: {type: number, nullable: true}
+        saved_gpu_hours_over_hpa: {type: number, nullable: true}
+        saved_gpu_hours_over_hpa_ratio: {type: number, nullable: true}
+        hpa_cost: {type: number, nullable: true}
+        saved_cost_over_hpa: {type: number, nullable: true}
+        saved_cost_over_hpa_ratio: {type: number, nullable: true}
+        hpa_attainment: {type: number, nullable: true}
+        hpa_settings:
+          type: object
+          description: By role. A role is missing if its fixed fleet is cheaper than any HPA.
+          additionalProperties: {type: object, properties: {utilization: {type: number}, window_s: {type: number}, minimum: {type: number}}}
+        compared_hours: {type: number, description: The planner sized the fleet and knew the load. Other hours count as they were.}
+        advisory_hours: {type: number}
+        advised_gpu_hours: {type: number, nullable: true, description: Had the planner scaled in the advisory hours.}
+        advised_cost: {type: number, nullable: true}
+        advised_attainment: {type: number, nullable: true}
+        attainment_setting: {type: number, nullable: true, description: From 0 to 1.}
+        reliable: {type: boolean, description: False with any of the first three marks.}
+        marks: {type: array, items: {type: string, enum: [below_setting, attainment_unknown, too_short, advisory, paused, coarse]}}
+        notes: {type: array, description: The marks as sentences., items: {type: string}}
         warnings: {type: array, items: {type: string}}
         gaps: {type: array, description: Runs of whole hours without data., items: {type: object, properties: {from: {type: string}, to: {type: string}}}}
         hourly: {type: array, description: A UsageRow for each hour., items: {type: object}}

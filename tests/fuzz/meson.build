@@ -23,6 +23,7 @@ fuzz_targets = {
   'prometheus': files('prometheus_target.cpp'),
   'lease': files('lease_target.cpp'),
   'ledger': files('ledger_target.cpp'),
+  'load_history': [],  # in the file of the ledger
   'pause': files('pause_target.cpp'),
   'pause_stamp': files('pause_stamp_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

@@ -64,6 +64,8 @@ std::string try_engine_page(std::string_view bytes);
 std::string try_lease(std::string_view bytes);
 // A ledger's record, also with a right checksum: what was read survives writing, and can be summed.
 std::string try_ledger(std::string_view bytes);
+// The same for a block of a load history.
+std::string try_load_history(std::string_view bytes);
 // The text of a pause: what was read survives writing.
 std::string try_pause(std::string_view text);
 // An order about a pause, as a stamp, a record or an object: it survives writing, and is judged only once.
@@ -77,7 +79,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 29> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 30> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -98,6 +100,7 @@ inline constexpr std::array<Target, 29> targets{{{"fpm", try_fpm},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
                                                  {"ledger", try_ledger},
+                                                 {"load_history", try_load_history},
                                                  {"pause", try_pause},
                                                  {"pause_stamp", try_pause_stamp},
                                                  {"proxy", try_proxy},

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -213,6 +214,24 @@ class OtherSources(GatewayCase):
         self.assertEqual(set(gateway.logins), {"Bearer first"})
         token.write_text("second\n")
         until(lambda: gateway.logins[-1] == "Bearer second", "the new token")
+
+    def test_an_outage_is_missed_requests_and_no_saving(self):
+        gateway, engine = self.server("queue 0\nrejected_total 0\n"), self.enterContext(closing(FakeVllm(10)))
+        self.list_engines(engine.url)
+        planner = self.serve(scrape_urls=[f"http://{gateway.address}"], waiting="queue", rejected="rejected_total")
+
+        def usage():
+            return planner.call("GET", "/v1/usage")[1]["total"]
+        until(lambda: usage()["compared_hours"] and usage()["requests_in_time"], "requests are served")
+        self.list_engines()
+        lost = time.monotonic()
+
+        def outage_counts():
+            gateway.text = f"queue 0\nrejected_total {int(200 * (time.monotonic() - lost))}\n"
+            return total if (total := usage())["attainment"] < 0.3 else None
+        total = until(outage_counts, "the rejected requests count as missed")
+        self.assertIn("below_setting", total["marks"])
+        self.assertLessEqual(max(total["saved_gpu_hours"], total["saved_gpu_hours_over_hpa"]), 1e-9)
 
     def test_an_envoy_url_can_have_a_filter_and_no_path(self):
         names = ("pending_active", "pending_overflow", "total")

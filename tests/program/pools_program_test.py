@@ -38,6 +38,12 @@ class Pools(GatewayCase):
     def wait_pools(self, *wanted):
         until(lambda: {(event["worker_id"], event.get("pool")) for event in self.joined()} >= set(wanted), f"{wanted} join")
 
+    def test_status_shows_the_advice_for_each_pool(self):
+        planner = self.start([{"name": "reserved", "price": 1, "prepaid": True, "min_replicas": 2, "scrape.targets": [self.engine().url]},
+                              {"name": "spot", "price": 2, "scrape.targets": [self.engine().url]}], advisory=True)
+        until(lambda: re.search(r" \d \(reserved 2, spot \d\) +Advisory", self.run_program("status", "--url", planner.url).stdout),
+              "the advice names the pools")
+
     def test_an_engine_joins_the_pool_that_lists_it_with_the_limits_of_that_pool(self):
         first, second = self.engine(), self.engine()
         self.list_engines(second.url)

@@ -4,6 +4,7 @@
 import csv
 import io
 import json
+import re
 import signal
 import subprocess
 import time
@@ -49,7 +50,8 @@ class Live(UsageCase):
         self.assertAlmostEqual(after["gpu_hours"] / after["hours"], 3, delta=0.05)
         self.assertAlmostEqual(after["cost"], 3600 * after["gpu_hours"])
         self.assertGreater(after["attainment"], 0.95)
-        self.assertRegex(models.run("usage").stdout, r"chat .* loss of [\d.]+ \(\d+%\)\nThe saving is against the smallest fixed fleet")
+        # The baselines have the minimum too.
+        self.assertRegex(models.run("usage").stdout, r"chat .* at 100% +0 \*\nThe baselines are .*\nchat: less than a day is too short")
 
         models.configure({"price": 0})
         until(lambda: models.rows()["chat"]["cost_per_hour"] == 0, "the new price applies")
@@ -59,6 +61,20 @@ class Live(UsageCase):
         self.assertGreaterEqual(later["cost"], after["cost"])
         self.assertNotIn("restarting", planner.err.text)
         self.assertAlmostEqual(planner.metric('dynaplan_usage_cost_total{deployment="chat"}'), later["cost"], delta=0.01)
+
+    def test_advice_a_pause_and_prepaid_gpus_save_no_money(self) -> None:
+        models = self.models({"chat": 3}, {"price": 3600, "prepaid": True, "scale_down_window_s": 3600}, replicas=3)
+        planner = models.serve()
+        models.wait_measured()
+        until(lambda: self.total(models)["saved_gpu_hours"], "3 replicas are compared with 1")
+        self.assertEqual(self.total(models)["saved_cost"], 0)
+        until(lambda: re.search(r'backtest_gpu_hours{.*fleet="hpa"', planner.call("GET", "/metrics")[1]), "the metrics have the baselines")
+        self.assertNotIn("\ndynaplan_backtest_saved_gpu_hours", planner.call("GET", "/metrics")[1])
+        models.configure({"advisory": True, "scale_down_window_s": 1})
+        until(lambda: self.total(models)["advised_gpu_hours"], "the advice has a price")
+        until(lambda: re.search(r"ADVISED +STATUS\n\S+ +3/3 .* [12] +Advisory", models.run("status").stdout), "status shows the advice")
+        models.run("pause")
+        until(lambda: "paused" in self.total(models)["marks"], "the pause is marked")
 
     def test_a_crash_loses_no_gpu_time_and_counts_none_twice(self) -> None:
         models = self.models({"": 3}, {"min_endpoint": 2}, replicas=2)
@@ -125,11 +141,44 @@ class Stored(UsageCase):
         ledger_records.write(self.folder / "journal" / "code.ledger", {hour: record(hour, 4, 1)})
         done = self.offline("usage", "--journal", "journal", "--last", "1d")
         self.assertRegex(done.stderr, "chat: .*no data for 1 hour, because the file is damaged.*\n.*1 hour that a newer version")
-        for line in (r"chat +2 +8 +16 +2.22 +72000 +99% +6 +8 \(33%\)", r"code .* 1 +loss of 6 \(300%\)", r"total +- +12 +24 .* 2 \(8%\)",
+        for line in (r"chat +2 +8 +16 +2.22 +72000 +99% +24 at 100% +16 at 100% +0 \*", r"code .* 2 at 100% +loss of 6 \(300%\) \*",
+                     r"total +- +12 +24 .* 26 at 100% +18 at 100% +loss of 6 \(33%\) \*", "chat, code: some hours have no load history",
                      r"chat: no data from \S+ to \S+, \S+ to \S+\."):
             self.assertRegex(done.stdout, line)
         rows = list(csv.DictReader(io.StringIO(self.offline("usage", "chat", "--journal", "journal", "--hourly", "--csv").stdout)))
         self.assertEqual((len(rows), [row["gpu_hours"] for row in rows if row["gpu_hours"]]), (169, ["2", "6"]))
+
+    def write_days(self, name: str, fleet, control: int = 0) -> dict[int, bytes]:
+        """Two days of a load of 1.5 at night and 7.5 by day. `fleet` gives the replicas for a load."""
+        hours = {hour: 1.5 if hour // 12 % 2 else 7.5 for hour in range(this_hour() - 48, this_hour())}
+        blocks = {12 * hour + i: ledger_records.block(12 * hour + i, fleet(load), load, control)
+                  for hour, load in hours.items() for i in range(12)}
+        folder = self.folder / "journal"
+        ledger_records.write(folder / f"{name}.ledger", {hour: record(hour, fleet(load), load) for hour, load in hours.items()})
+        ledger_records.write(folder / f"{name}.load", blocks, ledger_records.BLOCKS)
+        return blocks
+
+    def test_the_load_history_gives_the_baselines_and_prices_advice(self) -> None:
+        self.write_days("chat", lambda load: load + 1.5)
+        self.write_days("code", lambda load: 12, control=1)
+        chat, code = json.loads(self.offline("usage", "--journal", "journal", "--json").stdout)["deployments"]
+        self.assertEqual((chat["fixed_replicas"], chat["saved_gpu_hours"], chat["marks"]), ({"decode": 8}, 2 * 48, []))
+        self.assertAlmostEqual(chat["saved_gpu_hours_over_hpa"], -48, delta=8)
+        self.assertEqual((code["saved_cost"], code["advisory_hours"], code["marks"]), (None, 48, ["advisory"]))
+        self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
+        self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
+                         r"WITH DYNAPLAN\nchat .* loss of [\d.]+ \(\d+%\) +-\ncode .* - +- +- +4\d\d at 9[\d.]+%\n")
+
+    def test_a_damaged_load_history_is_named_and_the_ledger_stands_in(self) -> None:
+        blocks = self.write_days("chat", lambda load: load + 0.5)
+        first = min(blocks)
+        blocks |= {first + i: blocks[first + i][:200] + b"x" for i in range(12)}
+        blocks[first + 12] = ledger_records.block(first + 12, 1, 1, version=2)
+        ledger_records.write(self.folder / "journal" / "chat.load", blocks, ledger_records.BLOCKS)
+        done = self.offline("usage", "--journal", "journal", "--json")
+        self.assertRegex(done.stderr, "chat.load: no load history in at least 1 hour, because the file is damaged.*\n.*a newer version")
+        total = json.loads(done.stdout)["total"]
+        self.assertEqual((total["marks"], round(total["compared_hours"])), (["coarse"], 48))
 
     def test_bad_input(self) -> None:
         ledger_records.write(self.folder / "journal" / "chat.ledger", {})

@@ -1,11 +1,11 @@
-"""Writes ledgers as proto/ledger.md describes them."""
+"""Writes ledgers and load histories as proto/ledger.md describes them."""
 
 import pathlib
 import struct
 import time
 import zlib
 
-RECORD, RECORDS = 512, 9624
+RECORD, RECORDS, BLOCKS = 512, 9624, 9216
 
 
 def this_hour() -> int:
@@ -21,9 +21,19 @@ def record(hour: int, replicas: float, need: float, price: float = 2.0, version:
     return body + struct.pack("<I", zlib.crc32(body))
 
 
-def write(path: pathlib.Path, records: dict[int, bytes]) -> None:
+def block(index: int, replicas: float, load: float, control: int = 0, version: int = 1) -> bytes:
+    """Five minutes of the load history of the same fleet."""
+    def short(value: float) -> bytes:
+        return struct.pack("<f", value)[1:]
+    step = struct.pack("<BBH", 240, control, 650) + b"".join(map(short, (replicas, 2 * replicas, 0, 0, load, replicas)))
+    body = struct.pack("<4sHI3f5f5f", b"DPLH", version, index, 300, 0.99, 120, 0, 1e9, 0, 0, 0, 1, 1e9, 1, 2, 0) + 20 * step
+    body = body.ljust(RECORD - 4, b"\0")
+    return body + struct.pack("<I", zlib.crc32(body))
+
+
+def write(path: pathlib.Path, records: dict[int, bytes], ring: int = RECORDS) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     with path.open("wb") as file:
         for hour, data in records.items():
-            file.seek(hour % RECORDS * RECORD)
+            file.seek(hour % ring * RECORD)
             file.write(data)

@@ -314,6 +314,7 @@ struct PoolPlace {
     std::optional<std::string> component{};  // of a Dynamo graph
     std::vector<ScrapeEntry> targets{};
     Capabilities capabilities{};  // of its engines; what is not given is as for its role
+    bool prepaid = false;
     bool operator==(const PoolPlace&) const = default;
 };
 
@@ -321,6 +322,7 @@ struct PoolPlace {
 struct PriceConfig {
     std::optional<double> replica;
     std::optional<double> prefill;  // overrides `replica` for that role
+    bool prepaid = false;
 
     [[nodiscard]] std::optional<double> of(Role role) const {
         return role == Role::prefill && prefill ? prefill : replica;

@@ -52,6 +52,8 @@ std::vector<AppField> deployment_rows() {
             "Price of one replica for an hour, unless its pool has one. A reload applies it."),
         row<&C::price, &PriceConfig::prefill>("", "prefill_price", {.minimum = 0, .maximum = highest_price},
                                               "Overrides price for prefill replicas."),
+        row<&C::price, &PriceConfig::prepaid>(
+            "", "prepaid", {}, "The GPUs are paid for anyway, so freeing them saves no money."),
         row<&C::deployment, &D::log_dir>("", "log_dir", {}, "Accepted and ignored, as in Dynamo."),
         row<&C::deployment, &D::load_metric_samples>(
             "", "load_metric_samples", {.minimum = 0, .maximum = 1e9}, "Accepted and ignored, as in Dynamo."),

@@ -223,8 +223,9 @@ void ServedDeployment::measure_usage() {
     const auto holding = [this](Role role, const std::string& pool) {
         return kubernetes_ ? kubernetes_->fleet().holding(role, pool) : std::nullopt;
     };
-    meter_->observe({seconds_of(clock_->now()), wall.count()}, rates_of(*service_, config_.price, holding),
-                    service_->leading());
+    std::optional<usage::Rates> rates = rates_of(*service_, config_.price, holding, config_.pools);
+    if (rates && api_->pauses().current()) rates->control = backtest::Control::operator_order;
+    meter_->observe({seconds_of(clock_->now()), wall.count()}, rates, service_->leading());
 }
 
 std::string ServedDeployment::display_name() const {

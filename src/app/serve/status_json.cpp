@@ -37,6 +37,14 @@ std::string activity_of(ServedDeployment& deployment) {
     return text;
 }
 
+void write_advice(wire::JsonWriter& w, std::optional<Replicas> count, const Stages* stages) {
+    w.member_or_null("advised", count ? std::optional{count->count()} : std::nullopt);
+    if (stages == nullptr || stages->pools.empty()) return;
+    w.key("advised_pools").begin_object();
+    for (const PoolResult& pool : stages->pools) w.member(pool.name, pool.replicas.count());
+    w.end_object();
+}
+
 void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
     const plan::Planner& planner = service.planner();
     const std::optional<DiagnosticsReport>& report = service.diagnostics();
@@ -46,8 +54,11 @@ void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
         w.key(to_string(role)).begin_object().member("ready", ready.count());
         w.member("desired", planner.expected(role).value_or(ready).count());
         const bool staged = report && report->why.role[role] && report->why.role[role]->stages;
-        w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt)
-            .end_object();
+        w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt);
+        if (planner.config().advisory)
+            write_advice(w, service.found().recommended[role],
+                         staged ? &*report->why.role[role]->stages : nullptr);
+        w.end_object();
     }
     w.end_object();
 }

@@ -1,12 +1,11 @@
-// A deployment's ledger on disk (proto/ledger.md). Several processes may write to one: each adds only the
-// time that is not counted yet, under a lock. Calls block. One thread at a time.
+// A deployment's ledger and load history on disk (proto/ledger.md). Calls block. One thread at a time.
 #pragma once
 
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 
+#include "app/usage/record_ring.hpp"
 #include "usage/summary_json.hpp"
 
 namespace dynaplan::app {
@@ -18,18 +17,15 @@ namespace dynaplan::app {
 class LedgerFile {
 public:
     // Without a path, the hours stay in memory.
-    explicit LedgerFile(std::optional<std::string> path) : path_{std::move(path)} {}
+    explicit LedgerFile(const std::optional<std::string>& path);
 
     // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
     [[nodiscard]] std::string add(std::span<const usage::Sample>);
     [[nodiscard]] usage::Excerpt read(const usage::Period&) const;
 
 private:
-    void load(int file, const usage::Sample&);
-    [[nodiscard]] int save(int file);
-
-    std::optional<std::string> path_;
-    usage::Hours unwritten_;
+    RecordRing<usage::Hour> hours_;
+    RecordRing<backtest::Block> history_;
 };
 
 }  // namespace dynaplan::app

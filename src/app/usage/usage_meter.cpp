@@ -11,13 +11,14 @@ namespace {
 
 constexpr double write_interval_s = 10.0;
 constexpr double standby_delay_s = 3 * write_interval_s;
+constexpr double summary_interval_s = 300.0;
 constexpr double clock_jump_s = 2.0;           // a smaller difference between the clocks is an adjustment
 constexpr std::size_t most_waiting = 100'000;  // samples, behind a disk that hangs: about a day
 
 }  // namespace
 
-UsageMeter::UsageMeter(std::optional<std::string> path, Parts parts)
-    : parts_{std::move(parts)}, ledger_{std::make_shared<LedgerFile>(std::move(path))} {}
+UsageMeter::UsageMeter(const std::optional<std::string>& path, Parts parts)
+    : parts_{std::move(parts)}, ledger_{std::make_shared<LedgerFile>(path)} {}
 
 void UsageMeter::count_until(Moment now) {
     const double seconds = now.steady_s - last_.steady_s;
@@ -60,6 +61,18 @@ void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, b
         return !leading && std::abs(now.unix_s - sample.to) < standby_delay_s;
     };
     write(static_cast<std::size_t>(std::ranges::find_if(waiting_, recent) - waiting_.begin()));
+    if (!counted_ || (summarized_at_ && now.steady_s - *summarized_at_ < summary_interval_s)) return;
+    summarized_at_ = now.steady_s;
+    summarize_last_day(now.unix_s);
+}
+
+void UsageMeter::summarize_last_day(double unix_s) {
+    constexpr double day_s = 86'400.0;
+    const usage::Period period{usage::hour_of(std::max(0.0, unix_s - day_s)), unix_s};
+    parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, period] {
+        const usage::Excerpt excerpt = ledger->read(period);
+        to_loop([this, summary = usage::summarize(excerpt.hours, excerpt.history)] { last_day_ = summary; });
+    });
 }
 
 std::future<void> UsageMeter::flush() { return write(waiting_.size()); }

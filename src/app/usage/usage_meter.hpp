@@ -26,7 +26,7 @@ public:
         Post to_loop;  // from any thread; the task is dropped once the meter is gone
         std::function<void(bool warning, const std::string&)> log;
     };
-    UsageMeter(std::optional<std::string> path, Parts);
+    UsageMeter(const std::optional<std::string>& path, Parts);
 
     struct Moment {
         double steady_s = 0.0;
@@ -43,6 +43,8 @@ public:
     // Summed on their own, because rounding lets a difference of two totals fall.
     [[nodiscard]] double missed_requests() const { return missed_requests_; }
     [[nodiscard]] double unjudged_requests() const { return unjudged_requests_; }
+    // Of the last day, and at most a few minutes old.
+    [[nodiscard]] const usage::Summary& last_day() const { return last_day_; }
     // Why the ledger cannot be written; empty if it can.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     // The recent changes of the GPUs in use, with their Unix times.
@@ -53,6 +55,7 @@ public:
 private:
     void count_until(Moment);
     std::future<void> write(std::size_t samples);
+    void summarize_last_day(double unix_s);
 
     Parts parts_;
     std::shared_ptr<LedgerFile> ledger_;
@@ -65,6 +68,8 @@ private:
     usage::Totals totals_;
     double missed_requests_ = 0.0;
     double unjudged_requests_ = 0.0;
+    usage::Summary last_day_;
+    std::optional<double> summarized_at_;
     std::string trouble_;
     std::deque<std::pair<double, double>> gpu_changes_;
 };

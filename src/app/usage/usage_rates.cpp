@@ -22,6 +22,7 @@ struct Part {
         held_gpus = pods ? static_cast<double>(pods->gpus.count()) : held * gpus;
     }
     double held_gpus = 0.0;
+    bool prepaid = false;
 };
 
 double real(auto quantity) { return static_cast<double>(quantity.count()); }
@@ -33,7 +34,8 @@ double amount(double value) {
 }
 
 std::vector<Part> parts_of(const runtime::Service& service, Role role, const RoleWhy& why,
-                           const PriceConfig& price, const Holdings& holdings) {
+                           const PriceConfig& price, const Holdings& holdings,
+                           std::span<const PoolPlace> places) {
     const plan::Planner& planner = service.planner();
     const std::vector<PoolConfig>& pools = planner.config().pools;
     if (pools.empty()) {
@@ -43,6 +45,7 @@ std::vector<Part> parts_of(const runtime::Service& service, Role role, const Rol
                   real(planner.policy().capabilities()[role].num_gpu.value_or(Gpus{1})), price.of(role),
                   why.engine_rps};
         part.count(holdings(role, ""));
+        part.prepaid = price.prepaid;
         return {part};
     }
     std::vector<Part> parts;
@@ -57,21 +60,59 @@ std::vector<Part> parts_of(const runtime::Service& service, Role role, const Rol
                          real(planner.gpus_of(role, {{pools[i].name, Replicas{1}}})),
                          pools[i].price ? pools[i].price : price.of(role), result->replica_rps});
         parts.back().count(holdings(role, pools[i].name));
+        const auto place = std::ranges::find(places, pools[i].name, &PoolPlace::name);
+        parts.back().prepaid = price.prepaid || (place != places.end() && place->prepaid);
     }
     return parts;
 }
 
-std::optional<double> need_of(const RoleWhy& why) {
+// In replicas of the reference pool. Engines show no load that they never got, and none while they are gone.
+std::optional<double> load_of(const RoleWhy& why, double rejected_rps) {
     if (!why.stages) return std::nullopt;
     const DemandResult& demand = why.stages->demand;
-    if (demand.load) return *demand.load / why.stages->capacity.utilization.value_or(1.0);
-    return demand.basis == DemandBasis::idle ? std::optional{0.0} : std::nullopt;
+    if (rejected_rps > 0.0 && why.engine_rps > 0.0 && (demand.load || why.ready == Replicas{0}))
+        return demand.load.value_or(0.0) + rejected_rps / why.engine_rps.value_or(1.0);
+    if (demand.load) return demand.load;
+    return demand.basis == DemandBasis::idle && rejected_rps <= 0.0 ? std::optional{0.0} : std::nullopt;
+}
+
+// The rejections that more replicas might prevent.
+double curable_rejections(const DiagnosticsReport& report, const RoleWhy& why) {
+    if (!why.stages || !report.measured) return 0.0;
+    const bool stay =
+        std::ranges::count(why.stages->baselines, Symptom::rejections, &BaselineResult::symptom) > 0;
+    return stay ? 0.0 : amount(report.measured->rejected_rps.value_or(0.0));
+}
+
+void set_load(const RoleWhy& why, double rejected_rps, double units_per_replica, const PlannerConfig& config,
+              usage::RoleRates& role) {
+    const std::optional<double> load = load_of(why, rejected_rps);
+    if (!load || !why.stages) return;
+    const CapacityResult& capacity = why.stages->capacity;
+    // A replica with a limit in front of it carries less, whoever scales it.
+    const double usable = capacity.learned_limit.value_or(1.0);
+    const double utilization = capacity.utilization.value_or(1.0);
+    role.need = amount(*load / utilization * units_per_replica);
+    role.load = amount(*load / usable * units_per_replica);
+    constexpr double usual_headroom = 0.3;  // a fixed utilization is a choice, and binds no baseline
+    const double forecast = why.stages->demand.forecast.value_or(0.0) / usable * units_per_replica;
+    role.headroom = config.target_utilization ? usual_headroom
+                                              : amount(backtest::headroom_of(forecast, utilization / usable));
+}
+
+void set_limits(Role role, const PlannerConfig& config, usage::RoleRates& rates) {
+    rates.minimum = real(config.minimum(role));
+    if (const std::optional<Replicas> most = config.maximum(role)) rates.maximum = real(*most);
+    if (config.max_gpu_budget >= 0 && rates.replica_gpus > 0.0)
+        rates.maximum =
+            std::min(rates.maximum, static_cast<double>(config.max_gpu_budget) / rates.replica_gpus);
 }
 
 // The unit is the first pool with a known speed, because the planner's reference pool changes with the mix.
 // The fixed fleet gets the GPUs and the price that the real mix has for such a unit.
-void add_role(const std::vector<Part>& parts, const RoleWhy& why, usage::RoleRates& role,
-              usage::Rates& rates) {
+// Returns the units that a replica of the reference pool is.
+double add_role(const std::vector<Part>& parts, const RoleWhy& why, usage::RoleRates& role,
+                usage::Rates& rates) {
     const auto measured = std::ranges::find_if(parts, [](const Part& part) { return part.rps > 0.0; });
     const Part& unit = measured != parts.end() ? *measured : parts.front();
     const auto in_units = [&unit](std::optional<double> rps) {
@@ -80,18 +121,23 @@ void add_role(const std::vector<Part>& parts, const RoleWhy& why, usage::RoleRat
     double units = 0.0;
     double gpus = 0.0;
     double cost = 0.0;
+    double prepaid = 0.0;
     for (const Part& part : parts) {
         role.ready += part.ready * in_units(part.rps);
         units += part.held * in_units(part.rps);
         gpus += part.held_gpus;
         cost += part.held * part.price.value_or(0.0);
+        if (part.prepaid) prepaid += part.held * part.price.value_or(0.0);
         if (!part.price) rates.cost_per_hour.reset();
     }
-    if (const auto need = need_of(why)) role.need = amount(*need * in_units(why.engine_rps));
     role.replica_gpus = units > 0.0 ? gpus / units : unit.gpus;
-    role.replica_price = units > 0.0 ? cost / units : unit.price.value_or(0.0);
+    role.replica_price = units > 0.0    ? (cost - prepaid) / units
+                         : unit.prepaid ? 0.0
+                                        : unit.price.value_or(0.0);
     rates.gpus += gpus;
     if (rates.cost_per_hour) *rates.cost_per_hour += cost;
+    rates.prepaid_per_hour += prepaid;
+    return in_units(why.engine_rps);
 }
 
 void add_requests(const DiagnosticsReport& report, Mode mode, usage::Rates& rates) {
@@ -115,28 +161,40 @@ void add_requests(const DiagnosticsReport& report, Mode mode, usage::Rates& rate
 }  // namespace
 
 std::optional<usage::Rates> rates_of(const runtime::Service& service, const PriceConfig& price,
-                                     const Holdings& holdings) {
+                                     const Holdings& holdings, std::span<const PoolPlace> places) {
     const std::optional<DiagnosticsReport>& report = service.diagnostics();
     if (!report) return std::nullopt;
-    const Mode mode = service.planner().config().mode;
-    usage::Rates rates{.cost_per_hour = 0.0};
+    const PlannerConfig& config = service.planner().config();
+    const Mode mode = config.mode;
+    const bool rejects = report->measured && report->measured->rejected_rps > 0.0;
+    usage::Rates rates{.cost_per_hour = 0.0,
+                       .control = config.advisory ? backtest::Control::others : backtest::Control::planner,
+                       .attainment_setting = config.slo_attainment / 100.0,
+                       .startup_s = report->startup.value_or(config.startup_time).count()};
     for (const Role role : roles_in(mode)) {
         // Silence is no fleet of 0.
         const bool counted = service.found().recommended[role] || report->ready[role] > Replicas{0} ||
                              service.planner().expected(role) == Replicas{0} ||
                              service.planner().inventory(role).ready;
-        if (!counted) return std::nullopt;
+        if (!counted && !rejects) return std::nullopt;
         const RoleWhy why = report->why.role[role].value_or(RoleWhy{});
-        const std::vector<Part> parts = parts_of(service, role, why, price, holdings);
+        const std::vector<Part> parts = parts_of(service, role, why, price, holdings, places);
         if (parts.empty()) return std::nullopt;
-        add_role(parts, why, rates.role[role], rates);
+        const double units = add_role(parts, why, rates.role[role], rates);
+        set_load(why, curable_rejections(*report, why), units, config, rates.role[role]);
+        set_limits(role, config, rates.role[role]);
+        if (service.planner().paused(role)) rates.control = backtest::Control::operator_order;
     }
     if (!rates.cost_per_hour) rates.role.prefill.replica_price = rates.role.decode.replica_price = 0.0;
     add_requests(*report, mode, rates);
     // What engines measured before they went says nothing about the requests that find none.
     const bool down =
         std::ranges::any_of(roles_in(mode), [&](Role role) { return report->ready[role] == Replicas{0}; });
-    if (down && !(report->measured && report->measured->rejected_rps > 0.0)) rates.attainment.reset();
+    if (down) rates.attainment = rejects ? std::optional{0.0} : std::nullopt;
+    if (down && rejects) {
+        rates.requests = amount(report->measured->rejected_rps.value_or(0.0));
+        rates.tokens = 0.0;
+    }
     return rates;
 }
 

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "app/config/config_app.hpp"
@@ -16,8 +17,8 @@ namespace dynaplan::app {
 using Holdings = std::function<std::optional<wire::Holding>(Role, const std::string& pool)>;
 
 // Pods count while they have a node. Where they are unknown, replicas count from their order until they are
-// gone, unless they cannot start. Empty while the size of the fleet is unknown.
+// gone, unless they cannot start. Empty while the size of the fleet is unknown, unless requests are rejected.
 [[nodiscard]] std::optional<usage::Rates> rates_of(const runtime::Service&, const PriceConfig&,
-                                                   const Holdings&);
+                                                   const Holdings&, std::span<const PoolPlace> = {});
 
 }  // namespace dynaplan::app

@@ -1,6 +1,34 @@
 #include "app/watch/usage_metrics.hpp"
 
+#include <array>
+#include <utility>
+
 namespace dynaplan::app {
+
+namespace {
+
+void add_comparisons(observe::Exposition& out, const usage::Summary& day) {
+    using Named = std::pair<const char*, const std::optional<usage::Comparison>&>;
+    const std::array<Named, 3> all{{{"fixed", day.fixed}, {"hpa", day.hpa}, {"advice", day.advice}}};
+    out.gauge("dynaplan_backtest_gpu_hours",
+              "GPU-hours of the last day, as they were and as they would have been.");
+    if (day.hpa || day.advice) out.sample(day.totals.gpu_s / usage::hour_s, {{"fleet", "real"}});
+    for (const auto& [name, other] : all) {
+        if (other) out.sample(other->gpu_hours, {{"fleet", name}});
+    }
+    out.gauge("dynaplan_backtest_attainment_ratio",
+              "Attainment of the last day, as it was and as it would have been.");
+    if ((day.hpa || day.advice) && day.totals.judged_requests > 0.0)
+        out.sample(day.totals.requests_in_time / day.totals.judged_requests, {{"fleet", "real"}});
+    for (const auto& [name, other] : all) {
+        if (other) out.sample(other->attainment, {{"fleet", name}});
+    }
+    out.gauge("dynaplan_backtest_saved_gpu_hours",
+              "GPU-hours that the last day saved against the tuned HPA, unless the figure is in doubt.");
+    if (day.hpa && day.is_reliable()) out.sample(day.hpa->saved_gpu_hours);
+}
+
+}  // namespace
 
 void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
     const usage::Totals& totals = meter.totals();
@@ -24,6 +52,7 @@ void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
     if (rates && rates->cost_per_hour) out.sample(*rates->cost_per_hour);
     out.gauge("dynaplan_ledger_degraded", "1 if the ledger cannot be written.");
     out.sample(meter.trouble().empty() ? 0 : 1);
+    add_comparisons(out, meter.last_day());
 }
 
 void add_pause_metrics(observe::Exposition& out, bool paused, const std::optional<wire::Pause>& pause) {

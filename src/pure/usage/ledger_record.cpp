@@ -1,17 +1,10 @@
 #include "usage/ledger_record.hpp"
 
-#include <algorithm>
-#include <bit>
-
-#include "core/assert.hpp"
-#include "wire/journal/journal_bytes.hpp"
-
 namespace dynaplan::usage {
 
 namespace {
 
 constexpr std::string_view magic = "DPLG";
-constexpr std::size_t checked_bytes = record_bytes - sizeof(std::uint32_t);
 constexpr std::array role_members{&RoleUsage::shortfall, &RoleUsage::replica_gpu_s, &RoleUsage::replica_cost};
 
 bool is_amount(double value) {
@@ -34,8 +27,7 @@ bool is_sound(const Hour& hour) {
 }  // namespace
 
 std::string encode_record(const Hour& hour) {
-    std::string out{magic};
-    wire::put_fixed(out, ledger_version);
+    std::string out = wire::begin_ring_record(magic, ledger_version);
     for (const Role role : all_roles)
         wire::put_fixed(out, static_cast<std::uint8_t>(hour.role[role].need.size()));
     wire::put_fixed(out, static_cast<std::uint32_t>(hour.index));
@@ -44,25 +36,18 @@ std::string encode_record(const Hour& hour) {
     for (const Role role : all_roles) {
         for (const auto member : role_members) wire::put_f64(out, hour.role[role].*member);
         for (const NeedLevel& level : hour.role[role].need) {
-            for (const double value : {level.replicas, level.seconds})
-                wire::put_fixed(out, std::bit_cast<std::uint32_t>(static_cast<float>(value)));
+            wire::put_f32(out, level.replicas);
+            wire::put_f32(out, level.seconds);
         }
     }
-    DYNAPLAN_ASSERT(out.size() <= checked_bytes);
-    out.resize(checked_bytes);
-    wire::put_fixed(out, wire::crc32_of(out));
-    return out;
+    return wire::seal_ring_record(std::move(out));
 }
 
-tl::expected<Hour, NoRecord> decode_record(std::string_view bytes) {
-    const auto damaged = tl::unexpected{NoRecord::damaged};
-    if (std::ranges::all_of(bytes, [](char c) { return c == 0; })) return tl::unexpected{NoRecord::empty};
-    if (bytes.size() != record_bytes || !bytes.starts_with(magic) ||
-        wire::ByteCursor{bytes.substr(checked_bytes)}.fixed<std::uint32_t>() !=
-            wire::crc32_of(bytes.substr(0, checked_bytes)))
-        return damaged;
-    wire::ByteCursor in{bytes.substr(magic.size())};
-    if (in.fixed<std::uint16_t>() != ledger_version) return tl::unexpected{NoRecord::newer_version};
+tl::expected<Hour, wire::NoRecord> decode_record(std::string_view bytes) {
+    const auto damaged = tl::unexpected{wire::NoRecord::damaged};
+    auto opened = wire::open_ring_record(bytes, magic, ledger_version);
+    if (!opened) return tl::unexpected{opened.error()};
+    wire::ByteCursor& in = *opened;
     Hour hour;
     for (const Role role : all_roles) {
         const std::size_t levels = in.u8();
@@ -72,12 +57,9 @@ tl::expected<Hour, NoRecord> decode_record(std::string_view bytes) {
     hour.index = in.fixed<std::uint32_t>();
     hour.counted_until = in.f64();
     for (const auto member : totals_members) hour.totals.*member = in.f64();
-    const auto single = [&in] {
-        return static_cast<double>(std::bit_cast<float>(in.fixed<std::uint32_t>()));
-    };
     for (const Role role : all_roles) {
         for (const auto member : role_members) hour.role[role].*member = in.f64();
-        for (NeedLevel& level : hour.role[role].need) level = {single(), single()};
+        for (NeedLevel& level : hour.role[role].need) level = {wire::read_f32(in), wire::read_f32(in)};
     }
     if (!is_sound(hour)) return damaged;
     return hour;

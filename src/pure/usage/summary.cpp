@@ -3,83 +3,115 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/text.hpp"
+#include "usage/coarse_hour.hpp"
+
 namespace dynaplan::usage {
 
 namespace {
 
-// The fewest replicas that leave no more of the need uncovered than the real fleet did.
-std::int64_t smallest_fixed_fleet(const RoleUsage& role) {
-    constexpr double rounding = 1.0001;  // levels are stored in single precision
-    constexpr double most_replicas = 1e9;
-    const auto suffices = [&role](std::int64_t replicas) {
-        double shortfall = 0.0;
-        for (const NeedLevel& level : role.need)
-            shortfall += std::max(0.0, level.replicas - static_cast<double>(replicas)) * level.seconds;
-        return shortfall <= rounding * role.shortfall;
-    };
-    const double peak = std::ranges::max(role.need, {}, &NeedLevel::replicas).replicas;
-    std::int64_t low = 0;
-    std::int64_t high = std::llround(std::ceil(std::min(peak, most_replicas)));
-    while (low < high) {
-        const std::int64_t middle = (low + high) / 2;
-        if (suffices(middle)) {
-            high = middle;
-        } else {
-            low = middle + 1;
-        }
+using backtest::Control;
+using backtest::Series;
+
+constexpr double day_s = 86'400.0;
+constexpr auto blocks_per_hour = static_cast<std::int64_t>(hour_s / backtest::block_s);
+constexpr double marked_share = 0.01;  // of the time with data; a shorter pause changes no figure
+
+Series series_of(const Hours& hours, const backtest::History& history, Control control) {
+    constexpr double fine_days = 2.0;  // a longer period has enough peaks in steps of a minute
+    const std::size_t merging =
+        static_cast<double>(history.size()) * backtest::block_s > fine_days * day_s ? 4 : 1;
+    const backtest::Terms last = history.empty() ? backtest::Terms{} : history.rbegin()->second.terms;
+    Series series{.points = {}, .attainment = last.attainment, .startup_s = last.startup_s};
+    for (const auto& [index, hour] : hours) {
+        auto block = history.lower_bound(index * blocks_per_hour);
+        const auto end = history.lower_bound((index + 1) * blocks_per_hour);
+        if (block == end && control == Control::planner) add_coarse_points(hour, last, series);
+        for (; block != end; ++block) series.add(block->second, control, merging);
     }
-    return low;
+    return series;
 }
 
-RoleUsage role_sum(const Hours& hours, Role role) {
-    RoleUsage sum;
-    for (const auto& [index, hour] : hours) {
-        const RoleUsage& own = hour.role[role];
-        sum.shortfall += own.shortfall;
-        sum.replica_gpu_s += own.replica_gpu_s;
-        sum.replica_cost += own.replica_cost;
-        sum.need.insert(sum.need.end(), own.need.begin(), own.need.end());
-    }
-    return sum;
+Comparison comparison_of(const backtest::Alternative& other, const Totals& totals) {
+    return {.gpu_hours = std::max(0.0, totals.gpu_s + other.more_gpu_s) / hour_s,
+            .saved_gpu_hours = other.saved_gpu_s / hour_s,
+            .cost = totals.priced_s > 0.0 ? std::optional{std::max(0.0, totals.cost + other.more_cost)}
+                                          : std::nullopt,
+            .saved_cost = other.saved_cost,
+            .attainment = other.attainment,
+            .requests = totals.requests};
 }
 
 void add_comparison(std::optional<Comparison>& sum, const std::optional<Comparison>& other) {
-    const Comparison before = sum.value_or(Comparison{});
-    if (other) sum = Comparison{before.used + other->used, before.fixed + other->fixed};
+    if (!sum || !other) {
+        sum = sum ? sum : other;
+        return;
+    }
+    sum->gpu_hours += other->gpu_hours;
+    sum->saved_gpu_hours += other->saved_gpu_hours;
+    if (other->cost) sum->cost = sum->cost.value_or(0.0) + *other->cost;
+    sum->saved_cost += other->saved_cost;
+    sum->requests += other->requests;
+    if (sum->requests > 0.0)
+        sum->attainment = std::lerp(sum->attainment, other->attainment, other->requests / sum->requests);
+}
+
+// The marks of a deployment that has a comparison.
+void mark_doubts(Summary& summary, const Series& compared) {
+    constexpr double rounding = 1e-6;
+    const Totals& totals = summary.totals;
+    if (totals.requests_in_time < (compared.attainment - rounding) * totals.judged_requests)
+        summary.marks.insert(Mark::below_setting);
+    if (totals.judged_requests < totals.requests / 2.0) summary.marks.insert(Mark::attainment_unknown);
+    // The first and the last minutes of a day can be missing.
+    if (std::max(summary.compared_s, summary.advised_s) < (1.0 - marked_share) * day_s)
+        summary.marks.insert(Mark::too_short);
+    if (std::ranges::any_of(compared.points, &Series::Point::coarse)) summary.marks.insert(Mark::coarse);
 }
 
 }  // namespace
 
+std::string_view to_string(Mark mark) {
+    return enum_name(mark,
+                     {"below_setting", "attainment_unknown", "too_short", "advisory", "paused", "coarse"});
+}
+
+bool Summary::is_reliable() const { return marks.empty() || *marks.begin() > Mark::too_short; }
+
 void Summary::add(const Summary& other) {
     totals.add(other.totals);
     priced_tokens += other.priced_tokens;
-    add_comparison(gpu_hours, other.gpu_hours);
-    add_comparison(cost, other.cost);
+    compared_s += other.compared_s;
+    advised_s += other.advised_s;
+    add_comparison(fixed, other.fixed);
+    add_comparison(hpa, other.hpa);
+    add_comparison(advice, other.advice);
+    marks.insert(other.marks.begin(), other.marks.end());
 }
 
-Summary summarize(const Hours& hours) {
+Summary summarize(const Hours& hours, const backtest::History& history) {
     Summary summary;
     for (const auto& [index, hour] : hours) {
         summary.totals.add(hour.totals);
         if (hour.totals.seconds > 0.0)
             summary.priced_tokens += hour.totals.tokens * hour.totals.priced_s / hour.totals.seconds;
     }
-    if (hours.empty()) return summary;
-    Comparison gpu_hours{summary.totals.gpu_s / hour_s};
-    Comparison cost{summary.totals.cost};
-    PerRole<std::optional<std::int64_t>> fixed;
-    for (const Role role : all_roles) {
-        const RoleUsage sum = role_sum(hours, role);
-        if (sum.replica_gpu_s <= 0.0) continue;  // the deployment does not have this role
-        if (sum.need.empty()) return summary;
-        const std::int64_t replicas = smallest_fixed_fleet(sum);
-        fixed[role] = replicas;
-        gpu_hours.fixed += static_cast<double>(replicas) * sum.replica_gpu_s / hour_s;
-        cost.fixed += static_cast<double>(replicas) * sum.replica_cost;
+    const Series compared = series_of(hours, history, Control::planner);
+    const Series advised = series_of(hours, history, Control::others);
+    summary.compared_s = compared.seconds();
+    summary.advised_s = advised.seconds();
+    if (!history.empty()) summary.setting = compared.attainment;
+    if (!compared.points.empty()) {
+        const backtest::Baselines& found = summary.baselines.emplace(backtest::baselines_of(compared));
+        summary.fixed = comparison_of(found.fixed, summary.totals);
+        summary.hpa = comparison_of(found.hpa, summary.totals);
     }
-    summary.fixed_replicas = fixed;
-    summary.gpu_hours = gpu_hours;
-    if (summary.totals.priced_s > 0.0) summary.cost = cost;
+    if (!advised.points.empty()) summary.advice = comparison_of(backtest::advice_of(advised), summary.totals);
+    if (summary.hpa || summary.advice) mark_doubts(summary, compared);
+    const double noticed_s = marked_share * summary.totals.seconds;
+    if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
+    if (series_of(hours, history, Control::operator_order).seconds() > noticed_s)
+        summary.marks.insert(Mark::paused);
     return summary;
 }
 

@@ -1,34 +1,55 @@
-// The sums of a period, and what they save against a fixed fleet.
+// The sums of a period, and what they save against a fixed fleet and a tuned HPA.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 
+#include "backtest/baselines.hpp"
 #include "usage/usage.hpp"
 
 namespace dynaplan::usage {
 
 inline constexpr std::string_view baseline_text =
-    "The saving is against the smallest fixed fleet that would have carried the same share of the load, in "
-    "the hours with data.";
+    "The baselines are the smallest fixed fleet and the cheapest HPA that would have reached slo_attainment "
+    "on the same load. "
+    "The saving is against that HPA.";
 
+// What a reader of the comparisons must know. The first three put them in doubt.
+enum class Mark : std::uint8_t { below_setting, attainment_unknown, too_short, advisory, paused, coarse };
+std::string_view to_string(Mark);
+
+// Another way of sizing, over the whole period. Time that is not compared counts as it was.
 struct Comparison {
-    double used = 0.0;
-    double fixed = 0.0;
+    double gpu_hours = 0.0;
+    double saved_gpu_hours = 0.0;  // by the real fleet
+    std::optional<double> cost{};
+    double saved_cost = 0.0;
+    double attainment = 0.0;
+    double requests = 0.0;  // weigh the attainment in a sum
 };
 
 struct Summary {
     Totals totals{};
     double priced_tokens = 0.0;
-    PerRole<std::optional<std::int64_t>> fixed_replicas{};  // empty in a sum of deployments
-    // Empty while the need is unknown. A sum has only the deployments that have them.
-    std::optional<Comparison> gpu_hours{};
-    std::optional<Comparison> cost{};
+    double compared_s = 0.0;  // the planner sized the fleet, and knew the load
+    double advised_s = 0.0;   // others sized it
+    // Empty without such time. A sum has only the deployments that have them.
+    std::optional<Comparison> fixed{};
+    std::optional<Comparison> hpa{};
+    std::optional<Comparison> advice{};
+    std::set<Mark> marks{};
+    // Empty in a sum of deployments.
+    std::optional<double> setting{};
+    std::optional<backtest::Baselines> baselines{};
 
     void add(const Summary&);
+    // No mark puts the saving in doubt.
+    [[nodiscard]] bool is_reliable() const;
 };
 
-[[nodiscard]] Summary summarize(const Hours&);
+// An hour that the history does not have is compared by its levels of need.
+[[nodiscard]] Summary summarize(const Hours&, const backtest::History& = {});
 
 }  // namespace dynaplan::usage

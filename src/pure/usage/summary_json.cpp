@@ -7,6 +7,7 @@
 #include "usage/ledger_record.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_nearest.hpp"
+#include "wire/step/figures.hpp"
 #include "wire/trace/history_scope.hpp"
 
 namespace dynaplan::usage {
@@ -36,22 +37,75 @@ void write_totals(wire::JsonWriter& w, const Totals& totals) {
     w.member_or_null("tokens", known_if(any, std::round(totals.tokens)));
 }
 
-void write_comparison(wire::JsonWriter& w, const std::string& name,
-                      const std::optional<Comparison>& comparison) {
-    const Comparison values = comparison.value_or(Comparison{});
-    w.member_or_null("fixed_" + name, known_if(comparison.has_value(), values.fixed));
-    w.member_or_null("saved_" + name, known_if(comparison.has_value(), values.fixed - values.used));
-    w.member_or_null("saved_" + name + "_ratio", share_of(values.fixed - values.used, values.fixed));
+// `name` is gpu_hours or cost.
+void write_amounts(wire::JsonWriter& w, const std::string& name, const std::string& baseline,
+                   const std::string& over, std::optional<double> amount, double saved) {
+    w.member_or_null(baseline + "_" + name, amount);
+    w.member_or_null("saved_" + name + over, known_if(amount.has_value(), saved));
+    w.member_or_null("saved_" + name + over + "_ratio", share_of(saved, amount.value_or(0.0)));
 }
 
+void write_baseline(wire::JsonWriter& w, const std::string& name, const std::string& over,
+                    const std::optional<Comparison>& known) {
+    const Comparison values = known.value_or(Comparison{});
+    write_amounts(w, "gpu_hours", name, over, known_if(known.has_value(), values.gpu_hours),
+                  values.saved_gpu_hours);
+    write_amounts(w, "cost", name, over, values.cost, values.saved_cost);
+    w.member_or_null(name + "_attainment", known_if(known.has_value(), values.attainment));
+}
+
+std::string note_of(Mark mark, const Summary& summary) {
+    switch (mark) {
+        case Mark::below_setting:
+            return "the attainment is below slo_attainment, so fewer GPU-hours are no saving";
+        case Mark::attainment_unknown: return "the attainment of most requests is unknown";
+        case Mark::too_short: return "less than a day is too short for a comparison";
+        case Mark::advisory:
+            return "others scaled it for " + wire::brief(summary.advised_s / hour_s) +
+                   " hours of advisory mode, which save nothing";
+        case Mark::paused: return "the time of a pause or a pin saves nothing";
+        case Mark::coarse: return "some hours have no load history, so their baselines are rough";
+    }
+    return {};
+}
+
+// New keys come last, because their order is that of the columns in CSV files.
 void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s) {
     constexpr double million = 1e6;
     write_totals(w, summary.totals);
     w.member("hours_without_data", std::max(0.0, length_s - summary.totals.seconds) / hour_s);
     w.member_or_null("cost_per_million_tokens",
                      share_of(million * summary.totals.cost, summary.priced_tokens));
-    write_comparison(w, "gpu_hours", summary.gpu_hours);
-    write_comparison(w, "cost", summary.cost);
+    write_baseline(w, "fixed", "", summary.fixed);
+    write_baseline(w, "hpa", "_over_hpa", summary.hpa);
+    w.member("compared_hours", summary.compared_s / hour_s)
+        .member("advisory_hours", summary.advised_s / hour_s);
+    const Comparison advice = summary.advice.value_or(Comparison{});
+    w.member_or_null("advised_gpu_hours", known_if(summary.advice.has_value(), advice.gpu_hours));
+    w.member_or_null("advised_cost", advice.cost);
+    w.member_or_null("advised_attainment", known_if(summary.advice.has_value(), advice.attainment));
+    w.member_or_null("attainment_setting", summary.setting)
+        .member("reliable", summary.is_reliable())
+        .key("marks")
+        .begin_array();
+    for (const Mark mark : summary.marks) w.value(to_string(mark));
+    w.end_array();
+}
+
+void write_settings(wire::JsonWriter& w, const backtest::Baselines& baselines) {
+    w.key("fixed_replicas").begin_object();
+    for (const Role role : all_roles) {
+        if (const auto count = baselines.fixed_replicas[role])
+            w.member(to_string(role), static_cast<std::int64_t>(*count));
+    }
+    w.end_object().key("hpa_settings").begin_object();
+    for (const Role role : all_roles) {
+        const std::optional<backtest::HpaSettings>& hpa = baselines.hpa_settings[role];
+        if (!hpa) continue;
+        w.key(to_string(role)).begin_object().member("utilization", hpa->utilization);
+        w.member("window_s", hpa->window_s).member("minimum", hpa->minimum).end_object();
+    }
+    w.end_object();
 }
 
 }  // namespace
@@ -73,14 +127,15 @@ UsageJson::UsageJson(const Period& period) : period_{period} {
 double UsageJson::length_s() const { return period_.end - static_cast<double>(period_.first_hour) * hour_s; }
 
 void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
-    const Summary summary = summarize(excerpt.hours);
+    const Summary summary = summarize(excerpt.hours, excerpt.history);
     total_.add(summary);
     deployments_ += 1.0;
     w_.begin_object().member("name", deployment);
     write_summary(w_, summary, length_s());
-    w_.key("fixed_replicas").begin_object();
-    for (const Role role : all_roles) w_.member_if(to_string(role), summary.fixed_replicas[role]);
-    w_.end_object().key("warnings").begin_array();
+    write_settings(w_, summary.baselines.value_or(backtest::Baselines{}));
+    w_.key("notes").begin_array();
+    for (const Mark mark : summary.marks) w_.value(note_of(mark, summary));
+    w_.end_array().key("warnings").begin_array();
     for (const std::string& warning : excerpt.warnings) w_.value(warning);
     w_.end_array();
     write_gaps(excerpt.hours);

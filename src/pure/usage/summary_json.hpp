@@ -22,6 +22,7 @@ struct Period {
 struct Excerpt {
     Hours hours;
     std::vector<std::string> warnings;
+    backtest::History history{};
 };
 
 class UsageJson {

@@ -21,10 +21,10 @@ void add_level(std::vector<NeedLevel>& levels, NeedLevel level) {
     levels.erase(levels.begin() + static_cast<std::ptrdiff_t>(closest) + 1);
 }
 
-void add_to_role(RoleUsage& role, const RoleRates& rates, double seconds) {
+void add_to_role(RoleUsage& role, const RoleRates& rates, bool compared, double seconds) {
     role.replica_gpu_s += rates.replica_gpus * seconds;
     role.replica_cost += rates.replica_price * seconds / hour_s;
-    if (!rates.need) return;
+    if (!rates.need || !compared) return;
     role.shortfall += std::max(0.0, *rates.need - rates.ready) * seconds;
     add_level(role.need, {*rates.need, seconds});
 }
@@ -42,7 +42,9 @@ void add_span(Hours& hours, double from, double to, const Rates& rates) {
         hour.index = index;
         hour.counted_until = end;
         hour.totals.add(rates, seconds);
-        for (const Role role : all_roles) add_to_role(hour.role[role], rates.role[role], seconds);
+        for (const Role role : all_roles)
+            add_to_role(hour.role[role], rates.role[role], rates.control == backtest::Control::planner,
+                        seconds);
     }
 }
 
@@ -84,6 +86,24 @@ void record(Hours& hours, const Sample& sample) {
         if (last >= sample.from - longest_restart_s) add_span(hours, last, sample.from, held);
     }
     add_span(hours, sample.from, sample.to, sample.rates);
+}
+
+void record(backtest::History& history, const Sample& sample) {
+    const Rates& rates = sample.rates;
+    backtest::Terms terms{rates.attainment_setting, rates.startup_s};
+    backtest::Step step{
+        .control = rates.control,
+        .missed = rates.attainment ? std::optional{1.0 - *rates.attainment} : std::nullopt,
+        .gpus = rates.gpus,
+        .cost_per_hour = rates.cost_per_hour ? *rates.cost_per_hour - rates.prepaid_per_hour : 0.0};
+    for (const Role role : all_roles) {
+        const RoleRates& own = rates.role[role];
+        if (own.replica_gpus <= 0.0) continue;
+        if (!own.load) return;
+        step.role[role] = {*own.load, own.ready};
+        terms.role[role] = {own.minimum, own.maximum, own.replica_gpus, own.replica_price, own.headroom};
+    }
+    backtest::record(history, sample.from, sample.to, step, terms);
 }
 
 }  // namespace dynaplan::usage

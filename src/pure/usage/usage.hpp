@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "backtest/load_history.hpp"
 #include "core/role.hpp"
 
 namespace dynaplan::usage {
@@ -19,7 +20,11 @@ struct RoleRates {
     double ready = 0.0;
     std::optional<double> need{};  // of the present load, with headroom; not rounded
     double replica_gpus = 0.0;
-    double replica_price = 0.0;  // for an hour
+    double replica_price = 0.0;    // for an hour, without what is paid for anyway
+    std::optional<double> load{};  // with the requests that are rejected, like the need
+    double headroom = 0.0;         // as backtest::RoleTerms has these three
+    double minimum = 0.0;
+    double maximum = backtest::RoleTerms{}.maximum;
 };
 
 struct Rates {
@@ -29,6 +34,10 @@ struct Rates {
     std::optional<double> attainment{};
     double tokens = 0.0;
     PerRole<RoleRates> role{};
+    double prepaid_per_hour = 0.0;  // the part of the cost that is paid for anyway
+    backtest::Control control = backtest::Control::planner;
+    double attainment_setting = backtest::Terms{}.attainment;
+    double startup_s = backtest::Terms{}.startup_s;
 };
 
 struct Totals {
@@ -60,7 +69,7 @@ struct RoleUsage {
     double shortfall = 0.0;      // replica-seconds of the need that no ready replica covered
     double replica_gpu_s = 0.0;  // of one replica that runs whenever there are data
     double replica_cost = 0.0;
-    std::vector<NeedLevel> need{};  // ascending
+    std::vector<NeedLevel> need{};  // ascending; of the time in which the planner sized the fleet
 };
 
 struct Hour {
@@ -89,5 +98,7 @@ inline constexpr double longest_restart_s = 300.0;
 // Adds the part of the sample that the hours have not counted yet. `hours` must have all existing hours from
 // longest_restart_s before the sample to its end.
 void record(Hours& hours, const Sample&);
+// The same for the load history, which gets nothing while a role's load is unknown.
+void record(backtest::History&, const Sample&);
 
 }  // namespace dynaplan::usage

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <random>
 #include <vector>
 
@@ -19,7 +20,7 @@ constexpr double noon = 500'000 * hour_s;
 // Replicas of 2 GPUs.
 Rates fleet_of(double replicas, double need, double price = 3.0) {
     Rates rates{2.0 * replicas, price * replicas, 10.0, 0.9, 1000.0};
-    rates.role.decode = {replicas, need, 2.0, price};
+    rates.role.decode = {replicas, need, 2.0, price, need};
     return rates;
 }
 
@@ -27,6 +28,25 @@ Hours hours_of(const std::vector<Sample>& samples) {
     Hours hours;
     for (const Sample& sample : samples) record(hours, sample);
     return hours;
+}
+
+// With the load history of the same samples.
+Summary summary_of(const std::vector<Sample>& samples) {
+    backtest::History history;
+    for (const Sample& sample : samples) record(history, sample);
+    return summarize(hours_of(samples), history);
+}
+
+// Two days on which 2 replicas carry the night, and 8 the other 12 hours.
+std::vector<Sample> two_days(const std::function<void(Rates&)>& change = [](Rates&) {}) {
+    std::vector<Sample> samples;
+    for (int half = 0; half < 4; ++half) {
+        Rates rates = half % 2 == 0 ? fleet_of(2, 1.5) : fleet_of(8, 7.5);
+        rates.attainment = 0.995;
+        change(rates);
+        samples.push_back({noon + 12 * half * hour_s, noon + 12 * (half + 1) * hour_s, rates});
+    }
+    return samples;
 }
 
 TEST_CASE("usage: a sample is split at the hour, and no time is counted twice") {
@@ -57,39 +77,118 @@ TEST_CASE("usage: the fixed fleet carries the peak, at the prices of each time")
     const Summary summary =
         summarize(hours_of({{noon, noon + 2 * hour_s, fleet_of(2, 1.5, 3)},
                             {noon + 2 * hour_s, noon + 3 * hour_s, fleet_of(6, 4.2, 1)}}));
-    CHECK(summary.fixed_replicas.decode == 5);
-    CHECK(summary.cost.value_or(Comparison{}).used == doctest::Approx(2 * 2 * 3 + 6));
-    CHECK(summary.cost.value_or(Comparison{}).fixed == doctest::Approx(5 * (2 * 3 + 1)));
-    CHECK(summary.gpu_hours.value_or(Comparison{}).fixed == doctest::Approx(30));
+    CHECK(summary.baselines.value().fixed_replicas.decode == 5);
+    CHECK(summary.totals.cost == doctest::Approx(2 * 2 * 3 + 6));
+    CHECK(summary.fixed.value().cost.value() == doctest::Approx(5 * (2 * 3 + 1)));
+    CHECK(summary.fixed.value().gpu_hours == doctest::Approx(30));
+    CHECK(summary.marks.contains(Mark::coarse));
 }
 
 TEST_CASE("usage: a fleet that never changes saves nothing, also under overload") {
-    CHECK(summarize(hours_of({{noon, noon + 60, fleet_of(3, 1)}, {noon + 60, noon + 90, fleet_of(3, 9)}}))
-              .fixed_replicas.decode == 3);
+    const std::vector<Sample> samples{{noon, noon + 60, fleet_of(3, 1)},
+                                      {noon + 60, noon + 90, fleet_of(3, 2.5)}};
+    CHECK(summary_of(samples).fixed.value().saved_gpu_hours == doctest::Approx(0.0));
+    for (const Summary& overloaded : {summary_of({{noon, noon + hour_s, fleet_of(3, 9)}}),
+                                      summarize(hours_of({{noon, noon + hour_s, fleet_of(3, 9)}}))}) {
+        CHECK(overloaded.fixed.value().gpu_hours >= 18);
+        CHECK(overloaded.fixed.value().attainment == 1.0);
+        CHECK(overloaded.fixed.value().saved_gpu_hours == 0.0);
+        CHECK(overloaded.marks.contains(Mark::below_setting));
+    }
 }
 
-TEST_CASE("usage: stored levels give the fixed fleet of the samples, or one replica less") {
+TEST_CASE("usage: stored levels give the fixed fleet of the load history, within one replica") {
     for (unsigned seed = 1; seed <= 10; ++seed) {
         std::mt19937 random{seed};
         Hours hours;
-        std::vector<double> needs;
-        double shortfall = 0.0;
+        backtest::History history;
         for (int i = 0; i < 1080; ++i) {
             const double mean = 12 + 8 * std::sin(i / 100.0);
-            needs.push_back(mean + static_cast<double>(random() % 600) / 100);
-            shortfall += std::max(0.0, needs.back() - std::ceil(mean + 4));
-            record(hours, {noon + 10 * i, noon + 10 * (i + 1), fleet_of(std::ceil(mean + 4), needs.back())});
+            Sample sample{noon + 15 * i, noon + 15 * (i + 1),
+                          fleet_of(std::ceil(mean + 4), mean + static_cast<double>(random() % 300) / 100)};
+            sample.rates.attainment = 1.0;
+            record(hours, sample);
+            record(history, sample);
             for (auto& [index, hour] : hours) hour = decode_record(encode_record(hour)).value();
         }
-        std::int64_t exact = 0;
-        for (;; ++exact) {
-            double own = 0.0;
-            for (const double need : needs) own += std::max(0.0, need - static_cast<double>(exact));
-            if (own <= shortfall) break;
+        const double exact = summarize(hours, history).baselines.value().fixed_replicas.decode.value();
+        const double stored = summarize(hours).baselines.value().fixed_replicas.decode.value();
+        CHECK(std::abs(stored - exact) <= 1.0);
+    }
+}
+
+TEST_CASE("usage: the saving is against the cheaper baseline, and stands beside its attainment") {
+    const Summary summary = summary_of(two_days());
+    CHECK(summary.fixed.value().saved_gpu_hours == doctest::Approx(2 * 6 * 24));
+    CHECK(std::abs(summary.hpa.value().saved_gpu_hours) < 0.02 * summary.hpa.value().gpu_hours);
+    CHECK(summary.hpa.value().attainment >= 0.985);
+    CHECK(summary.marks.empty());
+    CHECK(summary.is_reliable());
+}
+
+TEST_CASE("usage: a saving is in doubt below the setting, without an attainment, and for less than a day") {
+    const Summary late = summary_of(two_days([](Rates& r) { r.attainment = 0.97; }));
+    CHECK(late.marks == std::set{Mark::below_setting});
+    const Summary allowed =
+        summary_of(two_days([](Rates& r) { r.attainment_setting = *(r.attainment = 0.97); }));
+    CHECK(allowed.marks.empty());
+    const Summary unknown = summary_of(two_days([](Rates& r) { r.attainment.reset(); }));
+    CHECK(unknown.marks == std::set{Mark::attainment_unknown});
+    const Summary brief = summary_of({two_days().front()});
+    CHECK(brief.marks == std::set{Mark::too_short});
+    for (const Summary& summary : {late, unknown, brief}) CHECK(!summary.is_reliable());
+}
+
+TEST_CASE("usage: an outage saves nothing") {
+    Rates lost = fleet_of(0, 2.8);
+    lost.attainment = 0.0;
+    const std::vector<Sample> samples{{noon, noon + 600, fleet_of(4, 2.8)}, {noon + 600, noon + 1800, lost}};
+    CHECK(summary_of(samples).fixed.value().saved_cost < 0.0);
+    CHECK(summary_of(samples).hpa.value().saved_cost < 0.0);
+    CHECK(summarize(hours_of(samples)).fixed.value().saved_cost <= 0.0);
+}
+
+TEST_CASE(
+    "usage: a pause, advisory mode and an unknown load count for neither fleet, also without the history") {
+    const std::vector<std::function<void(Rates&)>> changes{
+        [](Rates& r) { r.control = backtest::Control::operator_order; },
+        [](Rates& r) { r.control = backtest::Control::others; },
+        [](Rates& r) { r.role.decode.need = r.role.decode.load = std::nullopt; }};
+    for (const auto& change : changes) {
+        const auto samples = two_days([&](Rates& r) {
+            if (r.gpus < 8) change(r);
+        });
+        for (const Summary& summary : {summary_of(samples), summarize(hours_of(samples))}) {
+            CHECK(summary.compared_s == doctest::Approx(24 * hour_s));
+            CHECK(summary.fixed.value().saved_gpu_hours == doctest::Approx(0.0));
+            CHECK(summary.fixed.value().gpu_hours == doctest::Approx(summary.totals.gpu_s / hour_s));
         }
-        const std::int64_t stored = summarize(hours).fixed_replicas.decode.value_or(0);
-        CHECK(stored <= exact);
-        CHECK(stored >= exact - 1);
+    }
+}
+
+TEST_CASE("usage: advisory mode prices the advice, and credits no saving") {
+    const Summary summary = summary_of(two_days([](Rates& r) {
+        r.role.decode.ready = 12;
+        r.gpus = 24;
+        r.cost_per_hour = 36;
+        r.control = backtest::Control::others;
+    }));
+    CHECK(!summary.hpa);
+    CHECK(summary.marks == std::set{Mark::advisory});
+    CHECK(summary.advice.value().cost.value() > 48 * 5 * 3);
+    CHECK(summary.advice.value().cost.value() < 48 * 6 * 3);
+    CHECK(summary.advice.value().attainment > 0.98);
+}
+
+TEST_CASE("usage: GPUs that are paid for anyway save GPU-hours, and no money") {
+    const auto samples = two_days([](Rates& r) {
+        r.prepaid_per_hour = r.cost_per_hour.value();
+        r.role.decode.replica_price = 0.0;
+    });
+    for (const Summary& summary : {summary_of(samples), summarize(hours_of(samples))}) {
+        CHECK(summary.fixed.value().saved_gpu_hours > 200);
+        CHECK(summary.fixed.value().saved_cost == 0.0);
+        CHECK(summary.fixed.value().cost == summary.totals.cost);
     }
 }
 
@@ -118,13 +217,14 @@ TEST_CASE("usage: the answer shows a loss, gaps, and what is unknown") {
     json.add("classic", {hours_of({{noon, noon + hour_s, unmeasured}}), {}});
     const auto answer = nlohmann::json::parse(json.finish());
     const auto& idle = answer["deployments"][0];
-    CHECK(idle["saved_cost"] == -9);
+    CHECK(idle["saved_cost"].get<double>() == doctest::Approx(-9));
     CHECK(idle["hours_without_data"] == 3);
     CHECK(idle["gaps"].size() == 2);
     CHECK(answer["deployments"][1]["saved_gpu_hours"].is_null());
     CHECK(answer["deployments"][1]["cost"].is_null());
     CHECK(answer["total"]["gpu_hours"] == 10);
-    CHECK(answer["total"]["saved_gpu_hours"] == -6);
+    CHECK(answer["total"]["saved_gpu_hours"].get<double>() == doctest::Approx(-6));
+    CHECK(answer["total"]["reliable"] == false);
     CHECK(answer["total"]["cost_per_million_tokens"] == idle["cost_per_million_tokens"]);
     for (const char* last : {"", "7", "0d", "401d", "week"}) CHECK(!period_of(last, noon));
 }

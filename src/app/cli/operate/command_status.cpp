@@ -45,8 +45,26 @@ TextRow status_row(const nlohmann::ordered_json& row) {
             row.value("activity", "")};
 }
 
+// As in "3 + 5 (spot 4, on-demand 1)".
+std::string advice_text(const nlohmann::ordered_json& row) {
+    if (!row.value("advisory", false)) return "-";
+    std::string text;
+    for (const auto& role : row.value("roles", nlohmann::ordered_json::object())) {
+        text += (text.empty() ? "" : " + ") + figure_text(number_at(role, "advised"));
+        const auto counts = role.value("advised_pools", nlohmann::ordered_json::object());
+        std::string pools;
+        for (const auto& pool : counts.items())
+            pools += (pools.empty() ? " (" : ", ") + pool.key() + ' ' + pool.value().dump();
+        if (!pools.empty()) text += pools + ')';
+    }
+    return text;
+}
+
 std::string status_text(const nlohmann::ordered_json& status) {
     std::vector<TextRow> rows{{"MODEL", "READY", "GPUS", "REQ/S", "LOAD", "ATTAINMENT", "COST/H", "STATUS"}};
+    const bool advises = std::ranges::any_of(status.at("deployments"),
+                                             [](const auto& row) { return row.value("advisory", false); });
+    if (advises) rows.front().insert(rows.front().end() - 1, "ADVISED");
     std::string notes;
     const auto warn = [&notes](const std::string& text) {
         notes += "warning: " + terminal_text(text) + '\n';
@@ -56,6 +74,7 @@ std::string status_text(const nlohmann::ordered_json& status) {
     std::optional<double> gpus = 0.0;  // unknown if that of any model is
     for (const auto& row : status.at("deployments")) {
         rows.push_back(status_row(row));
+        if (advises) rows.back().insert(rows.back().end() - 1, advice_text(row));
         const auto own = number_at(row, "gpus");
         gpus = gpus && own ? std::optional{*gpus + *own} : std::nullopt;
         for (const std::string& warning : row.value("warnings", std::vector<std::string>{})) {

@@ -27,33 +27,48 @@ struct UsageOptions {
     bool csv = false;
 };
 
-// In money if all hours have a price.
-std::string saving_text(const ordered_json& row) {
-    const bool priced =
-        number_at(row, "saved_cost") && number_at(row, "priced_hours") == number_at(row, "hours");
-    const std::optional<double> saved = number_at(row, priced ? "saved_cost" : "saved_gpu_hours");
-    if (!saved) return "-";
-    const std::optional<double> ratio = number_at(row, priced ? "saved_cost_ratio" : "saved_gpu_hours_ratio");
-    constexpr double rounding = 1e-6;
-    if (ratio && std::abs(*ratio) < rounding) return "0";
-    return (*saved < 0.0 ? "loss of " : "") + figure_text(std::abs(*saved)) + (priced ? "" : " GPU-hours") +
-           (ratio ? " (" + wire::brief(std::round(100.0 * std::abs(*ratio))) + "%)" : "");
+// Figures are money if all hours have a price.
+bool is_priced(const ordered_json& row) {
+    return number_at(row, "cost") && number_at(row, "priced_hours") == number_at(row, "hours");
 }
 
-TextRow usage_row(const std::string& name, const ordered_json& row) {
-    std::string fixed;
-    for (const ordered_json& count : row.value("fixed_replicas", ordered_json::object()))
-        fixed += (fixed.empty() ? "" : " + ") + count.dump();
-    const bool partly = number_at(row, "cost") && number_at(row, "priced_hours") != number_at(row, "hours");
-    return {name,
-            figure_text(number_at(row, "hours")),
-            figure_text(number_at(row, "gpu_hours")),
-            figure_text(number_at(row, "cost")) + (partly ? " (part)" : ""),
-            figure_text(number_at(row, "cost_per_million_tokens")),
-            figure_text(number_at(row, "requests")),
-            share_text(number_at(row, "attainment")),
-            fixed.empty() ? "-" : fixed,
-            saving_text(row)};
+std::string saving_text(const ordered_json& row) {
+    constexpr double rounding = 1e-4;
+    // GPUs that are paid for anyway save only GPU-hours.
+    const bool money = is_priced(row) && number_at(row, "saved_cost_over_hpa").value_or(0.0) != 0.0;
+    const std::optional<double> saved =
+        number_at(row, money ? "saved_cost_over_hpa" : "saved_gpu_hours_over_hpa");
+    if (!saved) return "-";
+    const std::optional<double> ratio =
+        number_at(row, money ? "saved_cost_over_hpa_ratio" : "saved_gpu_hours_over_hpa_ratio");
+    const std::string mark = row.value("reliable", true) ? "" : " *";
+    if (std::abs(ratio.value_or(*saved)) < rounding) return "0" + mark;
+    return (*saved < 0.0 ? "loss of " : "") + figure_text(std::abs(*saved)) + (money ? "" : " GPU-hours") +
+           (ratio ? " (" + wire::brief(std::round(100.0 * std::abs(*ratio))) + "%)" : "") + mark;
+}
+
+// `fleet` is the beginning of its keys.
+std::string fleet_text(const ordered_json& row, const std::string& fleet) {
+    const std::optional<double> amount =
+        number_at(row, (fleet + (is_priced(row) ? "cost" : "gpu_hours")).c_str());
+    return amount ? figure_text(amount) + " at " + share_text(number_at(row, (fleet + "attainment").c_str()))
+                  : "-";
+}
+
+TextRow usage_row(const std::string& name, const ordered_json& row, bool with_advice) {
+    const bool partly = number_at(row, "cost") && !is_priced(row);
+    TextRow cells{name,
+                  figure_text(number_at(row, "hours")),
+                  figure_text(number_at(row, "gpu_hours")),
+                  figure_text(number_at(row, "cost")) + (partly ? " (part)" : ""),
+                  figure_text(number_at(row, "cost_per_million_tokens")),
+                  figure_text(number_at(row, "requests")),
+                  share_text(number_at(row, "attainment")),
+                  fleet_text(row, "fixed_"),
+                  fleet_text(row, "hpa_"),
+                  saving_text(row)};
+    if (with_advice) cells.push_back(fleet_text(row, "advised_"));
+    return cells;
 }
 
 std::string gaps_text(const ordered_json& row) {
@@ -66,29 +81,45 @@ std::string gaps_text(const ordered_json& row) {
     return gaps.size() > most_shown ? text + ", and more" : text;
 }
 
+// Each text once, with the models that have it.
+class Notes {
+public:
+    void add(const std::string& text, const std::string& model) {
+        const auto same = std::ranges::find(notes_, text, &Note::first);
+        if (same != notes_.end()) same->second += ", " + model;
+        if (same == notes_.end() && !text.empty()) notes_.emplace_back(text, model);
+    }
+    [[nodiscard]] std::string lines() const {
+        std::string out;
+        for (const auto& [text, models] : notes_)
+            out.append(terminal_text(models)).append(": ").append(terminal_text(text)).append(".\n");
+        return out;
+    }
+
+private:
+    using Note = std::pair<std::string, std::string>;
+    std::vector<Note> notes_;
+};
+
 std::string usage_text(const ordered_json& usage) {
+    const bool with_advice = number_at(usage.at("total"), "advised_gpu_hours").has_value();
     std::vector<TextRow> rows{{"MODEL", "HOURS", "GPU-HOURS", "COST", "PER 1M TOKENS", "REQUESTS",
-                               "ATTAINMENT", "FIXED FLEET", "SAVING"}};
-    std::vector<std::pair<std::string, std::string>> gaps;  // with the models that have them
+                               "ATTAINMENT", "FIXED FLEET", "TUNED HPA", "SAVING"}};
+    if (with_advice) rows.front().emplace_back("WITH DYNAPLAN");
+    Notes notes;
+    Notes gaps;
     for (const ordered_json& row : usage.at("deployments")) {
         const std::string name = row.value("name", "");
-        rows.push_back(usage_row(name, row));
-        const std::string own = gaps_text(row);
-        if (!gaps.empty() && gaps.back().first == own) {
-            gaps.back().second += ", " + name;
-        } else if (!own.empty()) {
-            gaps.emplace_back(own, name);
-        }
+        rows.push_back(usage_row(name, row, with_advice));
+        for (const std::string& note : row.value("notes", std::vector<std::string>{})) notes.add(note, name);
+        gaps.add(gaps_text(row), name);
     }
     if (rows.size() > 2) {
-        rows.push_back(usage_row("total", usage.at("total")));
+        rows.push_back(usage_row("total", usage.at("total"), with_advice));
         rows.back()[1] = "-";
     }
-    std::string out = table_text(rows) + usage.value("baseline", "") +
-                      "\nPeriod: " + usage.value("from", "") + " to " + usage.value("to", "") + ".\n";
-    for (const auto& [text, names] : gaps)
-        out.append(terminal_text(names)).append(": ").append(text).append(".\n");
-    return out;
+    return table_text(rows) + usage.value("baseline", "") + "\n" + notes.lines() +
+           "Period: " + usage.value("from", "") + " to " + usage.value("to", "") + ".\n" + gaps.lines();
 }
 
 // Always in quotes, and never with a first character that makes a spreadsheet compute.
@@ -166,6 +197,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
     command->add_flag("--hourly", options->hourly, "With --csv or --json, list each hour");
     command->footer(
         "HOURS is the time with data. Costs need the setting price; (part): only some hours had one.\n"
+        "The other fleets show their cost, or else their GPU-hours, and their attainment. *: see the notes.\n"
         "Exit codes: 0 done, 1 unreachable or no ledger, 2 invalid usage or unknown model.\n"
         "Examples:\n"
         "  dynaplan usage --last 7d\n"

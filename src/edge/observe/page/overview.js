@@ -9,32 +9,50 @@ const amount = (value) => value < 1000 ? number(value) : grouped.format(Math.rou
 const levelled = (text, level) => element('span', text, {class: 'levelled', 'data-level': level});
 const isPriced = (row) => row.cost !== null && row.priced_hours === row.hours;
 
-// In money if all hours have a price. Returns the text and its level.
+// In money if all hours have a price, unless the GPUs are paid for anyway. Returns the text and its level.
 function savingOf(row) {
-  const [name, unit] = isPriced(row) ? ['cost', ''] : ['gpu_hours', ' GPU-hours'];
-  const [saved, ratio] = [row[`saved_${name}`], row[`saved_${name}_ratio`]];
+  const [name, unit] = isPriced(row) && row.saved_cost_over_hpa ? ['cost', ''] : ['gpu_hours', ' GPU-hours'];
+  const [saved, ratio] = [row[`saved_${name}_over_hpa`], row[`saved_${name}_over_hpa_ratio`]];
   if (saved === null) return ['–', 'none'];
-  if (ratio !== null && Math.abs(ratio) < 1e-6) return ['0', 'none'];
+  const mark = row.reliable ? '' : ' *';
+  if (Math.abs(ratio ?? saved) < 1e-4) return [`0${mark}`, 'none'];
   const share = ratio === null ? '' : ` (${Math.round(100 * Math.abs(ratio))}%)`;
-  return [`${saved < 0 ? 'Loss of ' : ''}${amount(Math.abs(saved))}${unit}${share}`, saved < 0 ? 'bad' : 'good'];
+  const level = row.reliable ? 'good' : 'warn';
+  return [`${saved < 0 ? 'Loss of ' : ''}${amount(Math.abs(saved))}${unit}${share}${mark}`, saved < 0 ? 'bad' : level];
 }
 
-function usageCells(name, row) {
-  const fixed = Object.values(row.fixed_replicas ?? {}).join(' + ');
+// `fleet` is the beginning of its keys.
+function otherFleet(row, fleet) {
+  const value = row[`${fleet}_${isPriced(row) ? 'cost' : 'gpu_hours'}`];
+  return value === null ? '–' : `${amount(value)} at ${percentText(row[`${fleet}_attainment`])}`;
+}
+
+function usageCells(name, row, withAdvice) {
   return [name, orDash(row.gpu_hours, amount), orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
-          orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText), fixed || '–',
-          levelled(...savingOf(row)), row.gaps ? duration(3600 * row.hours_without_data) : '–'];
+          orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText),
+          otherFleet(row, 'fixed'), otherFleet(row, 'hpa'), levelled(...savingOf(row)), ...(withAdvice ? [otherFleet(row, 'advised')] : []),
+          row.gaps ? duration(3600 * row.hours_without_data) : '–'];
+}
+
+// Each text once, with the models that have it.
+function usageNotes(deployments) {
+  const models = new Map();
+  for (const {name, notes, warnings} of deployments) {
+    for (const text of [...notes, ...warnings]) models.set(text, [...models.get(text) ?? [], name]);
+  }
+  return [...models].map(([text, names]) => `${names.join(', ')}: ${text}`);
 }
 
 function writeUsage(usage) {
-  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', 'Fixed fleet', 'Saving', 'Without data'];
-  const rows = usage.deployments.map((row) => usageCells(row.name, row));
-  if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total));
+  const withAdvice = usage.total.advised_gpu_hours !== null;
+  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', 'Fixed fleet', 'Tuned HPA', 'Saving',
+                 ...(withAdvice ? ['With Dynaplan'] : []), 'Without data'];
+  const rows = usage.deployments.map((row) => usageCells(row.name, row, withAdvice));
+  if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total, withAdvice));
   const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
-  const warnings = usage.deployments.flatMap(({name, warnings: own}) => own.map((text) => `${name}: ${text}`));
   fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}. ${usage.baseline}`),
                  labelledTable('Cost and saving', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows),
-                 ...warnings.map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
+                 ...usageNotes(usage.deployments).map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
 }
 
 // On a phone each row becomes a card, whose cells show the name of their column.

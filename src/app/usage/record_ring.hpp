@@ -1,0 +1,131 @@
+// A file that is a ring of equal records, each of which covers a fixed time (proto/ledger.md). Several
+// processes may write to one: each adds only the time that is not counted yet, under a lock. Calls block.
+#pragma once
+
+#include <cerrno>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "core/plural.hpp"
+#include "port/posix_disk.hpp"
+#include "wire/journal/ring_record.hpp"
+
+namespace dynaplan::app {
+
+// A Record has an `index` and the time `counted_until`.
+template <class Record>
+class RecordRing {
+public:
+    using Records = std::map<std::int64_t, Record>;
+    struct Format {
+        std::string (*encode)(const Record&);
+        tl::expected<Record, wire::NoRecord> (*decode)(std::string_view);
+        std::int64_t records = 0;
+        std::int64_t kept_in_memory = 0;  // while they cannot be written
+        std::int64_t per_hour = 1;
+    };
+
+    // Without a path, the records stay in memory.
+    RecordRing(std::optional<std::string> path, Format format) : path_{std::move(path)}, format_{format} {}
+
+    // Calls `change(records, load)`. That must call `load(first, last)` before it changes those records.
+    // Returns what went wrong, or nothing.
+    template <class Change>
+    [[nodiscard]] std::string update(const Change& change) {
+        constexpr mode_t permissions = 0666;
+        const port::FileDescriptor file{
+            path_ ? ::open(path_->c_str(), O_RDWR | O_CREAT | O_CLOEXEC, permissions) : -1};
+        int error = file.is_open() && ::flock(file.get(), LOCK_EX) == 0 ? 0 : errno;
+        change(unwritten_, [&](std::int64_t first, std::int64_t last) {
+            for (std::int64_t index = first; file.is_open() && index <= last; ++index) {
+                if (const auto stored = read_one(file.get(), index)) keep_later(unwritten_, *stored);
+            }
+        });
+        while (std::ssize(unwritten_) > format_.kept_in_memory) unwritten_.erase(unwritten_.begin());
+        if (!path_) return {};
+        if (error == 0) error = save(file.get());
+        return error == 0 ? "" : "cannot write to " + *path_ + ": " + port::reason_of(error);
+    }
+
+    // `missing` says what a record that cannot be read means, such as "no data".
+    [[nodiscard]] Records read(std::int64_t first, std::int64_t last, const std::string& missing,
+                               std::vector<std::string>& warnings) const {
+        Records records;
+        const port::FileDescriptor file{path_ ? ::open(path_->c_str(), O_RDONLY | O_CLOEXEC) : -1};
+        if (path_ && !file.is_open() && errno != ENOENT)
+            warnings.push_back("cannot read " + *path_ + ": " + port::reason_of(errno));
+        std::int64_t damaged = 0;
+        std::int64_t newer = 0;
+        for (std::int64_t index = std::max(first, last - format_.records + 1); index <= last; ++index) {
+            auto record =
+                file.is_open() ? read_one(file.get(), index) : tl::unexpected{wire::NoRecord::empty};
+            // A record that is being written looks damaged for a moment.
+            if (!record && record.error() == wire::NoRecord::damaged) record = read_one(file.get(), index);
+            damaged += !record && record.error() == wire::NoRecord::damaged ? 1 : 0;
+            newer += !record && record.error() == wire::NoRecord::newer_version ? 1 : 0;
+            if (record) records.emplace_hint(records.end(), index, std::move(*record));
+            if (const auto own = unwritten_.find(index); own != unwritten_.end())
+                keep_later(records, own->second);
+        }
+        const auto warn = [&](std::int64_t count, const char* cause) {
+            const std::int64_t hours = (count + format_.per_hour - 1) / format_.per_hour;
+            if (count > 0)
+                warnings.push_back(path_.value_or("") + ": " + missing + " " + pluralized(hours, "hour") +
+                                   cause);
+        };
+        warn(damaged, ", because the file is damaged there");
+        warn(newer, " that a newer version of Dynaplan wrote");
+        return records;
+    }
+
+    [[nodiscard]] bool has_file() const { return path_.has_value(); }
+
+private:
+    [[nodiscard]] off_t offset_of(std::int64_t index) const {
+        return index % format_.records * static_cast<off_t>(wire::ring_record_bytes);
+    }
+
+    // A slot holds an older record until the ring comes round.
+    [[nodiscard]] tl::expected<Record, wire::NoRecord> read_one(int file, std::int64_t index) const {
+        std::string bytes(wire::ring_record_bytes, '\0');
+        const ssize_t size = ::pread(file, bytes.data(), bytes.size(), offset_of(index));
+        if (size < 0) return tl::unexpected{wire::NoRecord::damaged};
+        bytes.resize(static_cast<std::size_t>(size));
+        auto record = format_.decode(bytes);
+        if (record && record->index != index) return tl::unexpected{wire::NoRecord::empty};
+        return record;
+    }
+
+    static void keep_later(Records& records, const Record& record) {
+        const auto [known, fresh] = records.try_emplace(record.index, record);
+        if (!fresh && record.counted_until > known->second.counted_until) known->second = record;
+    }
+
+    [[nodiscard]] int save(int file) {
+        for (const auto& [index, record] : unwritten_) {
+            // Another process may have gone on while this one could not write.
+            if (const auto stored = read_one(file, index);
+                stored && stored->counted_until >= record.counted_until)
+                continue;
+            const std::string bytes = format_.encode(record);
+            const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), offset_of(index));
+            if (written != std::ssize(bytes)) return written < 0 ? errno : ENOSPC;
+        }
+        unwritten_.clear();
+        return 0;
+    }
+
+    std::optional<std::string> path_;
+    Format format_;
+    Records unwritten_;
+};
+
+}  // namespace dynaplan::app

@@ -1,0 +1,72 @@
+#include "usage/coarse_hour.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace dynaplan::usage {
+
+namespace {
+
+constexpr std::size_t points_per_hour = 12;
+
+double seconds_with_need(const RoleUsage& role) {
+    double seconds = 0.0;
+    for (const NeedLevel& level : role.need) seconds += level.seconds;
+    return seconds;
+}
+
+double need_at(const RoleUsage& role, double quantile) {
+    double left = quantile * seconds_with_need(role);
+    const auto found = std::ranges::find_if(
+        role.need, [&left](const NeedLevel& level) { return (left -= level.seconds) <= 0.0; });
+    return found != role.need.end() ? found->replicas : role.need.back().replicas;
+}
+
+}  // namespace
+
+void add_coarse_points(const Hour& hour, const backtest::Terms& limits, backtest::Series& series) {
+    const Totals& totals = hour.totals;
+    if (totals.seconds <= 0.0) return;
+    backtest::Series::Point mean{.step = {.seconds = totals.seconds, .gpus = totals.gpu_s / totals.seconds},
+                                 .role = {},
+                                 .coarse = true};
+    double gpus = 0.0;  // of one replica of each role, like the next
+    double price = 0.0;
+    for (const Role role : all_roles) {
+        const RoleUsage& own = hour.role[role];
+        if (own.replica_gpu_s <= 0.0) continue;  // the deployment does not have this role
+        mean.step.seconds = std::min(mean.step.seconds, seconds_with_need(own));
+        // The need includes the headroom.
+        mean.role[role] = {.maximum = limits.role[role].replica_gpus > 0.0 ? limits.role[role].maximum
+                                                                           : backtest::RoleTerms{}.maximum,
+                           .replica_gpus = own.replica_gpu_s / totals.seconds,
+                           .replica_price = own.replica_cost * hour_s / totals.seconds};
+        gpus += mean.role[role].replica_gpus;
+        price += mean.role[role].replica_price;
+    }
+    if (mean.step.seconds <= 0.0 || gpus <= 0.0) return;
+    // The record does not say how much of its cost was paid for anyway, but its price of a replica leaves
+    // that out.
+    mean.step.cost_per_hour = std::min(totals.cost * hour_s / totals.seconds, mean.step.gpus * price / gpus);
+    mean.step.seconds /= points_per_hour;
+
+    // From the highest need down. The real fleet is taken to have been short there.
+    std::array<backtest::Series::Point, points_per_hour> points;
+    PerRole<double> shortfall{hour.role.prefill.shortfall, hour.role.decode.shortfall};
+    for (std::size_t rank = 0; rank < points_per_hour; ++rank) {
+        constexpr std::size_t middle = points_per_hour / 2;
+        backtest::Series::Point& point = points[rank % 2 == 0 ? middle + rank / 2 : middle - 1 - rank / 2] =
+            mean;
+        for (const Role role : all_roles) {
+            if (mean.role[role].replica_gpus <= 0.0) continue;
+            const double need =
+                need_at(hour.role[role], 1.0 - (static_cast<double>(rank) + 0.5) / points_per_hour);
+            point.step.role[role] = {need, shortfall[role] > 0.0 ? 0.0 : need};
+            // At least the replicas that it had on average were ready.
+            shortfall[role] -= std::max(need - mean.step.gpus / gpus, 1.0) * mean.step.seconds;
+        }
+    }
+    series.points.insert(series.points.end(), points.begin(), points.end());
+}
+
+}  // namespace dynaplan::usage
