@@ -1,13 +1,11 @@
 #include "usage/coarse_hour.hpp"
 
 #include <algorithm>
-#include <array>
+#include <vector>
 
 namespace dynaplan::usage {
 
 namespace {
-
-constexpr std::size_t points_per_hour = 12;
 
 double seconds_with_need(const RoleUsage& role) {
     double seconds = 0.0;
@@ -24,7 +22,8 @@ double need_at(const RoleUsage& role, double quantile) {
 
 }  // namespace
 
-void add_coarse_points(const Hour& hour, const backtest::Terms& limits, backtest::Series& series) {
+void add_coarse_points(const Hour& hour, const backtest::Terms& limits, std::size_t count,
+                       backtest::Series& series) {
     const Totals& totals = hour.totals;
     if (totals.seconds <= 0.0) return;
     backtest::Series::Point mean{.step = {.seconds = totals.seconds, .gpus = totals.gpu_s / totals.seconds},
@@ -48,19 +47,19 @@ void add_coarse_points(const Hour& hour, const backtest::Terms& limits, backtest
     // The record does not say how much of its cost was paid for anyway, but its price of a replica leaves
     // that out.
     mean.step.cost_per_hour = std::min(totals.cost * hour_s / totals.seconds, mean.step.gpus * price / gpus);
-    mean.step.seconds /= points_per_hour;
+    mean.step.seconds /= static_cast<double>(count);
 
     // From the highest need down. The real fleet is taken to have been short there.
-    std::array<backtest::Series::Point, points_per_hour> points;
+    std::vector<backtest::Series::Point> points(count);
     PerRole<double> shortfall{hour.role.prefill.shortfall, hour.role.decode.shortfall};
-    for (std::size_t rank = 0; rank < points_per_hour; ++rank) {
-        constexpr std::size_t middle = points_per_hour / 2;
+    for (std::size_t rank = 0; rank < count; ++rank) {
+        const std::size_t middle = count / 2;
         backtest::Series::Point& point = points[rank % 2 == 0 ? middle + rank / 2 : middle - 1 - rank / 2] =
             mean;
         for (const Role role : all_roles) {
             if (mean.role[role].replica_gpus <= 0.0) continue;
-            const double need =
-                need_at(hour.role[role], 1.0 - (static_cast<double>(rank) + 0.5) / points_per_hour);
+            const double need = need_at(hour.role[role],
+                                        1.0 - (static_cast<double>(rank) + 0.5) / static_cast<double>(count));
             point.step.role[role] = {need, shortfall[role] > 0.0 ? 0.0 : need};
             // At least the replicas that it had on average were ready.
             shortfall[role] -= std::max(need - mean.step.gpus / gpus, 1.0) * mean.step.seconds;

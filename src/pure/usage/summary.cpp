@@ -21,12 +21,14 @@ Series series_of(const Hours& hours, const backtest::History& history, Control c
     constexpr double fine_days = 2.0;  // a longer period has enough peaks in steps of a minute
     const std::size_t merging =
         static_cast<double>(history.size()) * backtest::block_s > fine_days * day_s ? 4 : 1;
+    constexpr std::size_t many_hours = 1000;  // their peaks differ more than the minutes of one hour do
+    const std::size_t coarse_points = hours.size() > many_hours ? 2 : 12;
     const backtest::Terms last = history.empty() ? backtest::Terms{} : history.rbegin()->second.terms;
     Series series{.points = {}, .attainment = last.attainment, .startup_s = last.startup_s};
     for (const auto& [index, hour] : hours) {
         auto block = history.lower_bound(index * blocks_per_hour);
         const auto end = history.lower_bound((index + 1) * blocks_per_hour);
-        if (block == end && control == Control::planner) add_coarse_points(hour, last, series);
+        if (block == end && control == Control::planner) add_coarse_points(hour, last, coarse_points, series);
         for (; block != end; ++block) series.add(block->second, control, merging);
     }
     return series;
