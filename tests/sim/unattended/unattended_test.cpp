@@ -90,10 +90,13 @@ TEST_CASE("pools stay within their limits, and no safety limit acts on undisturb
     }
 }
 
-TEST_CASE("pools: a probe during a move costs no replica that serves") {
-    Deployment deployment = pooled_deployment(64 / pool_seeds_per_twin);
-    deployment.length_s = hour_s;
-    CHECK(first_safety_limit(run(deployment, {})).value_or("") == "");
+TEST_CASE("pools: a move costs no replica that the load needs") {
+    // During the first move, a probe gets ready. During the second, the load jumps.
+    for (const std::uint64_t number : {32U, 248U}) {
+        Deployment deployment = pooled_deployment(number);
+        deployment.length_s = hour_s;
+        CHECK(first_safety_limit(run(deployment, {})).value_or("") == "");
+    }
 }
 
 TEST_CASE("a move is a rise of one pool and a fall of another") {

@@ -104,7 +104,7 @@ bool is_probe(const Market& market, const Counts& plan, std::size_t i) {
 }
 
 // The ready replicas that stay until the plan's are ready. The dearest go first.
-Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted) {
+Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted, double load) {
     const Offers offers = market.offers;
     Counts kept(plan.size());
     std::vector<std::size_t> leaving;
@@ -119,8 +119,9 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
     if (unit && offers[*unit].level * offers[*unit].pace != 1.0) return kept;
     std::ranges::stable_sort(leaving, std::greater{},
                              [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
-    const double need =
-        std::min({wanted.unrounded - replica_rounding, capacity_of(offers, plan), capacity_of(offers, kept)});
+    // The plan can lag behind a jump of the load.
+    const double planned = std::min(wanted.unrounded - replica_rounding, capacity_of(offers, plan));
+    const double need = std::min(std::max(planned, load - replica_rounding), capacity_of(offers, kept));
     const double fewest =
         std::min(wanted.least[replica_resource], amounts_of(offers, kept)[replica_resource]);
     for (const std::size_t i : leaving) {
@@ -313,7 +314,7 @@ MixProposal MixStage::propose(const Market& market, const MixDemand& demand, con
     const Counts with_stock = std::ranges::any_of(market.pools, &PoolView::is_short)
                                   ? with_all_stock(market, wanted, room.limit)
                                   : p.plan;
-    const Counts kept = kept_ready(market, p.plan, wanted);
+    const Counts kept = kept_ready(market, p.plan, wanted, demand.load);
     Counts asks = asks_of(market, wanted, p.plan, kept);
     // The measured pools cannot serve the load, so another one is tried, and gets room in a full budget.
     const bool stranded =
