@@ -185,6 +185,7 @@ std::optional<Pod> parse_pod(std::string_view text) {
     pod.uid = pod_text(item["metadata"]["uid"]);
     pod.name = pod_text(item["metadata"]["name"]);
     pod.node = pod_text(item["spec"]["nodeName"]);
+    if (pod.node.empty() && phase == "Running") pod.node = "(unnamed)";  // only a pod with a node can run
     pod.address = pod_text(item["status"]["podIP"]);
     pod.terminating = !pod_text(item["metadata"]["deletionTimestamp"]).empty();
     pod.group_size =

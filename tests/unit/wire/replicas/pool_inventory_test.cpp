@@ -63,6 +63,18 @@ TEST_CASE("pod table: a pod holds its GPUs from the time it has a node until it 
     CHECK(rig.held() == 3);
 }
 
+TEST_CASE("pod table: a running pod holds its GPUs, even if its node is not named") {
+    InventoryRig rig;
+    for (json& pod : rig.pods) {
+        pod["spec"].erase("nodeName");
+        pod["status"]["phase"] = "Running";
+    }
+    rig.pods[0]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+    rig.pool.replicas = rig.pool.serving = 3;
+    CHECK(rig.held() == 4);
+    CHECK(rig.read().terminating == Replicas{1});
+}
+
 TEST_CASE("pod table: in an update, each replica counts with its own GPUs") {
     InventoryRig rig;
     CHECK(!rig.read().expected_gpus);
