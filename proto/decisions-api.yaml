@@ -727,8 +727,11 @@ components:
         advised_cost: {type: number, nullable: true}
         advised_attainment: {type: number, nullable: true}
         attainment_setting: {type: number, nullable: true, description: From 0 to 1.}
-        reliable: {type: boolean, description: False with any of the first three marks.}
-        marks: {type: array, items: {type: string, enum: [below_setting, attainment_unknown, too_short, advisory, paused, coarse]}}
+        reliable: {type: boolean, description: Of the saving. False with any of the first four marks.}
+        advice_reliable: {type: boolean}
+        marks:
+          type: array
+          items: {type: string, enum: [below_setting, attainment_unknown, too_short, coarse, advice_below_setting, advice_too_short, advisory, paused]}
         notes: {type: array, description: The marks as sentences., items: {type: string}}
         warnings: {type: array, items: {type: string}}
         gaps: {type: array, description: Runs of whole hours without data., items: {type: object, properties: {from: {type: string}, to: {type: string}}}}

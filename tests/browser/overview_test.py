@@ -47,7 +47,7 @@ class Overview(unittest.TestCase):
                 titles = browser.ask("['xtitle', 'ytitle'].map((axis) => document.querySelector(`#shared-gpus .${axis}`)?.textContent)")
                 self.assertEqual(titles, [None, "GPUs"])
                 chat, code, total = browser.until(rows("usage"))
-                self.assertRegex(" | ".join((chat[6], code[8], total[0])), r"^32\S* at 100% \| Loss of 12\S* \(\d+%\) \* \| Total$")
+                self.assertRegex(" | ".join((chat[6], code[8], total[0])), r"^32\S* at 100% \| Loss of 8\S* \(\d+%\) \* \| Total$")
                 self.assertIn("chat, code: less than a day is too short", browser.text("#usage"))
                 self.assertEqual(browser.ask("document.querySelectorAll('#usage [data-level=good]').length"), 0)
                 self.assertIn("smallest fixed fleet", browser.text("#usage"))

@@ -164,10 +164,11 @@ class Stored(UsageCase):
         chat, code = json.loads(self.offline("usage", "--journal", "journal", "--json").stdout)["deployments"]
         self.assertEqual((chat["fixed_replicas"], chat["saved_gpu_hours"], chat["marks"]), ({"decode": 8}, 2 * 48, []))
         self.assertAlmostEqual(chat["saved_gpu_hours_over_hpa"], -48, delta=8)
-        self.assertEqual((code["saved_cost"], code["advisory_hours"], code["marks"]), (None, 48, ["advisory"]))
+        self.assertEqual((code["saved_cost"], code["advisory_hours"], code["marks"]),
+                         (None, 48, ["advice_below_setting", "advisory"]))
         self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
         self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
-                         r"WITH DYNAPLAN\nchat .* loss of [\d.]+ \(\d+%\) +-\ncode .* - +- +- +4\d\d at 9[\d.]+%\n")
+                         r"WITH DYNAPLAN\nchat .* loss of [\d.]+ \(\d+%\) +-\ncode .* - +- +- +4\d\d at 9[\d.]+% \*\n")
 
     def test_a_damaged_load_history_is_named_and_the_ledger_stands_in(self) -> None:
         blocks = self.write_days("chat", lambda load: load + 0.5)
@@ -178,7 +179,7 @@ class Stored(UsageCase):
         done = self.offline("usage", "--journal", "journal", "--json")
         self.assertRegex(done.stderr, "chat.load: no load history in at least 1 hour, because the file is damaged.*\n.*a newer version")
         total = json.loads(done.stdout)["total"]
-        self.assertEqual((total["marks"], round(total["compared_hours"])), (["coarse"], 48))
+        self.assertEqual((total["marks"], round(total["compared_hours"])), ([], 48))
 
     def test_bad_input(self) -> None:
         ledger_records.write(self.folder / "journal" / "chat.ledger", {})

@@ -224,6 +224,11 @@ void ServedDeployment::measure_usage() {
         return kubernetes_ ? kubernetes_->fleet().holding(role, pool) : std::nullopt;
     };
     std::optional<usage::Rates> rates = rates_of(*service_, config_.price, holding, config_.pools);
+    // The limit that a shared budget grants follows the planner's own wishes, so it binds no baseline.
+    const std::optional<DeploymentShare>& share = loaded_.share;
+    const std::int64_t budget =
+        share ? share->own_most_gpus.value_or(share->most_gpus) : service_->planner().config().max_gpu_budget;
+    if (rates && budget >= 0) usage::apply_gpu_budget(*rates, static_cast<double>(budget));
     if (rates && api_->pauses().current()) rates->control = backtest::Control::operator_order;
     meter_->observe({seconds_of(clock_->now()), wall.count()}, rates, service_->leading());
 }
@@ -353,6 +358,7 @@ Result<void> ServedDeployment::reload(LoadedConfig loaded) {
     if (loaded.share) loaded.config.planner.max_gpu_budget = before.max_gpu_budget;
     Result<void> taken = reconfigure(loaded.config.planner);
     if (taken) loaded_.config.price = loaded.config.price;
+    if (taken) loaded_.share = loaded.share;
     set_schedules(loaded.config.schedules);
     if (!changes_between(before, api_->pauses().configured()).empty()) api_->control().next_revision();
     return taken;

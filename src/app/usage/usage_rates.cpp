@@ -103,9 +103,6 @@ void set_load(const RoleWhy& why, double rejected_rps, double units_per_replica,
 void set_limits(Role role, const PlannerConfig& config, usage::RoleRates& rates) {
     rates.minimum = real(config.minimum(role));
     if (const std::optional<Replicas> most = config.maximum(role)) rates.maximum = real(*most);
-    if (config.max_gpu_budget >= 0 && rates.replica_gpus > 0.0)
-        rates.maximum =
-            std::min(rates.maximum, static_cast<double>(config.max_gpu_budget) / rates.replica_gpus);
 }
 
 // The unit is the first pool with a known speed, because the planner's reference pool changes with the mix.

@@ -31,7 +31,7 @@ ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
         const double wish =
             std::abs(exact - s.replicas) <= tolerance * s.replicas ? s.replicas : std::ceil(exact);
         const double highest = wishes.add(wish, s.now, s.now - hpa.window_s);
-        const bool free = s.now <= 0.0 || s.moment.seconds > step_s;
+        const bool free = s.moment.fresh || s.moment.seconds > step_s;
         const double most = free ? wish : s.replicas + std::max(s.replicas, least_scale_up);
         return std::max(hpa.minimum,
                         wish > s.replicas ? std::min(wish, most) : std::min(s.replicas, highest));
@@ -42,7 +42,8 @@ ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
 double smallest_fixed(const Course& course, double allowed) {
     const double peak = std::ranges::max(course.moments, {}, &Moment::demand).demand;
     double missing = std::ranges::min(course.moments, {}, &Moment::minimum).minimum - 1.0;
-    double reaching = std::max(missing + 1.0, std::min(std::ceil(peak), course.maximum));
+    const double most = std::ranges::max(course.moments, {}, &Moment::maximum).maximum;
+    double reaching = std::max(missing + 1.0, std::min(std::ceil(peak), most));
     for (double middle = std::ceil(std::midpoint(missing, reaching)); missing < middle && middle < reaching;
          middle = std::ceil(std::midpoint(missing, reaching)))
         (run_fixed(course, middle).missed <= allowed ? reaching : missing) = middle;
@@ -89,7 +90,8 @@ Alternative alternative_of(const Series& series, const PerRole<ShadowRun>& runs,
     Alternative sum{.attainment = (1.0 - calibration.incurable) * (1.0 - runs.prefill.missed) *
                                   (1.0 - runs.decode.missed)};
     for (std::size_t i = 0; i < series.points.size(); ++i) {
-        const auto& [step, terms, coarse] = series.points[i];
+        const Step& step = series.points[i].step;
+        const PerRole<RoleTerms>& terms = series.points[i].role;
         double gpus = -step.gpus;
         double price = -step.cost_per_hour;
         bool was_short = false;

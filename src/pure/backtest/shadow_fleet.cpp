@@ -20,14 +20,28 @@ double ShadowQueue::serve(double demand, double ready, double seconds) {
 
 Course::Course(const Series& series, Role role, double load_factor) : startup_s{series.startup_s} {
     constexpr double peak_share = 0.5;  // of the headroom; the load is a mean, and its own noise is the rest
+    constexpr double longest_gap_s = 60.0;  // after a shorter one, the load is about what it was
     moments.reserve(series.points.size());
     for (const Series::Point& point : series.points) {
         const RoleTerms& terms = point.role[role];
         const double load = point.step.role[role].load;
-        const double seen = point.coarse || moments.empty() ? load : moments.back().load;
-        const double demand = load_factor * load + peak_share * terms.headroom * std::sqrt(load);
-        moments.push_back({point.step.seconds, load, demand, seen, terms.headroom, std::ceil(terms.minimum)});
-        maximum = std::max(maximum, std::floor(terms.maximum));
+        // The real fleet's load and misses are unknown until its first replica is ready.
+        const bool wakes =
+            !moments.empty() && moments.back().load <= 0.0 && load > 0.0 && terms.minimum <= 0.0;
+        const bool fresh = moments.empty() || point.gap_s > longest_gap_s || wakes;
+        // An autoscaler would have decided several times within a merged point.
+        const double seen = fresh || point.coarse         ? load
+                            : point.step.seconds > step_s ? point.first_load[role]
+                                                          : moments.back().load;
+        moments.push_back({.seconds = point.step.seconds,
+                           .load = load,
+                           .demand = load_factor * load + peak_share * terms.headroom * std::sqrt(load),
+                           .seen = seen,
+                           .headroom = terms.headroom,
+                           .minimum = std::ceil(terms.minimum),
+                           .maximum = std::floor(terms.maximum),
+                           .gap_s = point.gap_s,
+                           .fresh = fresh});
         work += load * point.step.seconds;
     }
 }

@@ -46,13 +46,17 @@ struct Moment {
     double seen = 0.0;    // the load that an autoscaler knows when the moment begins
     double headroom = 0.0;
     double minimum = 0.0;
+    double maximum = 0.0;
+    double gap_s = 0.0;
+    // What came before is unknown, or was a wake from zero. So a rule sees this load, and has its replicas at
+    // once.
+    bool fresh = false;
 };
 
 struct Course {
     Course(const Series&, Role, double load_factor);
 
     std::vector<Moment> moments;  // one for each point
-    double maximum = 0.0;         // the highest of the series, since a shared budget moves it
     double startup_s = 0.0;
     double work = 0.0;  // replica-seconds of the load
 };
@@ -67,8 +71,8 @@ struct ShadowRun {
 struct Situation {
     const Moment& moment;
     double now = 0.0;
-    double replicas = 0.0;  // 0 at the first moment, whose replicas are ready at once
-    double missed = 0.0;    // share of the last moment's work
+    double replicas = 0.0;
+    double missed = 0.0;  // share of the last moment's work
 };
 
 // `rule` returns the replicas for a Situation. The fleet keeps the course's limits.
@@ -82,8 +86,13 @@ ShadowRun run_shadow(const Course& course, Rule rule) {
     double replicas = 0.0;
     double missed = 0.0;
     for (const Moment& moment : course.moments) {
+        now += moment.gap_s;
+        if (moment.fresh) {
+            started = {};
+            queue = {};
+        }
         replicas = std::max(moment.minimum,
-                            std::min(rule(Situation{moment, now, replicas, missed}), course.maximum));
+                            std::min(rule(Situation{moment, now, replicas, missed}), moment.maximum));
         const double ready =
             started.add(replicas, now + moment.seconds, now + moment.seconds / 2.0 - course.startup_s);
         missed = queue.serve(moment.demand, ready, moment.seconds);

@@ -36,14 +36,17 @@ void add_coarse_points(const Hour& hour, const backtest::Terms& limits, std::siz
         if (own.replica_gpu_s <= 0.0) continue;  // the deployment does not have this role
         mean.step.seconds = std::min(mean.step.seconds, seconds_with_need(own));
         // The need includes the headroom.
-        mean.role[role] = {.maximum = limits.role[role].replica_gpus > 0.0 ? limits.role[role].maximum
+        mean.role[role] = {.minimum = limits.role[role].minimum,
+                           .maximum = limits.role[role].replica_gpus > 0.0 ? limits.role[role].maximum
                                                                            : backtest::RoleTerms{}.maximum,
                            .replica_gpus = own.replica_gpu_s / totals.seconds,
                            .replica_price = own.replica_cost * hour_s / totals.seconds};
         gpus += mean.role[role].replica_gpus;
         price += mean.role[role].replica_price;
     }
-    if (mean.step.seconds <= 0.0 || gpus <= 0.0) return;
+    // The record does not say when the GPUs were in use, so most of its time must have a need.
+    constexpr double least_known_share = 0.9;
+    if (mean.step.seconds < least_known_share * totals.seconds || gpus <= 0.0) return;
     // The record does not say how much of its cost was paid for anyway, but its price of a replica leaves
     // that out.
     mean.step.cost_per_hour = std::min(totals.cost * hour_s / totals.seconds, mean.step.gpus * price / gpus);

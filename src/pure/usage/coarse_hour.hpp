@@ -8,7 +8,7 @@
 namespace dynaplan::usage {
 
 // The hour's levels of need become one rise and one fall, which is the easiest course for an HPA. Adds
-// nothing if a role has no level.
+// nothing if the need of a role is unknown for a part of the hour.
 void add_coarse_points(const Hour&, const backtest::Terms& limits, std::size_t count, backtest::Series&);
 
 }  // namespace dynaplan::usage

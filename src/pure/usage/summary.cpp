@@ -44,50 +44,65 @@ Comparison comparison_of(const backtest::Alternative& other, const Totals& total
             .requests = totals.requests};
 }
 
-void add_comparison(std::optional<Comparison>& sum, const std::optional<Comparison>& other) {
-    if (!sum || !other) {
-        sum = sum ? sum : other;
-        return;
-    }
-    sum->gpu_hours += other->gpu_hours;
-    sum->saved_gpu_hours += other->saved_gpu_hours;
-    if (other->cost) sum->cost = sum->cost.value_or(0.0) + *other->cost;
-    sum->saved_cost += other->saved_cost;
-    sum->requests += other->requests;
-    if (sum->requests > 0.0)
-        sum->attainment = std::lerp(sum->attainment, other->attainment, other->requests / sum->requests);
+Comparison as_it_was(const Totals& totals) {
+    Comparison same = comparison_of({}, totals);
+    same.requests = totals.judged_requests;
+    if (same.requests > 0.0) same.attainment = totals.requests_in_time / totals.judged_requests;
+    return same;
 }
 
-// The marks of a deployment that has a comparison.
-void mark_doubts(Summary& summary, const Series& compared) {
-    constexpr double rounding = 1e-6;
+std::optional<Comparison> sum_of(const Summary& a, const Summary& b,
+                                 std::optional<Comparison> Summary::*which) {
+    if (!(a.*which) && !(b.*which)) return std::nullopt;
+    Comparison sum = (a.*which).value_or(as_it_was(a.totals));
+    const Comparison other = (b.*which).value_or(as_it_was(b.totals));
+    sum.gpu_hours += other.gpu_hours;
+    sum.saved_gpu_hours += other.saved_gpu_hours;
+    if (other.cost) sum.cost = sum.cost.value_or(0.0) + *other.cost;
+    sum.saved_cost += other.saved_cost;
+    sum.requests += other.requests;
+    sum.attainment =
+        std::lerp(sum.attainment, other.attainment, sum.requests > 0.0 ? other.requests / sum.requests : 1.0);
+    return sum;
+}
+
+// The first and the last minutes of a day can be missing.
+bool is_too_short(double seconds) { return seconds < (1.0 - marked_share) * day_s; }
+
+void mark_saving(Summary& summary, const Series& compared) {
+    constexpr double rounding = 2e-5;     // of a stored share
+    constexpr double coarse_share = 0.1;  // of the time; the terms of such hours are a guess
     const Totals& totals = summary.totals;
-    if (totals.requests_in_time < (compared.attainment - rounding) * totals.judged_requests)
+    if (totals.requests_in_time < (compared.attainment - rounding) * totals.judged_requests ||
+        compared.missed() > compared.error_budget() + rounding)
         summary.marks.insert(Mark::below_setting);
     if (totals.judged_requests < totals.requests / 2.0) summary.marks.insert(Mark::attainment_unknown);
-    // The first and the last minutes of a day can be missing.
-    if (std::max(summary.compared_s, summary.advised_s) < (1.0 - marked_share) * day_s)
-        summary.marks.insert(Mark::too_short);
-    if (std::ranges::any_of(compared.points, &Series::Point::coarse)) summary.marks.insert(Mark::coarse);
+    if (is_too_short(summary.compared_s)) summary.marks.insert(Mark::too_short);
+    double coarse_s = 0.0;
+    for (const Series::Point& point : compared.points) coarse_s += point.coarse ? point.step.seconds : 0.0;
+    if (coarse_s > coarse_share * summary.compared_s) summary.marks.insert(Mark::coarse);
 }
 
 }  // namespace
 
 std::string_view to_string(Mark mark) {
-    return enum_name(mark,
-                     {"below_setting", "attainment_unknown", "too_short", "advisory", "paused", "coarse"});
+    return enum_name(mark, {"below_setting", "attainment_unknown", "too_short", "coarse",
+                            "advice_below_setting", "advice_too_short", "advisory", "paused"});
 }
 
-bool Summary::is_reliable() const { return marks.empty() || *marks.begin() > Mark::too_short; }
+bool Summary::is_reliable() const { return marks.empty() || *marks.begin() > Mark::coarse; }
+
+bool Summary::is_advice_reliable() const {
+    return !marks.contains(Mark::advice_below_setting) && !marks.contains(Mark::advice_too_short);
+}
 
 void Summary::add(const Summary& other) {
+    for (const auto which : {&Summary::fixed, &Summary::hpa, &Summary::advice})
+        this->*which = sum_of(*this, other, which);
     totals.add(other.totals);
     priced_tokens += other.priced_tokens;
     compared_s += other.compared_s;
     advised_s += other.advised_s;
-    add_comparison(fixed, other.fixed);
-    add_comparison(hpa, other.hpa);
-    add_comparison(advice, other.advice);
     marks.insert(other.marks.begin(), other.marks.end());
 }
 
@@ -107,9 +122,14 @@ Summary summarize(const Hours& hours, const backtest::History& history) {
         const backtest::Baselines& found = summary.baselines.emplace(backtest::baselines_of(compared));
         summary.fixed = comparison_of(found.fixed, summary.totals);
         summary.hpa = comparison_of(found.hpa, summary.totals);
+        mark_saving(summary, compared);
     }
-    if (!advised.points.empty()) summary.advice = comparison_of(backtest::advice_of(advised), summary.totals);
-    if (summary.hpa || summary.advice) mark_doubts(summary, compared);
+    if (!advised.points.empty()) {
+        const Comparison& advice =
+            summary.advice.emplace(comparison_of(backtest::advice_of(advised), summary.totals));
+        if (advice.attainment < advised.attainment) summary.marks.insert(Mark::advice_below_setting);
+        if (is_too_short(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
+    }
     const double noticed_s = marked_share * summary.totals.seconds;
     if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
     if (series_of(hours, history, Control::operator_order).seconds() > noticed_s)

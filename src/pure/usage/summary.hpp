@@ -16,8 +16,17 @@ inline constexpr std::string_view baseline_text =
     "on the same load. "
     "The saving is against that HPA.";
 
-// What a reader of the comparisons must know. The first three put them in doubt.
-enum class Mark : std::uint8_t { below_setting, attainment_unknown, too_short, advisory, paused, coarse };
+// What a reader of the comparisons must know.
+enum class Mark : std::uint8_t {
+    below_setting,  // these put the saving in doubt,
+    attainment_unknown,
+    too_short,
+    coarse,
+    advice_below_setting,  // and these the advice
+    advice_too_short,
+    advisory,
+    paused
+};
 std::string_view to_string(Mark);
 
 // Another way of sizing, over the whole period. Time that is not compared counts as it was.
@@ -35,7 +44,7 @@ struct Summary {
     double priced_tokens = 0.0;
     double compared_s = 0.0;  // the planner sized the fleet, and knew the load
     double advised_s = 0.0;   // others sized it
-    // Empty without such time. A sum has only the deployments that have them.
+    // Empty without such time. In a sum, a deployment without one counts as it was.
     std::optional<Comparison> fixed{};
     std::optional<Comparison> hpa{};
     std::optional<Comparison> advice{};
@@ -45,8 +54,8 @@ struct Summary {
     std::optional<backtest::Baselines> baselines{};
 
     void add(const Summary&);
-    // No mark puts the saving in doubt.
     [[nodiscard]] bool is_reliable() const;
+    [[nodiscard]] bool is_advice_reliable() const;
 };
 
 // An hour that the history does not have is compared by its levels of need.

@@ -60,6 +60,9 @@ std::string note_of(Mark mark, const Summary& summary) {
             return "the attainment is below slo_attainment, so fewer GPU-hours are no saving";
         case Mark::attainment_unknown: return "the attainment of most requests is unknown";
         case Mark::too_short: return "less than a day is too short for a comparison";
+        case Mark::advice_below_setting:
+            return "with Dynaplan, the attainment would have been below slo_attainment";
+        case Mark::advice_too_short: return "less than a day of advisory mode is too short for an estimate";
         case Mark::advisory:
             return "others scaled it for " + wire::brief(summary.advised_s / hour_s) +
                    " hours of advisory mode, which save nothing";
@@ -86,6 +89,7 @@ void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s)
     w.member_or_null("advised_attainment", known_if(summary.advice.has_value(), advice.attainment));
     w.member_or_null("attainment_setting", summary.setting)
         .member("reliable", summary.is_reliable())
+        .member("advice_reliable", summary.is_advice_reliable())
         .key("marks")
         .begin_array();
     for (const Mark mark : summary.marks) w.value(to_string(mark));

@@ -50,6 +50,18 @@ void add_span(Hours& hours, double from, double to, const Rates& rates) {
 
 }  // namespace
 
+void apply_gpu_budget(Rates& rates, double gpus) {
+    for (const Role role : all_roles) {
+        RoleRates& own = rates.role[role];
+        const RoleRates& other = rates.role[role == Role::prefill ? Role::decode : Role::prefill];
+        const double taken =
+            std::max(other.minimum, std::min(other.ready, std::ceil(other.load.value_or(0.0))));
+        if (own.replica_gpus > 0.0)
+            own.maximum =
+                std::clamp((gpus - taken * other.replica_gpus) / own.replica_gpus, 0.0, own.maximum);
+    }
+}
+
 void Totals::add(const Rates& rates, double duration_s) {
     seconds += duration_s;
     gpu_s += rates.gpus * duration_s;

@@ -40,6 +40,9 @@ struct Rates {
     double startup_s = backtest::Terms{}.startup_s;
 };
 
+// Lowers each role's maximum to what this budget leaves beside the load of the other role.
+void apply_gpu_budget(Rates&, double gpus);
+
 struct Totals {
     double seconds = 0.0;  // with data
     double gpu_s = 0.0;

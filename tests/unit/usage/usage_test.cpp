@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <numbers>
 #include <random>
 #include <vector>
 
@@ -46,6 +47,14 @@ std::vector<Sample> two_days(const std::function<void(Rates&)>& change = [](Rate
         change(rates);
         samples.push_back({noon + 12 * half * hour_s, noon + 12 * (half + 1) * hour_s, rates});
     }
+    return samples;
+}
+
+std::vector<Sample> minutes_of(int hours, const std::function<Rates(int)>& rates_at) {
+    std::vector<Sample> samples;
+    samples.reserve(60 * static_cast<std::size_t>(hours));
+    for (int minute = 0; minute < 60 * hours; ++minute)
+        samples.push_back({noon + 60 * minute, noon + 60 * (minute + 1), rates_at(minute)});
     return samples;
 }
 
@@ -139,6 +148,71 @@ TEST_CASE("usage: a saving is in doubt below the setting, without an attainment,
     for (const Summary& summary : {late, unknown, brief}) CHECK(!summary.is_reliable());
 }
 
+TEST_CASE("usage: advisory hours do not excuse the planner's own, and weak advice is marked") {
+    std::vector<Sample> samples = two_days([](Rates& r) {
+        r.control = backtest::Control::others;
+        r.attainment = 1.0;
+    });
+    samples.push_back({noon + 48 * hour_s, noon + 49 * hour_s, fleet_of(8, 7.5)});
+    CHECK(summary_of(samples).marks == std::set{Mark::below_setting, Mark::too_short, Mark::advisory});
+
+    const Summary bursts = summary_of(minutes_of(12, [](int minute) {
+        Rates rates = fleet_of(24, minute % 60 < 10 ? 20 : 4);
+        rates.control = backtest::Control::others;
+        return rates;
+    }));
+    CHECK(bursts.marks == std::set{Mark::advice_below_setting, Mark::advice_too_short, Mark::advisory});
+    CHECK(!bursts.is_advice_reliable());
+}
+
+TEST_CASE("usage: a total has every deployment in every figure") {
+    Summary total = summary_of(two_days());
+    const Summary advised = summary_of(two_days([](Rates& r) { r.control = backtest::Control::others; }));
+    const Summary scaled = total;
+    total.add(advised);
+    CHECK(total.advice.value().cost.value() ==
+          doctest::Approx(scaled.totals.cost + advised.advice.value().cost.value()));
+    CHECK(total.hpa.value().cost.value() ==
+          doctest::Approx(scaled.hpa.value().cost.value() + advised.totals.cost));
+    CHECK(total.hpa.value().saved_cost == scaled.hpa.value().saved_cost);
+}
+
+TEST_CASE("usage: a gap, a wake from zero and a long period are no handicap for the HPA") {
+    const auto ratio_of = [](const std::vector<Sample>& samples) {
+        const Comparison hpa = summary_of(samples).hpa.value();
+        return hpa.saved_gpu_hours / hpa.gpu_hours;
+    };
+    const auto wave = [](int period, int paused_from) {
+        return [=](int minute) {
+            const double load = 11 - 8 * std::cos(2 * std::numbers::pi * minute / period);
+            Rates rates = fleet_of(std::ceil(load + 1), load);
+            rates.attainment = 1.0;
+            rates.startup_s = period / 2.0;
+            if (minute % 1440 >= paused_from && minute % 1440 < 660)
+                rates.control = backtest::Control::operator_order;
+            return rates;
+        };
+    };
+    CHECK(ratio_of(minutes_of(47, wave(1440, 240))) < ratio_of(minutes_of(47, wave(1440, 660))) + 0.03);
+    CHECK(ratio_of(minutes_of(96, wave(120, 660))) < ratio_of(minutes_of(46, wave(120, 660))) + 0.01);
+    CHECK(ratio_of(minutes_of(26, [](int minute) {
+              return fleet_of(minute % 60 < 15 ? 1 : 0, minute % 60 < 10 ? 0.5 : 0);
+          })) < 0.05);
+}
+
+TEST_CASE("usage: the roles share a budget, and a baseline has the maximum of each time") {
+    Rates both = fleet_of(3, 2.5);
+    both.role.prefill = both.role.decode;
+    apply_gpu_budget(both, 16);
+    CHECK(both.role.decode.maximum == 5);
+    CHECK(both.role.prefill.maximum == 5);
+
+    std::vector<Sample> samples{{noon, noon + hour_s, fleet_of(4, 9)},
+                                {noon + hour_s, noon + 2 * hour_s, fleet_of(10, 9)}};
+    samples.front().rates.role.decode.maximum = 4;
+    CHECK(summary_of(samples).fixed.value().gpu_hours <= 2 * (4 + 12));
+}
+
 TEST_CASE("usage: an outage saves nothing") {
     Rates lost = fleet_of(0, 2.8);
     lost.attainment = 0.0;
@@ -146,6 +220,8 @@ TEST_CASE("usage: an outage saves nothing") {
     CHECK(summary_of(samples).fixed.value().saved_cost < 0.0);
     CHECK(summary_of(samples).hpa.value().saved_cost < 0.0);
     CHECK(summarize(hours_of(samples)).fixed.value().saved_cost <= 0.0);
+    lost.role.decode.need = lost.role.decode.load = std::nullopt;
+    CHECK(!summarize(hours_of({samples.front(), {noon + 600, noon + 1800, lost}})).fixed);
 }
 
 TEST_CASE(

@@ -67,7 +67,8 @@ TextRow usage_row(const std::string& name, const ordered_json& row, bool with_ad
                   fleet_text(row, "fixed_"),
                   fleet_text(row, "hpa_"),
                   saving_text(row)};
-    if (with_advice) cells.push_back(fleet_text(row, "advised_"));
+    if (with_advice)
+        cells.push_back(fleet_text(row, "advised_") + (row.value("advice_reliable", true) ? "" : " *"));
     return cells;
 }
 

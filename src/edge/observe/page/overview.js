@@ -30,7 +30,8 @@ function otherFleet(row, fleet) {
 function usageCells(name, row, withAdvice) {
   return [name, orDash(row.gpu_hours, amount), orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
           orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText),
-          otherFleet(row, 'fixed'), otherFleet(row, 'hpa'), levelled(...savingOf(row)), ...(withAdvice ? [otherFleet(row, 'advised')] : []),
+          otherFleet(row, 'fixed'), otherFleet(row, 'hpa'), levelled(...savingOf(row)),
+          ...(withAdvice ? [otherFleet(row, 'advised') + (row.advice_reliable ? '' : ' *')] : []),
           row.gaps ? duration(3600 * row.hours_without_data) : '–'];
 }
 
