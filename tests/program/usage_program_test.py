@@ -113,7 +113,7 @@ class Live(UsageCase):
         self.assertFalse((self.folder / "journal.ledger").exists())
         for command in ("replay", "report"):
             done = self.offline(command, "journal")
-            self.assertNotRegex(done.stdout + done.stderr, r"\.ledger|warning")
+            self.assertNotRegex(done.stdout + done.stderr, r"\.ledger|\.load|warning")
         self.assertRegex((self.folder / "report.html").read_text(), r'"usage":.*"gpu_hours":2[.,]')
 
     def test_a_report_covers_all_deployments_or_one(self) -> None:
