@@ -134,9 +134,8 @@ private:
         PoolIndex pool;         // the planner assigns it again after a load
         bool working = false;   // has run a pass
         bool at_limit = false;  // of slots or KV cache
-        double modelled =
-            1.0;            // the model's slowdown of it; a copy spares each tick a walk through the models
-        double pace = 1.0;  // pass time over that of a typical engine, for about a minute
+        double modelled = 1.0;  // its slowdown in the model, copied so that a tick needs no lookup
+        double pace = 1.0;      // pass time over that of a typical engine, for about a minute
         double slowdown = 1.0;  // the same if it clearly differs from 1
         double share = 0.0;     // of the recent requests, over an even share
         double arrivals = 0.0;  // in this interval,
