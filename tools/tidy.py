@@ -77,7 +77,7 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         "trace": {"base", "fpm", "known"},
     },
     "core": {"fields": set()},
-    "forecast": {"base": set(), "prophet": {"base"}, "arima": {"base", "prophet"}},
+    "forecast": {"base": set(), "load": set(), "prophet": {"base"}, "arima": {"base", "prophet"}},
     "net": {"http": set(), "etcd": {"http"}, "kube": {"http"}},
     "bus": {"nats": set(), "zmq": set()},
     "connector": {"etcd": set(), "file": set(), "kube": set(), "global": set()},

@@ -18,7 +18,7 @@ plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cos
   'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
   'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
 plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
-  'pipeline/demand/load_series.cpp', 'pipeline/demand/recurrence.cpp', 'pipeline/demand/forecast_score.cpp',
+  'pipeline/demand/forecast_score.cpp',
   'pipeline/demand/last_load.cpp', 'pipeline/demand/traffic.cpp')
 plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/error_budget.cpp',
   'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_limits.cpp',

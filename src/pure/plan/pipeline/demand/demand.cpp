@@ -6,6 +6,8 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
+using forecast::LoadSeries;
+
 constexpr double heard_share = 0.7;         // of the engines must report before the role scales down
 constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred for silent engines
 constexpr std::size_t min_steps = 3;        // the fewest that show noise

@@ -6,11 +6,11 @@
 
 #include <vector>
 
+#include "forecast/load/load_series.hpp"
+#include "forecast/load/recurrence.hpp"
 #include "plan/pipeline/demand/burst_floor.hpp"
 #include "plan/pipeline/demand/forecast_score.hpp"
 #include "plan/pipeline/demand/last_load.hpp"
-#include "plan/pipeline/demand/load_series.hpp"
-#include "plan/pipeline/demand/recurrence.hpp"
 #include "plan/pipeline/demand/request_cost.hpp"
 #include "plan/pipeline/demand/traffic.hpp"
 
@@ -95,9 +95,9 @@ private:
     void forget_load_of_overdue_order(const RoleTick&, const PlannerConfig&);
 
     double step_s_;
-    LoadSeries series_;
-    Recurrence cycles_{swing_window_s};
-    Recurrence days_{day_bucket_s};
+    forecast::LoadSeries series_;
+    forecast::Recurrence cycles_{swing_window_s};
+    forecast::Recurrence days_{day_bucket_s};
     ForecastScore score_;
     BurstFloor bursts_;
     RequestCost request_cost_;

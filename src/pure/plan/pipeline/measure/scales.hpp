@@ -3,15 +3,18 @@
 // limit.
 #pragma once
 
+#include "forecast/load/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
+using forecast::level_window_s;
+using forecast::negligible_load;
+using forecast::swing_window_s;
+
 inline constexpr double max_step_s = 5.0;  // of a measuring interval; a shorter load interval shortens it
-inline constexpr double swing_window_s = 20.0;  // queues and batches absorb any shorter swing of the load
 inline constexpr double outcome_window_s =
-    60.0;  // of the measured attainment; short enough to show an incident
-inline constexpr double level_window_s = 120.0;  // the level of the load has settled after this time
-inline constexpr double full_share = 0.98;       // of a role's capacity; the rest is jitter
-inline constexpr double negligible_load = 0.01;  // below this, relative changes mean nothing
-inline constexpr double most_replicas = 1e6;     // keeps absurd inputs far from integer overflow
+    60.0;                                     // of the measured attainment; short enough to show an incident
+inline constexpr double full_share = 0.98;    // of a role's capacity; the rest is jitter
+inline constexpr double most_replicas = 1e6;  // keeps absurd inputs far from integer overflow
 
 }  // namespace dynaplan::plan::pipeline

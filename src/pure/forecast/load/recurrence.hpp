@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace dynaplan::plan::pipeline {
+namespace dynaplan::forecast {
 
 class Recurrence {
 public:
@@ -42,4 +42,4 @@ private:
     double growth_ = 1.0;     // of the load from one period to the next
 };
 
-}  // namespace dynaplan::plan::pipeline
+}  // namespace dynaplan::forecast

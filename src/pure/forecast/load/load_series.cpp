@@ -1,11 +1,11 @@
-#include "plan/pipeline/demand/load_series.hpp"
+#include "forecast/load/load_series.hpp"
 
 #include <algorithm>
 #include <cmath>
 
-#include "plan/pipeline/measure/scales.hpp"
+#include "forecast/load/scales.hpp"
 
-namespace dynaplan::plan::pipeline {
+namespace dynaplan::forecast {
 
 namespace {
 
@@ -123,4 +123,4 @@ double LoadSeries::ahead(double seconds) const {
     return most;
 }
 
-}  // namespace dynaplan::plan::pipeline
+}  // namespace dynaplan::forecast

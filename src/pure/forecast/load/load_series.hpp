@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <vector>
 
-namespace dynaplan::plan::pipeline {
+namespace dynaplan::forecast {
 
 class LoadSeries {
 public:
@@ -61,4 +61,4 @@ private:
     std::size_t jumps_ = 0;  // consecutive steps far above the earlier load
 };
 
-}  // namespace dynaplan::plan::pipeline
+}  // namespace dynaplan::forecast

@@ -3,10 +3,10 @@
 
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/demand/load_series.hpp"
-#include "plan/pipeline/demand/recurrence.hpp"
+#include "forecast/load/load_series.hpp"
+#include "forecast/load/recurrence.hpp"
 
-using namespace dynaplan::plan::pipeline;
+using namespace dynaplan::forecast;
 
 namespace {
 

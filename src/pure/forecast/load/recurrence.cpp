@@ -1,13 +1,10 @@
-#include "plan/pipeline/demand/recurrence.hpp"
+#include "forecast/load/recurrence.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <span>
 
-#include "plan/pipeline/measure/scales.hpp"
-#include "plan/pipeline/measure/work.hpp"
-
-namespace dynaplan::plan::pipeline {
+namespace dynaplan::forecast {
 
 namespace {
 
@@ -15,6 +12,7 @@ constexpr std::size_t period_shortest = 12;      // buckets; fewer match by chan
 constexpr std::size_t period_longest = 360;      // buckets; bounds the cost of a search
 constexpr double period_mismatch_share = 0.2;    // of the variation may stay unexplained
 constexpr double period_variation_share = 0.02;  // of the squared load; headroom covers smaller swings
+constexpr double negligible_sum = 1e-12;
 
 }  // namespace
 
@@ -70,7 +68,8 @@ void Recurrence::search() {
         if (error >= best * variation || mismatch(lag / 2, span, variation) <= variation) continue;
         best = error / variation;
         period_ = lag;
-        growth_ = ratio(sums[span], sums[span + lag] - sums[lag], 1.0);
+        const double earlier = sums[span + lag] - sums[lag];
+        growth_ = earlier > negligible_sum ? sums[span] / earlier : 1.0;
     }
 }
 
@@ -88,4 +87,4 @@ std::optional<double> Recurrence::peak_ahead(double seconds) const {
            std::ranges::max(std::span{buckets_}.last(period_).first(static_cast<std::size_t>(wanted)));
 }
 
-}  // namespace dynaplan::plan::pipeline
+}  // namespace dynaplan::forecast
