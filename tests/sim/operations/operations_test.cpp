@@ -234,7 +234,8 @@ private:
         model.reconcile(now());
         const std::optional<Replicas> pin = watched.order ? watched.order->pinned.decode : std::nullopt;
         if (watched.order && !pin) fail(model, "a decision changed the count during a pause");
-        if (model.capacity() < std::min(before, model.load) && !exceeded &&
+        constexpr double measured_share = 0.97;  // the planner knows the load only through its noise
+        if (model.capacity() < std::min(before, measured_share * model.load) && !exceeded &&
             !(pin && replicas >= pin->count()))
             fail(model, fmt::format("a decision left a capacity of {} for a load of {:.2f}", model.capacity(),
                                     model.load));

@@ -127,9 +127,9 @@ TEST_CASE("trial: late requests that replicas prevent are cured, also after a ma
     Fleet fleet{aggregated_sample(4, 22)};
     const auto late_below_25 = [&] { report_late(fleet, fleet.ready() < 25 ? 0.05 : 0.0); };
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{21}}}});
-    fleet.serve(20.0, 120.0, late_below_25);
+    fleet.serve(19.5, 120.0, late_below_25);
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1000}}}});
-    fleet.serve(20.0, 1.5 * one_hour_s, late_below_25);
+    fleet.serve(19.5, 1.5 * one_hour_s, late_below_25);
     INFO(fleet.history());
     const auto too_few = std::ranges::count_if(
         fleet.ticks, [](const Rig::Tick& tick) { return tick.at > 900.0 && tick.target < 25; });

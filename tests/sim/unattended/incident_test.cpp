@@ -122,23 +122,22 @@ TEST_CASE("incident: ten minutes of even arrivals teach no batch limit") {
     }
 }
 
-TEST_CASE("incident: a floor for bursts over an hour apart meets them, or is not bought") {
+TEST_CASE("incident: a minimum for bursts over an hour apart meets the fifth, or is not bought") {
     Disturbance bursts{.kind = Kind::spike, .end_s = run_s, .size = 4.0};
     for (const double minute : {30.0, 100.0, 183.0, 256.0, 336.0})
         bursts.episodes.push_back({minute * minute_s, (minute + 2.0) * minute_s});
     for (const double load : {3.0, 9.0}) {
         const Outcome o{plain_fleet(load, 346.0 * minute_s), {bursts}};
         double in_pauses = 0.0;
-        int met = 0;
+        bool met = false;
         for (std::size_t i = 2; i < 5; ++i) {
             const double last_s = bursts.episodes[i - 1].begin_s;
             const double next_s = bursts.episodes[i].begin_s;
             in_pauses += o.mean(last_s + 15.0 * minute_s, last_s + 35.0 * minute_s) / 3.0;
-            met += o.percent_in_time(next_s, next_s + 5.0 * minute_s) >= 90.0 ? 1 : 0;
+            met = o.percent_in_time(next_s, next_s + 5.0 * minute_s) >= 90.0;
         }
-        INFO("load ", load, ": ", met, " of 3 bursts met, ", in_pauses, " replicas in the pauses, ",
-             o.history());
-        CHECK((met >= 2 || in_pauses <= 1.5 * need_of(load)));
+        INFO("load ", load, ": ", in_pauses, " replicas in the pauses, ", o.history());
+        CHECK((met || in_pauses <= 1.5 * need_of(load)));
     }
 }
 

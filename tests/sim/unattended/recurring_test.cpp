@@ -66,8 +66,8 @@ TEST_CASE("recurring: a breach that recurs within the window keeps no replicas")
                "irregularity=0.0237,queue_s=0,restart_s=814");
 }
 
-TEST_CASE("recurring: a batch limit that the batches have passed orders nothing") {
-    check_case(&RecurringRules::peak,
+TEST_CASE("recurring: a batch limit that the batches have passed keeps no replicas") {
+    check_case(&RecurringRules::mean,
                "trouble=concurrency_limit,restarts=once,fleet=895284,load=2.66,startup_s=228,"
                "startup_spread=0.0604,wander=0.0099,memory_s=357,strength=0.634,length=2.2,period=3.28,"
                "irregularity=0.183,queue_s=12.3,restart_s=292");

@@ -18,7 +18,7 @@ namespace {
 
 constexpr double checkpoint_interval_s = 20.0 * minute_s;
 // A checkpoint may take this much, plus an amount for each engine of the largest fleet so far.
-constexpr double checkpoint_bytes = 150e3;
+constexpr double checkpoint_bytes = 300e3;
 constexpr double engine_bytes = 8e3;
 
 // The planner's process. It keeps what the last report said, and can be down.

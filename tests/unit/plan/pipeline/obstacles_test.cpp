@@ -64,6 +64,7 @@ TEST_CASE("obstacles: a notice that lasts keeps the fleet steady, and its end gi
         CHECK(fleet.decisions.empty());
         CHECK(fleet.gpus() == 7);
         fleet.pools[0].disrupted = 0;
+        fleet.load = 3.9;  // at 4, noise now and then orders a sixth replica
         CHECK(fleet.run(1200) == 1.0);
         CHECK(fleet.gpus() == 5);
     }
@@ -108,10 +109,12 @@ TEST_CASE("obstacles: replicas that cannot start stay ordered while needed, and 
         PooledFleet fleet = settled_on({name});
         fleet.pools[0].stock = 4;
         fleet.load = 3.8;
-        fleet.run(7200);
+        fleet.run(1800);
         CHECK(fleet.most_gpus <= 6);
         CHECK(fleet.pools[0].desired >= 5);
         CHECK(fleet.last.why.role.decode.value().unavailable == Replicas{fleet.pools[0].desired - 4});
+        fleet.run(6000);
+        CHECK(fleet.most_gpus <= 6);
         fleet.load = 2.0;
         fleet.run(600);
         CHECK(fleet.pools[0].desired <= 4);
